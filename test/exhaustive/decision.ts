@@ -12,7 +12,7 @@ import type {
   ClaimChanges,
   Plan,
   Snapshot,
-  Stage,
+  PlanStage,
 } from '../../src/statefulset/controller/plan/snapshot.ts';
 import { finishStatus } from '../../src/statefulset/controller/plan/status.ts';
 import { countsCurrent, type Configuration, type Wish } from './configuration.ts';
@@ -36,7 +36,7 @@ export type Effect =
 
 /** One task of the plan: its effects follow each other. */
 export interface Task {
-  readonly step: Stage['step'];
+  readonly step: PlanStage['step'];
   readonly ordinal: number;
   /** Tasks of one batch run at once; a failure ends the plan after its batch. */
   readonly batch: number;

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { StatefulSetSpec } from '../../src/core/api/generated/types.ts';
 import { plan } from '../../src/statefulset/controller/plan/plan.ts';
-import type { Plan, Snapshot, Stage } from '../../src/statefulset/controller/plan/snapshot.ts';
+import type { Plan, Snapshot, PlanStage } from '../../src/statefulset/controller/plan/snapshot.ts';
 import { boundedConfigurations } from './configurations.ts';
 import type { Planner } from './decision.ts';
 import { search } from './search.ts';
@@ -28,13 +28,13 @@ const rolling = (rollingUpdate: object) =>
 
 /** The real planner, with its stages changed afterwards. */
 const withStages =
-  (change: (stages: readonly Stage[], snapshot: Snapshot) => readonly Stage[]): Planner =>
+  (change: (stages: readonly PlanStage[], snapshot: Snapshot) => readonly PlanStage[]): Planner =>
   (snapshot) => {
     const decided: Plan = plan(snapshot);
     return { ...decided, stages: change(decided.stages, snapshot) };
   };
 
-const withoutStep = (step: Stage['step']) =>
+const withoutStep = (step: PlanStage['step']) =>
   withStages((stages) => stages.filter((stage) => stage.step !== step));
 
 const ordered = '1.36 OrderedReady Rolling partition';

@@ -8,7 +8,7 @@ import type {
 } from '../../src/core/api/generated/types.ts';
 import { ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
 import { groupVersion } from '../../src/core/api/resource-definition.ts';
-import { setReference } from '../../src/statefulset/controller/plan/identity.ts';
+import { ownerReferenceToSet } from '../../src/statefulset/controller/plan/identity.ts';
 import { buildPod } from '../../src/statefulset/controller/plan/new-pod.ts';
 import { buildRevision } from '../../src/statefulset/controller/plan/revisions.ts';
 import { isExtra, type Configuration, type Wish } from './configuration.ts';
@@ -127,7 +127,7 @@ function buildClaim(
 
 function ownerOf(set: StatefulSet, ordinal: number, state: number): OwnerReference | undefined {
   if (state === CLAIM.free) return undefined;
-  if (state === CLAIM.ofSet) return setReference(set);
+  if (state === CLAIM.ofSet) return ownerReferenceToSet(set);
   const uid = podUid(ordinal, state === CLAIM.ofPod0 ? 0 : 1);
   const pod = { apiVersion: 'v1', kind: 'Pod', name: `web-${ordinal}`, uid };
   return { ...pod, controller: true, blockOwnerDeletion: true };

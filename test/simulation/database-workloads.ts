@@ -5,8 +5,8 @@ import { controllerOf, isTerminating, nameOf, uidOf } from '../../src/core/api/m
 import { ordinalSets, type AnySet } from '../../src/core/api/ordinal/any-set.ts';
 import { persistentVolumeClaims, pods } from '../../src/core/api/resources.ts';
 import { seededRandom } from '../../src/core/base/random.ts';
-import { leads } from '../../src/statefulset/controller/plan/leader/leader-record.ts';
-import { LEAVING } from '../../src/statefulset/controller/plan/membership/hooks.ts';
+import { isLeaderPod } from '../../src/statefulset/controller/plan/leader/leader-record.ts';
+import { LEAVING_ANNOTATION } from '../../src/statefulset/controller/plan/membership/hooks.ts';
 import { isSurgeMember } from '../../src/statefulset/controller/plan/rollout/surge.ts';
 import type { Cluster } from './cluster.ts';
 import { isPrimary } from './database-user.ts';
@@ -113,7 +113,7 @@ export async function tidyUp(cluster: Cluster): Promise<void> {
   const isWanted = (pod: Pod) => runningOrdinals(set).includes(ordinalOf(nameOf(pod)));
   const broken = (database?.brokenPods ?? []).filter((pod) => !isTerminating(pod));
   // A broken leader is not removed, and the set reports why. It has to be repaired first.
-  const needed = broken.find((pod) => leads(set, pod) && !isWanted(pod));
+  const needed = broken.find((pod) => isLeaderPod(set, pod) && !isWanted(pod));
   const held = findCondition(set.status?.conditions, 'Progressing')?.message ?? '';
   if (needed && /the removal of \S+ is blocked/.test(held)) {
     await patch(cluster, { replicas: 1 + ordinalOf(nameOf(needed)), ordinals: NO_HOLES });
@@ -135,7 +135,7 @@ export async function tidyUp(cluster: Cluster): Promise<void> {
   const going = broken.find(
     (pod) =>
       pod !== needed &&
-      (pod.metadata.annotations?.[LEAVING] !== undefined ||
+      (pod.metadata.annotations?.[LEAVING_ANNOTATION] !== undefined ||
         (!isSurgeMember(pod) && !isWanted(pod))),
   );
   await giveUpLeave(cluster, set, going);

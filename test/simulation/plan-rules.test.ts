@@ -9,8 +9,8 @@ import {
   buildMember,
   buildSet,
   buildSnapshot,
-  NEW,
-  OLD,
+  NEW_REVISION,
+  OLD_REVISION,
 } from '../../src/statefulset/controller/plan/testing/set-builder.ts';
 import { brokenRule, planRules } from './plan-rules.ts';
 
@@ -156,7 +156,12 @@ const broken: Record<keyof typeof planRules, [string, Snapshot, Plan][]> = {
     [
       'other CPU only',
       buildSnapshot(resizing, [small], {
-        revisions: { current: OLD, update: NEW, known: [OLD, NEW], collisionCount: 0 },
+        revisions: {
+          current: OLD_REVISION,
+          update: NEW_REVISION,
+          known: [OLD_REVISION, NEW_REVISION],
+          collisionCount: 0,
+        },
       }),
       planOf(remove(0, 'update')),
     ],

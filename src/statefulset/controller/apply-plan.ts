@@ -23,7 +23,7 @@ import { withAdmissibleGuard } from './fencing/admit-guard.ts';
 import { migrateClaim } from './volumes/migrate-claim.ts';
 import { finishResize, resizePod } from './rollout/resize-pod.ts';
 import { repairPod } from './plan/repair-pod.ts';
-import type { Action, ClaimChanges, Plan, Stage, Task } from './plan/snapshot.ts';
+import type { Action, ClaimChanges, Plan, PlanStage, MemberTask } from './plan/snapshot.ts';
 import type { HookRunner } from './membership/hook-runner.ts';
 import type { LostPods } from './fencing/lost-pods.ts';
 import type { SetEvents } from './status/set-events.ts';
@@ -62,12 +62,12 @@ export interface ApplyResult {
  * OS-207: the scale-down steps, which still run after a pod creation was rejected, because they may
  * free the quota that the pod needs.
  */
-const AFTER_REFUSED_PODS: readonly Stage['step'][] = ['condemned-claims', 'condemned'];
+const AFTER_REFUSED_PODS: readonly PlanStage['step'][] = ['condemned-claims', 'condemned'];
 
 /** Runs the stages in order up to the first one with an error (SS-302). Never throws. */
 export async function applyPlan(plan: Plan, context: ApplyContext): Promise<ApplyResult> {
   let updateDeletions = 0;
-  const run = async (stage: Stage, task: Task) => {
+  const run = async (stage: PlanStage, task: MemberTask) => {
     for (const action of task.actions) await applyAction(action, context);
     if (stage.step === 'update') {
       updateDeletions += task.actions.filter(({ type }) => type === 'delete-pod').length;

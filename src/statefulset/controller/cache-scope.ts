@@ -19,7 +19,7 @@ type Selections = Readonly<Record<'pods' | 'revisions' | 'others', InformerSelec
 
 const TRIMMED = { trim: withoutManagedFields };
 
-export const SELECTIONS: Readonly<Record<CacheScope, Selections>> = {
+export const INFORMER_SELECTIONS_BY_SCOPE: Readonly<Record<CacheScope, Selections>> = {
   shared: { pods: {}, revisions: {}, others: {} },
   trimmed: { pods: TRIMMED, revisions: TRIMMED, others: TRIMMED },
   ordinalsets: {

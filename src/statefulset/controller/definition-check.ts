@@ -12,7 +12,7 @@ import type { Runnable } from '../../core/base/runnable.ts';
 import { unlessAborted } from '../../core/client/abort.ts';
 import type { Client } from '../../core/client/client.ts';
 import type { EventRecorder } from '../../core/client/controller-context.ts';
-import type { Plan, Stage } from './plan/snapshot.ts';
+import type { Plan, PlanStage } from './plan/snapshot.ts';
 
 /** The type and reason of the condition, and the reason of the event. */
 const OUTDATED = 'OutdatedCRD';
@@ -36,7 +36,7 @@ type ServedSchema = JSONSchemaProps & {
   readonly 'x-kubernetes-group-version-kind'?: readonly { readonly kind: string }[];
 };
 
-const removesMembers = ({ step, tasks }: Stage) =>
+const removesMembers = ({ step, tasks }: PlanStage) =>
   tasks.length > 0 && (step === 'condemned' || step === 'condemned-claims');
 
 export class DefinitionCheck implements Runnable {

@@ -15,7 +15,7 @@ import {
 } from '../../core/api/resources.ts';
 import type { Informer, InformerFactory, Lister } from '../../core/client/informer.ts';
 import { findDependents } from '../../core/workload/dependents.ts';
-import { SELECTIONS, type CacheScope } from './cache-scope.ts';
+import { INFORMER_SELECTIONS_BY_SCOPE, type CacheScope } from './cache-scope.ts';
 import { isProtectedFromPruning } from './plan/volumes/claim-marks.ts';
 import { isGrowthHeld } from './plan/volumes/held-growth.ts';
 import { parsePodName } from './plan/identity.ts';
@@ -66,7 +66,7 @@ export function createSetCaches(
   kind: SetKind,
   scope: CacheScope = 'shared',
 ): SetCaches {
-  const selections = SELECTIONS[scope];
+  const selections = INFORMER_SELECTIONS_BY_SCOPE[scope];
   const { resource, read, hasBudgets } = kind;
   const informers = {
     sets: factory.informer(resource, selections.others),

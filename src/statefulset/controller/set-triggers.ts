@@ -24,10 +24,10 @@ import { hasBudgets } from './membership/keep-budget.ts';
 import { isProtectedFromPruning } from './plan/volumes/claim-marks.ts';
 import { isGrowthHeld } from './plan/volumes/held-growth.ts';
 import { parsePodName } from './plan/identity.ts';
-import { OTHER_BUDGET } from './plan/membership/other-budgets.ts';
+import { OTHER_BUDGET_CONDITION } from './plan/membership/other-budgets.ts';
 import { isToBeReplaced } from './plan/volumes/replacement.ts';
 import { groupKeyOf } from './plan/rollout/group.ts';
-import { countsChooseRevision, onlyCountsDiffer } from './plan/status.ts';
+import { isRevisionChosenByStatusCounts, onlyCountsDiffer } from './plan/status.ts';
 import { isRunningReady, isTerminal } from '../../core/workload/plan/pod-state.ts';
 import { parsedSelector } from '../../core/workload/plan/selector.ts';
 import type { SetCaches } from './set-caches.ts';
@@ -112,7 +112,8 @@ function budgetEvents(controller: Controller, { informers, sets }: SetCaches) {
     // Also queue the sets whose pods this PDB selects or used to select, because a set keeps no PDB
     // of its own while another one selects its pods (OS-329, OS-333).
     for (const set of sets.list(namespaceOf(budget)).filter(hasBudgets)) {
-      const hasGivenWay = findCondition(set.status?.conditions, OTHER_BUDGET) !== undefined;
+      const hasGivenWay =
+        findCondition(set.status?.conditions, OTHER_BUDGET_CONDITION) !== undefined;
       const isSelected = budgetSelectsLabels(budget, set.spec?.template.metadata?.labels);
       if (hasGivenWay || isSelected || (isNewSelection && !isOfSet)) controller.enqueue(keyOf(set));
     }
@@ -136,7 +137,7 @@ function createPodEvents(controller: Controller, caches: SetCaches) {
   const enqueueOwner = (pod: Pod, canWait = false): AnySet | undefined => {
     const set = ownerOf(pod);
     if (!set) return undefined;
-    if (!canWait || countsChooseRevision(set, set.status)) controller.enqueue(keyOf(set));
+    if (!canWait || isRevisionChosenByStatusCounts(set, set.status)) controller.enqueue(keyOf(set));
     else controller.enqueueWithin(keyOf(set), COUNTS_DELAY_MS);
     return set;
   };

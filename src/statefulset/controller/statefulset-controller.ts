@@ -19,7 +19,7 @@ import { reproducesRevisionData, revisionDecider } from './plan/revisions.ts';
 import type { EngineOptions, Plan, Snapshot, Wait } from './plan/snapshot.ts';
 import { ClaimNameConflicts } from './volumes/claim-names.ts';
 import { CordonedNodes } from './leader/cordoned-nodes.ts';
-import { dividedWhenNeeded, type LoadDivided } from './divided/when-needed.ts';
+import { lazyDividedSets, type LoadDivided } from './divided/when-needed.ts';
 import { TerminationTimes } from './membership/ending-pods.ts';
 import { LeaderTracker } from './leader/last-leaders.ts';
 import { HookRunner } from './membership/hook-runner.ts';
@@ -120,7 +120,7 @@ export function createStatefulSetController(
   const checks = checksOf(options, { ...effects, caches, enqueueAfter });
   const tools = { ...context, ...effects, ...checks };
   const engine = { ...tools, kind, options, decide, caches, claimNames, onPlan };
-  const divided = dividedWhenNeeded(engine, options.loadDivided);
+  const divided = lazyDividedSets(engine, options.loadDivided);
   const told = { onStale, onGone, onDivided: divided.take };
   const sync = { ...engine, ...beside, ...remembered, ...told, nodes };
   const controller = createController({

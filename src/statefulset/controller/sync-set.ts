@@ -207,7 +207,7 @@ async function syncAccepted(set: AnySet, context: SyncContext): Promise<number> 
     context,
   );
   await recordFailure(history.wanted, status, context);
-  await truncate(set, { ...history, pods }, context);
+  await truncateRevisionHistory(set, { ...history, pods }, context);
   if (error !== undefined) throw namespaceIsGoing(error) ? transient(error) : error;
   const checkMs = nextAvailabilityCheckMs(set, { status, pods, nowMs: clock.now() });
   const deadlineMs = (decided.dueAtMs ?? Infinity) - clock.now();
@@ -392,7 +392,7 @@ async function noteIfGone(set: AnySet, { client, writes, caches }: SyncContext):
 }
 
 /** SS-531 … SS-533: deletes the oldest revisions that no pod has, beyond the limit. */
-export async function truncate(
+export async function truncateRevisionHistory(
   set: AnySet,
   history: {
     sorted: readonly ControllerRevision[];

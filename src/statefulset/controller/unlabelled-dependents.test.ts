@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { controllerOf, isTerminating, nameOf, uidOf } from '../../core/api/meta/object.ts';
 import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
 import { controllerRevisions, pods } from '../../core/api/resources.ts';
-import { REVISION_HASH_LABEL, SELECTIONS } from './cache-scope.ts';
+import { REVISION_HASH_LABEL, INFORMER_SELECTIONS_BY_SCOPE } from './cache-scope.ts';
 import { POD_NAME_LABEL } from './plan/identity.ts';
 import { DEFAULT_OPTIONS } from './plan/testing/set-builder.ts';
 import { ordinalSetKind } from './set-kind.ts';
@@ -85,7 +85,7 @@ test.each(['runs', 'is down'])(
 test("the caches keep no managedFields, and only the name and owner of a StatefulSet's pod", async () => {
   await startThree();
   const own = kit.pod('web-0');
-  const { trim } = SELECTIONS.ordinalsets.pods;
+  const { trim } = INFORMER_SELECTIONS_BY_SCOPE.ordinalsets.pods;
   const metadata = { ...own.metadata, managedFields: [{ manager: 'kubelet' }] };
   expect(trim?.({ ...own, metadata })).toEqual(own);
   const ownerReferences = [{ ...controllerOf(own)!, kind: 'StatefulSet' }];

@@ -7,7 +7,7 @@ import { ignoring, isNotFoundOrForbidden } from '../../core/api/meta/status-erro
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import type { Clock } from '../../core/base/clock.ts';
 import type { Client } from '../../core/client/client.ts';
-import { OTHER_BUDGET } from '../../statefulset/controller/plan/membership/other-budgets.ts';
+import { OTHER_BUDGET_CONDITION } from '../../statefulset/controller/plan/membership/other-budgets.ts';
 import { desiredOrdinals } from '../../statefulset/controller/plan/ordinals.ts';
 import { whyCommand } from './plan/command.ts';
 import { needsUser } from './plan/reason.ts';
@@ -23,7 +23,7 @@ interface Context {
 /** Empty if the rollout is complete, is making progress, or is held as the spec asks. */
 export async function notesOnRollout(set: AnySet, context: Context): Promise<string[]> {
   const problem = failureOf(set) ?? (await obstacleOf(set, context));
-  const budget = findCondition(set.status?.conditions, OTHER_BUDGET);
+  const budget = findCondition(set.status?.conditions, OTHER_BUDGET_CONDITION);
   const weak = budget && budget.reason !== 'ProtectsQuorum' ? [`warning: ${budget.message}`] : [];
   if (problem === undefined) return weak;
   const [command] = context.write({ how: '', commands: [whyCommand(set)] }).commands;

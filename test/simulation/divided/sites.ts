@@ -12,7 +12,7 @@ import { persistentVolumeClaims, pods } from '../../../src/core/api/resources.ts
 import { loadSchemaCompilers } from '../../../src/cluster/apiserver/custom-resources/load-engines.ts';
 import { seededRandom } from '../../../src/core/base/random.ts';
 import { createClient } from '../../../src/core/client/create-client.ts';
-import { isNewer } from '../../../src/statefulset/controller/plan/divided/division.ts';
+import { isNewerAssignment } from '../../../src/statefulset/controller/plan/divided/division.ts';
 import { isReady } from '../../../src/core/workload/plan/pod-state.ts';
 import { World } from '../world.ts';
 import { SET, Site, type SiteOptions } from './site.ts';
@@ -70,7 +70,9 @@ export class Sites {
   /** The one that decides by the newest division anywhere. */
   get home(): Site | undefined {
     const divisions = this.all.flatMap(({ set }) => set?.status?.division ?? []);
-    const newest = divisions.find((one) => !divisions.some((other) => isNewer(other, one)));
+    const newest = divisions.find(
+      (one) => !divisions.some((other) => isNewerAssignment(other, one)),
+    );
     return newest && this.at(newest.home);
   }
 

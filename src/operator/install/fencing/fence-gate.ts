@@ -5,7 +5,7 @@ import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node
 import { join } from 'node:path';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Clock, Timer } from '../../../core/base/clock.ts';
-import { GATE } from '../../../statefulset/controller/plan/fencing/guard-container.ts';
+import { FENCE_GATE_SUBPATH } from '../../../statefulset/controller/plan/fencing/guard-container.ts';
 
 /**
  * How often the kill is repeated after the gate is shut. A container that was just starting
@@ -32,7 +32,7 @@ export class FenceGate {
   open(): void {
     this.#killing?.cancel();
     this.#killing = undefined;
-    const path = join(this.#options.folder, GATE);
+    const path = join(this.#options.folder, FENCE_GATE_SUBPATH);
     try {
       mkdirSync(path, { recursive: true });
     } catch {
@@ -54,7 +54,7 @@ export class FenceGate {
    */
   #block(): void {
     const { folder } = this.#options;
-    const parent = join(folder, GATE, '..');
+    const parent = join(folder, FENCE_GATE_SUBPATH, '..');
     const aside = join(folder, 'shut');
     for (;;) {
       rmSync(aside, { recursive: true, force: true });

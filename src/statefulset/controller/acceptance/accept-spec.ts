@@ -13,7 +13,7 @@ import {
   removedClaimTemplates,
   replacementsToCheck,
 } from '../plan/acceptance/judge-edit.ts';
-import { lastAccepted, type SetFacts } from '../plan/acceptance/last-accepted.ts';
+import { lastAcceptedSpec, type SpecAcceptanceContext } from '../plan/acceptance/last-accepted.ts';
 import { stalledSet } from '../plan/acceptance/stalled-set.ts';
 import { guardFaults } from '../plan/fencing/fence.ts';
 import { belongsTo } from '../plan/revisions.ts';
@@ -35,14 +35,14 @@ interface AcceptContext {
 /** The members of the set, which may be in several clusters. */
 export interface Members {
   readonly pods: () => readonly Pod[];
-  readonly claim: SetFacts['claim'];
+  readonly claim: SpecAcceptanceContext['claim'];
   /** The cluster of a member, and its client. */
   readonly placeOf: (pod: Pod) => { readonly name: string; readonly client: Client };
   /** A fault that only the caller can know, such as a missing link. */
   readonly fault?: string | undefined;
 }
 
-export type Acceptance =
+export type SpecAcceptanceResult =
   /** The set to plan: the given one, or the stalled one if there is a `stall`. */
   | { readonly set: AnySet; readonly stall?: Stall }
   /** There is no earlier spec that could run. */
@@ -54,7 +54,7 @@ export async function acceptSpec(
   set: AnySet,
   members: Members,
   context: AcceptContext,
-): Promise<Acceptance> {
+): Promise<SpecAcceptanceResult> {
   const { kind, options, claimNames } = context;
   const faultsOf = (one: AnySet) => [...kind.faultsOf(one), ...guardFaults(one, options)];
   const fault = faultsOf(set).join('; ') || (members.fault ?? (await claimNames.fault(set)));
@@ -64,7 +64,7 @@ export async function acceptSpec(
   const { claim } = members;
   const pods = members.pods();
   const revisions = ownRevisions(set, context);
-  const before = lastAccepted(set, { revisions, pods, claim, read: kind.read, faultsOf });
+  const before = lastAcceptedSpec(set, { revisions, pods, claim, read: kind.read, faultsOf });
   if (!before) return fault === undefined ? { set } : { stall: invalid(fault) };
 
   const cause = fault ?? emptiedVolumeFault(before.set, set, claim);

@@ -5,7 +5,7 @@ import { errorMessage } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { podAdmissionRefusal } from '../../../core/volume-copy/admission.ts';
 import { guardAdvice, guardObstacle, withAdmissibleGuard } from '../fencing/admit-guard.ts';
-import type { Replacement } from '../plan/acceptance/judge-edit.ts';
+import type { PodReplacement } from '../plan/acceptance/judge-edit.ts';
 
 /**
  * These say nothing against the pod. Admission checks quotas last, and the old pod frees its share.
@@ -19,7 +19,7 @@ const MAY_FOLLOW = /(serviceaccount|RuntimeClass) "[^"]*" not found|no PriorityC
 /** `cluster` names the member's cluster if that is not the set's own, and is empty otherwise. */
 export async function checkReplacement(
   client: Client,
-  { old, successor }: Replacement,
+  { old, successor }: PodReplacement,
   { cluster }: { cluster: string },
 ): Promise<Stall | undefined> {
   const name = nameOf(successor);

@@ -10,12 +10,12 @@ import {
   contextsOf,
   type ObservedObjects,
   type ClusterObservation,
-  type Unreachable,
+  type UnreachableCluster,
 } from '../plan/divided/observation.ts';
 import { SYNC_FAILED } from '../plan/rollout/conditions.ts';
 import { readCluster, versionOf } from './look.ts';
 import { PeerConnections } from './peers.ts';
-import { type DividedContext, type LinkedClusterAccess, SetMemory } from './set-memory.ts';
+import { type DividedContext, type LinkedClusterAccess, DividedSetState } from './set-memory.ts';
 import { syncDivided } from './sync-divided.ts';
 import { reportStatus, type MultiClusterSync } from './multi-cluster-sync.ts';
 import type { DividedSets, SharedSyncContext } from './when-needed.ts';
@@ -30,7 +30,7 @@ export function createDividedSets(
   reach: LinkedClusterAccess,
 ): DividedSets {
   const { clock, logger, metrics } = base;
-  const memories = new Map<string, SetMemory>();
+  const memories = new Map<string, DividedSetState>();
   const wakeAll = () => {
     for (const key of memories.keys()) queue.enqueue(key);
   };
@@ -63,14 +63,18 @@ export function createDividedSets(
   };
 }
 
-async function syncKey(key: string, engine: DividedContext, memories: Map<string, SetMemory>) {
+async function syncKey(
+  key: string,
+  engine: DividedContext,
+  memories: Map<string, DividedSetState>,
+) {
   const cached = engine.caches.sets.get(splitKey(key));
   let memory = memories.get(key);
   if (!cached || !isDivided(cached) || memory?.uid !== uidOf(cached)) {
     memory?.stop();
     memories.delete(key);
     if (!cached || !isDivided(cached)) return undefined;
-    memories.set(key, (memory = new SetMemory(cached, engine)));
+    memories.set(key, (memory = new DividedSetState(cached, engine)));
   }
   memory.justMarked.clear();
   const observation = await look(key, cached, { engine, memory });
@@ -110,7 +114,7 @@ async function syncAndReport(sync: MultiClusterSync): Promise<void> {
 async function look(
   key: string,
   cached: AnySet,
-  { engine, memory }: { engine: DividedContext; memory: SetMemory },
+  { engine, memory }: { engine: DividedContext; memory: DividedSetState },
 ): Promise<ClusterObservation | undefined> {
   const { client, clock, kind, links, peers } = engine;
   const contexts = contextsOf(cached, cached.status?.division);
@@ -130,7 +134,7 @@ async function look(
   const asked = new Set([self, ...others]);
   if (!contextsOf(set, set.status?.division).every((one) => asked.has(one))) return undefined;
   const seen = new Map<string, ObservedObjects>([[self, own]]);
-  const silent = new Map<string, Unreachable>();
+  const silent = new Map<string, UnreachableCluster>();
   for (const [at, answer] of answers.entries()) {
     if ('cause' in answer) silent.set(others[at] as string, answer);
     else seen.set(others[at] as string, answer);

@@ -8,18 +8,18 @@ import {
   ordinalSets,
 } from '../../../core/api/ordinal/any-set.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
-import { NAMES_MISSING } from '../plan/divided/member-names.ts';
-import { CLUSTERS_READY, withReport } from '../plan/divided/report.ts';
+import { MEMBER_NAMES_MISSING_CONDITION } from '../plan/divided/member-names.ts';
+import { CLUSTERS_READY, withClusterReports } from '../plan/divided/report.ts';
 import { reportOnAllBudgets, type ClusterObservation } from '../plan/divided/observation.ts';
 import { withReadiness } from '../plan/rollout/conditions.ts';
 import { newFailures } from '../plan/rollout/progress.ts';
 import { createSetEvents } from '../status/set-events.ts';
-import type { DividedContext, SetMemory } from './set-memory.ts';
+import type { DividedContext, DividedSetState } from './set-memory.ts';
 
 export interface MultiClusterSync {
   readonly observation: ClusterObservation;
   readonly engine: DividedContext;
-  readonly memory: SetMemory;
+  readonly memory: DividedSetState;
 }
 
 /** The local set as stored, without defaults. */
@@ -37,7 +37,11 @@ export async function reportStatus(
 ): Promise<void> {
   const { observation, engine, memory } = sync;
   const { set, self } = observation;
-  const reported = withReport(withOwnNames({ replicas: 0, ...given }, sync), observation, troubles);
+  const reported = withClusterReports(
+    withOwnNames({ replicas: 0, ...given }, sync),
+    observation,
+    troubles,
+  );
   const status = withReadiness(set, reported, {
     nowMs: observation.nowMs,
     failure: memory.failure,
@@ -62,13 +66,15 @@ function withOwnNames(
   { observation, memory }: MultiClusterSync,
 ): AnySetStatus {
   const before = (observation.set.status?.conditions ?? []).filter(
-    ({ type }) => type === NAMES_MISSING,
+    ({ type }) => type === MEMBER_NAMES_MISSING_CONDITION,
   );
   const { obstacle } = memory.names ?? {};
-  const missing = obstacle && { type: NAMES_MISSING, status: 'True', ...obstacle };
+  const missing = obstacle && { type: MEMBER_NAMES_MISSING_CONDITION, status: 'True', ...obstacle };
   const own = missing
     ? setCondition<AnySetCondition>(before, missing, formatTime(observation.nowMs))
     : [];
-  const others = (status.conditions ?? []).filter(({ type }) => type !== NAMES_MISSING);
+  const others = (status.conditions ?? []).filter(
+    ({ type }) => type !== MEMBER_NAMES_MISSING_CONDITION,
+  );
   return { ...status, conditions: [...others, ...(memory.names ? own : before)] };
 }

@@ -8,7 +8,7 @@ import type { Client } from '../../../core/client/client.ts';
 import { createClient } from '../../../core/client/create-client.ts';
 import type { LinkedClusters } from '../../../core/client/linked-clusters.ts';
 import type { Transport, TransportRequest } from '../../../core/client/transport.ts';
-import type { Unreachable } from '../plan/divided/observation.ts';
+import type { UnreachableCluster } from '../plan/divided/observation.ts';
 
 const ANSWER_MS = 10_000;
 /** How long to wait for a link to appear, because no event reports that it is missing. */
@@ -71,7 +71,7 @@ export class PeerConnections {
   async ask<T extends object>(
     context: string,
     read: (client: Client) => Promise<T>,
-  ): Promise<T | Unreachable> {
+  ): Promise<T | UnreachableCluster> {
     const { links, clock } = this.#options;
     if (!links.get(context)) {
       this.#lost.delete(context);

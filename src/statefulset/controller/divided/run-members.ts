@@ -31,13 +31,13 @@ import { belongsTo } from '../plan/revisions.ts';
 import { finishStatus, statusToWriteFirst } from '../plan/status.ts';
 import { patchableRevisions } from '../rollout/rewrite-revisions.ts';
 import { createSetEvents } from '../status/set-events.ts';
-import { resolveRevisions, truncate } from '../sync-set.ts';
+import { resolveRevisions, truncateRevisionHistory } from '../sync-set.ts';
 import { deleteStrayPods } from './copies.ts';
 import { copyDependencies } from './supply.ts';
 import { reportStatus, type MultiClusterSync } from './multi-cluster-sync.ts';
 
 /** Plans and applies the changes to the members. `troubles` has the errors so far, by cluster. */
-export async function runMembers(
+export async function reconcileMembers(
   sync: MultiClusterSync,
   division: ClusterAssignment,
   troubles: Map<string, string>,
@@ -84,7 +84,7 @@ export async function runMembers(
   const { status } = decided.plan;
   const finished = finishStatus(set, status, { updateDeletions, options });
   await reportStatus(sync, { ...finished, division }, troubles);
-  await truncate(set, { ...history, pods: members }, { client });
+  await truncateRevisionHistory(set, { ...history, pods: members }, { client });
   if (error !== undefined && !(error instanceof TransientError)) throw error;
 }
 

@@ -14,9 +14,9 @@ import { TerminationTimes } from '../membership/ending-pods.ts';
 import { HookRunner } from '../membership/hook-runner.ts';
 import { clusterByOrdinal } from '../plan/divided/division.ts';
 import { membersIn, type ClusterObservation } from '../plan/divided/observation.ts';
-import { dueFences } from '../plan/divided/role.ts';
+import { clustersToFence } from '../plan/divided/role.ts';
 import { ordinalOf } from '../plan/identity.ts';
-import { isBuiltBySet, withContainer } from '../plan/membership/hook-target.ts';
+import { isBuiltBySet, withDefaultHookContainer } from '../plan/membership/hook-target.ts';
 import { SyncFailures } from '../status/sync-failures.ts';
 import { VolumeWatcher } from '../volumes/volume-watcher.ts';
 import type { PeerConnections } from './peers.ts';
@@ -38,7 +38,7 @@ export interface DividedContext extends SharedSyncContext, LinkedClusterAccess {
 
 const FENCE_RETRY_MS = 10_000;
 
-export class SetMemory {
+export class DividedSetState {
   readonly uid: string;
   /** A client that routes pod and PVC requests by the last sync's ordinal assignment. */
   readonly members: Client;
@@ -123,7 +123,7 @@ export class SetMemory {
   fenceLost(observation: ClusterObservation, division: ClusterAssignment): void {
     const hook = observation.set.spec?.hooks?.fence;
     const nowMs = steadyMs(this.#engine.clock);
-    for (const context of dueFences(observation, division)) {
+    for (const context of clustersToFence(observation, division)) {
       if (!hook || !this.#heard.has(context)) continue;
       if ((this.#nextFenceMs.get(context) ?? -Infinity) > nowMs) continue;
       this.#nextFenceMs.set(context, Infinity);
@@ -150,7 +150,7 @@ export class SetMemory {
       if (!runner) throw new Error('no member is ready to run it');
       say('Normal', 'HookStarted', `${hook.command.join(' ')} in Pod ${nameOf(runner.pod)}`);
       const run = this.#runIn(runner.context);
-      const call = withContainer(observation, runner.pod, hook);
+      const call = withDefaultHookContainer(observation, runner.pod, hook);
       const { exitCode, output } = await run(runner.pod, call, this.#abort.signal);
       if (exitCode !== 0) throw new Error(hookFailure({ exitCode, output }));
       this.fencedByHook.add(lost);

@@ -15,7 +15,7 @@ import { groupVersion } from '../../../core/api/resource-definition.ts';
 import { controllerRevisions } from '../../../core/api/resources.ts';
 import { steadyMs } from '../../../core/base/clock.ts';
 import type { Client } from '../../../core/client/client.ts';
-import { copyOf, needsOf } from '../plan/divided/needs.ts';
+import { dependencyCopyToWrite, memberDependenciesOf } from '../plan/divided/needs.ts';
 import type { Snapshot } from '../plan/snapshot.ts';
 import { specVersionOf } from '../plan/acceptance/stalled-set.ts';
 import type { MultiClusterSync } from './multi-cluster-sync.ts';
@@ -49,7 +49,7 @@ export async function copyDependencies(
   const client = memory.clientOf(context);
   await exportService(client, copy, set.spec?.serviceName);
   if (context !== self) {
-    for (const { resource, name } of needsOf(set, revisions)) {
+    for (const { resource, name } of memberDependenciesOf(set, revisions)) {
       const place = { namespace: namespaceOf(set), name };
       const original = await engine.client
         .resource(resource)
@@ -58,7 +58,7 @@ export async function copyDependencies(
       if (!original) continue;
       const api = client.resource(resource);
       const there = await api.get(place).catch(ignoring(isNotFound));
-      const wanted = copyOf(original, { there, owner: copy, home: self });
+      const wanted = dependencyCopyToWrite(original, { there, owner: copy, home: self });
       if (wanted) await (there ? api.update(wanted) : api.create(wanted));
     }
     await copyRevisions(client, copy, revisions);

@@ -23,7 +23,7 @@ import { stallOf } from '../plan/acceptance/stalled-set.ts';
 import { awaitedOrdinals, awaitsRestore } from '../plan/divided/awaited-members.ts';
 import { isFenced, movedOrdinals, nextDivision } from '../plan/divided/division.ts';
 import { isMarkedFenced } from '../plan/divided/fence-marks.ts';
-import { NAMES_MISSING } from '../plan/divided/member-names.ts';
+import { MEMBER_NAMES_MISSING_CONDITION } from '../plan/divided/member-names.ts';
 import {
   CHANGED_OUTSIDE_HOME,
   demotedCopy,
@@ -36,12 +36,12 @@ import {
   linkFaults,
   readyMembers,
 } from '../plan/divided/report.ts';
-import { type Role, roleOf } from '../plan/divided/role.ts';
+import { type MultiClusterRole, roleOf } from '../plan/divided/role.ts';
 import { isGated, membersIn } from '../plan/divided/observation.ts';
 import { podNameOf } from '../plan/identity.ts';
 import { deleteCopies, syncSetCopies, deleteStrayPods, setFinalizer } from './copies.ts';
 import { syncMemberNames } from './keep-names.ts';
-import { runMembers, withoutPlacementGate } from './run-members.ts';
+import { reconcileMembers, withoutPlacementGate } from './run-members.ts';
 import { storedSet, reportStatus, type MultiClusterSync } from './multi-cluster-sync.ts';
 
 export async function syncDivided(sync: MultiClusterSync): Promise<void> {
@@ -111,7 +111,7 @@ async function decide(sync: MultiClusterSync, division: ClusterAssignment): Prom
   }
   memory.fenceLost(observation, division);
   const troubles = await syncSetCopies(sync, division);
-  await runMembers(sync, division, troubles);
+  await reconcileMembers(sync, division, troubles);
 }
 
 /**
@@ -162,7 +162,7 @@ async function unite({ observation, engine }: MultiClusterSync): Promise<void> {
   }
   const { cluster: _own, clusters: _all, division: _last, ...rest } = observation.set.status ?? {};
   const conditions = observation.set.status?.conditions?.filter(
-    ({ type }) => type !== CLUSTERS_READY && type !== NAMES_MISSING,
+    ({ type }) => type !== CLUSTERS_READY && type !== MEMBER_NAMES_MISSING_CONDITION,
   );
   const status = { replicas: 0, ...rest, conditions };
   await engine.client.resource(ordinalSets).updateStatus({ ...storedSet(observation), status });
@@ -170,7 +170,7 @@ async function unite({ observation, engine }: MultiClusterSync): Promise<void> {
 
 async function learn(
   sync: MultiClusterSync,
-  role: Extract<Role, { type: 'learn' }>,
+  role: Extract<MultiClusterRole, { type: 'learn' }>,
 ): Promise<void> {
   const { observation, engine, memory } = sync;
   const { division, from, withSpec } = role;

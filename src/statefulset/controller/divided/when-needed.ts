@@ -21,7 +21,7 @@ export type SharedSyncContext = ControllerContext & Pick<SyncContext, Shared>;
 export type DividedSets = Pick<Controller, 'enqueue' | 'start' | 'stop'>;
 export type LoadDivided = (engine: SharedSyncContext) => Promise<DividedSets>;
 
-export function dividedWhenNeeded(engine: SharedSyncContext, load: LoadDivided | undefined) {
+export function lazyDividedSets(engine: SharedSyncContext, load: LoadDivided | undefined) {
   let loading: Promise<DividedSets> | undefined;
   const start = async (sets: DividedSets) => {
     await sets.start();

@@ -17,7 +17,7 @@ import {
   HOOK_DONE_AT,
   isLeaving,
   LEAVE_FAILED,
-  LEAVING,
+  LEAVING_ANNOTATION,
 } from '../plan/membership/hooks.ts';
 import { leaveFailure } from '../plan/membership/leave.ts';
 import type { HookCall } from '../plan/snapshot.ts';
@@ -58,7 +58,11 @@ export class HookRunner {
     // Annotate the pod during this sync, so that the next sync knows that the member is leaving
     // (OS-308).
     if (call.mark === 'leave' && call.refusal === undefined && !isLeaving(set, pod)) {
-      await this.#mark(set, pod, { [LEAVING]: 'true', [LEAVE_FAILED]: null, [CANCEL_LEAVE]: null });
+      await this.#mark(set, pod, {
+        [LEAVING_ANNOTATION]: 'true',
+        [LEAVE_FAILED]: null,
+        [CANCEL_LEAVE]: null,
+      });
     }
     this.#running.add(key);
     void this.#carryOut(set, pod, call).then((isDone) => {
@@ -104,7 +108,7 @@ export class HookRunner {
       const doneAt = formatTime(this.#options.clock.now());
       // After a successful `leave`, set the LEAVING annotation again, in case somebody removed it
       // while the hook ran.
-      const left = mark === 'leave' && { [LEAVING]: 'true', [LEAVE_FAILED]: null };
+      const left = mark === 'leave' && { [LEAVING_ANNOTATION]: 'true', [LEAVE_FAILED]: null };
       await this.#mark(set, pod, done ?? { [HOOK_DONE]: mark, [HOOK_DONE_AT]: doneAt, ...left });
       say('Normal', 'HookSucceeded', 'done');
       return true;

@@ -144,16 +144,18 @@ export function mountedClaim(pod: Pod, template: string): string | undefined {
  * The annotation on a PVC that was migrated to a new StorageClass. It names the old volume, and is
  * removed once the member works (OS-406).
  */
-export const OLD_VOLUME = 'apps.ordinal.dev/old-volume';
+export const OLD_VOLUME_ANNOTATION = 'apps.ordinal.dev/old-volume';
 
 type ClaimShape = Pick<PersistentVolumeClaim, 'spec'>;
 
 /** OS-404: true when the data of a PVC must move to a volume of another class. */
-export const needsClass = (
+export const needsStorageClassChange = (
   set: AnySet,
   found: PersistentVolumeClaim | undefined,
   wanted: ClaimShape,
-) => hasOtherClass(set, found, wanted) && found?.metadata.annotations?.[OLD_VOLUME] === undefined;
+) =>
+  hasOtherClass(set, found, wanted) &&
+  found?.metadata.annotations?.[OLD_VOLUME_ANNOTATION] === undefined;
 
 function hasOtherClass(
   { spec }: AnySet,
@@ -168,7 +170,7 @@ function hasOtherClass(
 
 /** Whether the member has to be taken down for a storage class migration. */
 export const needsMigration = (snapshot: Snapshot, ordinal: number) =>
-  hasClaimThat(needsClass, snapshot, ordinal);
+  hasClaimThat(needsStorageClassChange, snapshot, ordinal);
 
 /**
  * Like `needsMigration`, but also true if the migration has to wait because the old volume of an
@@ -177,7 +179,11 @@ export const needsMigration = (snapshot: Snapshot, ordinal: number) =>
 export const hasOutdatedClass = (snapshot: Snapshot, ordinal: number) =>
   hasClaimThat(hasOtherClass, snapshot, ordinal);
 
-function hasClaimThat(test: typeof needsClass, { set, claim }: Snapshot, ordinal: number): boolean {
+function hasClaimThat(
+  test: typeof needsStorageClassChange,
+  { set, claim }: Snapshot,
+  ordinal: number,
+): boolean {
   if (!set.spec?.volumeMigration || ordinal < 0) return false;
   return memberClaims(set, ordinal).some((wanted) =>
     test(set, claim(claimName(nameOf(wanted), set, ordinal)), wanted),

@@ -3,7 +3,7 @@ import type { Pod } from '../../../core/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../core/api/meta/object.ts';
 import { isPending, isTerminal } from '../../../core/workload/plan/pod-state.ts';
 import { claimChanges, claimsMatchPolicy, needsNoChange, staleClaim } from './claim-changes.ts';
-import { startCreation, type Creation } from './creation.ts';
+import { startCreation, type CreationStep } from './creation.ts';
 import type { FoundMembers } from './find-members.ts';
 import { deletionOf, type Member, type MemberDecision } from './member.ts';
 import { isOrdered } from './ordinals.ts';
@@ -12,7 +12,7 @@ import { planRepair } from './repair-pod.ts';
 import type { Action, Snapshot } from './snapshot.ts';
 import { claimWait, podWait } from './waits/waits.ts';
 
-export function createMissing(snapshot: Snapshot, found: FoundMembers): Creation {
+export function createMissing(snapshot: Snapshot, found: FoundMembers): CreationStep {
   const creation = startCreation(snapshot, found);
   const decide = (member: Member) =>
     planOrdinalSetMember(snapshot, member, found) ?? planMember(snapshot, member, found);

@@ -5,7 +5,7 @@ import { indexFrom, type FoundMembers } from './find-members.ts';
 import type { Member, MemberDecision } from './member.ts';
 import { isOrdered, orderOf } from './ordinals.ts';
 import { waitsForStableMembers } from './ordinalset-members.ts';
-import type { Snapshot, Step, Task, Wait } from './snapshot.ts';
+import type { Snapshot, PlanContribution, MemberTask, Wait } from './snapshot.ts';
 import { nextStableMs } from './volumes/stable-members.ts';
 import {
   isHealthWait,
@@ -16,7 +16,7 @@ import {
   type Blocker,
 } from './waits/waits.ts';
 
-export interface Creation extends Step {
+export interface CreationStep extends PlanContribution {
   /** In an ordered set, what blocks the later steps. */
   readonly blocker: Blocker | undefined;
   /** The member that blocks the later steps, if the only cause is that its pod is unhealthy. */
@@ -30,7 +30,7 @@ export interface Creation extends Step {
 const CREATIONS_MAX = 5000;
 
 export function startCreation(snapshot: Snapshot, { members, idle }: FoundMembers) {
-  const tasks: Task[] = [];
+  const tasks: MemberTask[] = [];
   const waits: Wait[] = [];
   let index = 0;
   let creations = 0;
@@ -40,7 +40,7 @@ export function startCreation(snapshot: Snapshot, { members, idle }: FoundMember
   function addActions({ ordinal }: Member, { actions }: MemberDecision): void {
     if (actions.length > 0) tasks.push({ ordinal, actions });
   }
-  const result = (blocker: Blocker | undefined): Creation => ({
+  const result = (blocker: Blocker | undefined): CreationStep => ({
     stages: [{ step: 'replicas', order: orderOf(snapshot.set), tasks }],
     waits,
     blocker,
@@ -71,7 +71,7 @@ export function startCreation(snapshot: Snapshot, { members, idle }: FoundMember
       }
     },
     addActions,
-    blockedBy(member: Member, { wait }: MemberDecision): Creation {
+    blockedBy(member: Member, { wait }: MemberDecision): CreationStep {
       const blocker = memberBlocker(member, wait);
       waits.push(...waitsAbove(snapshot, members, { ordinal: member.ordinal, blocker }));
       const isUnhealthy = !laterStepsBlocker && wait && isHealthWait(wait);

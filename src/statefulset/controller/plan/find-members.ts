@@ -3,7 +3,7 @@ import type { Pod } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import { isAvailableSince } from '../../../core/workload/plan/pod-state.ts';
 import { idleMembers, type IdleMembers } from './cache/idle-members.ts';
-import { internedNameOf, type PodFacts } from './cache/pod-facts.ts';
+import { internedNameOf, type PodSummary } from './cache/pod-facts.ts';
 import { podIndexOf, type PodIndex } from './cache/pod-index.ts';
 import { podNameOf } from './identity.ts';
 import type { Member } from './member.ts';
@@ -42,7 +42,7 @@ export function findMembers(snapshot: Snapshot): FoundMembers {
   }
   const condemned = [...indexed.condemned].toSorted(byOrdinalDescending);
   const availability = { minReadySeconds: set.spec?.minReadySeconds ?? 0, nowMs };
-  const isUnavailable = (facts: PodFacts) =>
+  const isUnavailable = (facts: PodSummary) =>
     facts.isTerminating || !isAvailableSince(facts, availability);
   const unavailableCondemned = condemned.findLast(isUnavailable);
   const firstUnavailable =
@@ -62,7 +62,7 @@ export function findMembers(snapshot: Snapshot): FoundMembers {
   };
 }
 
-function byOrdinalDescending(a: PodFacts, b: PodFacts): number {
+function byOrdinalDescending(a: PodSummary, b: PodSummary): number {
   return b.ordinal - a.ordinal || (nameOf(a.pod) < nameOf(b.pod) ? -1 : 1);
 }
 

@@ -18,7 +18,7 @@ export { OVERRIDE_ANNOTATION } from '../../../core/api/ordinal/overrides.ts';
  * the resize is done, the pod counts as having neither the old nor the new revision, so reverting
  * the template also reverts the pod.
  */
-export const RESIZING = 'apps.ordinal.dev/resizing';
+export const RESIZING_ANNOTATION = 'apps.ordinal.dev/resizing';
 
 const ORDINAL_MAX = 2 ** 31 - 1;
 
@@ -58,7 +58,7 @@ function ordinalOfName(name: string): number {
 }
 
 /** The set as controller of its pods, revisions and claims (SS-109). */
-export function setReference(set: AnySet): OwnerReference {
+export function ownerReferenceToSet(set: AnySet): OwnerReference {
   return controllerReference(set);
 }
 

@@ -2,7 +2,7 @@
 // set is condemned.
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { nameOf, uidOf } from '../../../core/api/meta/object.ts';
-import { matchesSpec, type PodFacts } from './cache/pod-facts.ts';
+import { matchesSpec, type PodSummary } from './cache/pod-facts.ts';
 import { needsMigration } from './claims.ts';
 import { podNameOf } from './identity.ts';
 import { matchesMemberSpec } from './new-pod.ts';
@@ -28,7 +28,7 @@ export interface Member {
 
 export function memberOf(
   snapshot: Snapshot,
-  facts: PodFacts,
+  facts: PodSummary,
   { specKey, isAvailable, revision }: { specKey: string; isAvailable: boolean; revision: string },
 ): Member {
   const { set } = snapshot;
@@ -52,7 +52,7 @@ export function memberOf(
  * than its template (OS-204, OS-402, OS-404, OS-410), the result is empty, so that the rolling
  * update treats the pod as outdated.
  */
-export function revisionIn(snapshot: Snapshot, facts: PodFacts, specKey: string): string {
+export function revisionIn(snapshot: Snapshot, facts: PodSummary, specKey: string): string {
   const { set } = snapshot;
   const { pod, ordinal, revisionName } = facts;
   if (needsMigration(snapshot, ordinal) || awaitsRestart(snapshot, pod, ordinal)) return '';

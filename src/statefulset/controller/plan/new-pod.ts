@@ -23,9 +23,9 @@ import {
   identityMatches,
   OVERRIDE_ANNOTATION,
   podNameOf,
-  RESIZING,
+  RESIZING_ANNOTATION,
   REVISION_LABEL,
-  setReference,
+  ownerReferenceToSet,
 } from './identity.ts';
 import { ordinalStart } from './ordinals.ts';
 import { templateAtRevision } from './revisions.ts';
@@ -60,7 +60,7 @@ export function buildPod(set: AnySet, ordinal: number, revision: ControllerRevis
     generateName: podNamePrefix(nameOf(set)),
     namespace: namespaceOf(set),
     labels: { ...labels, ...identityLabels(name, ordinal), [REVISION_LABEL]: nameOf(revision) },
-    ownerReferences: [setReference(set)],
+    ownerReferences: [ownerReferenceToSet(set)],
   };
   if (annotations) metadata.annotations = annotations;
   if (finalizers) metadata.finalizers = finalizers;
@@ -100,7 +100,7 @@ export function matchesOverridesAndVolumes(set: AnySet, pod: Pod, ordinal: numbe
 /** Like `matchesOverridesAndVolumes`, but also false while the pod is being resized. */
 export function matchesMemberSpec(set: AnySet, pod: Pod, ordinal: number): boolean {
   return (
-    pod.metadata.annotations?.[RESIZING] === undefined &&
+    pod.metadata.annotations?.[RESIZING_ANNOTATION] === undefined &&
     matchesOverridesAndVolumes(set, pod, ordinal)
   );
 }

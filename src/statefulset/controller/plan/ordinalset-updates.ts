@@ -4,7 +4,7 @@ import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { isRunningReady } from '../../../core/workload/plan/pod-state.ts';
 import { internedNameOf } from './cache/pod-facts.ts';
 import type { FoundMembers } from './find-members.ts';
-import { leads } from './leader/leader-record.ts';
+import { isLeaderPod } from './leader/leader-record.ts';
 import type { Member } from './member.ts';
 import { missingVoterWait } from './membership/restart-to-leave.ts';
 import { crashingMember } from './rollout/down-members.ts';
@@ -19,7 +19,7 @@ import { waitForSelf, podObject, updateBlocker, type WaitCause } from './waits/w
 /** OS-306: moves the leader to the end, and otherwise keeps the order. */
 export function withLeaderLast(set: AnySet, members: Member[]): Member[] {
   if (!set.spec?.leader) return members;
-  const isLeader = ({ pod }: Member) => pod !== undefined && leads(set, pod);
+  const isLeader = ({ pod }: Member) => pod !== undefined && isLeaderPod(set, pod);
   return [...members.filter((member) => !isLeader(member)), ...members.filter(isLeader)];
 }
 
@@ -46,7 +46,7 @@ function leaderAlone(
   { members, unavailable }: FoundMembers,
   decided: UpdateDecision,
 ): UpdateDecision {
-  const isLeader = ({ pod }: Member) => pod !== undefined && leads(set, pod);
+  const isLeader = ({ pod }: Member) => pod !== undefined && isLeaderPod(set, pod);
   const leader = set.spec?.leader && decided.deletions.find(isLeader);
   if (!leader || leader.unavailable) return decided;
   const update = internedNameOf(revisions.update);

@@ -13,7 +13,7 @@ import {
 } from './leader/removed-members.ts';
 import { leaderRemovalObstacle } from './leader/take-over.ts';
 import { forgetHandOvers } from './membership/hooks.ts';
-import { withLeaving } from './membership/leave.ts';
+import { withLeavingMembers } from './membership/leave.ts';
 import { keepQuorum } from './membership/quorum.ts';
 import { removalDueMs } from './membership/removal-order.ts';
 import { planRestartsToLeave } from './membership/restart-to-leave.ts';
@@ -25,9 +25,9 @@ import { reportProgress, type ProgressInput, type UpdateProgress } from './rollo
 import { rolloutRecord } from './rollout/record.ts';
 import { recreateProgress } from './rollout/recreate.ts';
 import { waitsOfKeptRevisions } from './rollout/down-members.ts';
-import { markSurgeMembers, withOrdinals, withSurge } from './rollout/surge.ts';
+import { markSurgeMembers, withAddedOrdinals, withSurge } from './rollout/surge.ts';
 import { planVerify, verificationOf, withUnverifiedMembers } from './rollout/verify.ts';
-import type { Plan, Snapshot, Stage, Step } from './snapshot.ts';
+import type { Plan, Snapshot, PlanStage, PlanContribution } from './snapshot.ts';
 import { planGrowth } from './volumes/growth.ts';
 import { planClaimDisowning } from './volumes/kept-claims.ts';
 import { nextMigrationPollMs, planOrphanedCopies } from './volumes/migration.ts';
@@ -41,14 +41,14 @@ import { hookWaits } from './waits/waits.ts';
  * or to regain a leader (OS-320, OS-321).
  */
 export function withExtraMembers(observed: Snapshot): Snapshot {
-  const larger = withOrdinals(withSurge(observed), ordinalsNeededForLeader(observed));
+  const larger = withAddedOrdinals(withSurge(observed), ordinalsNeededForLeader(observed));
   return larger === observed ? observed : { ...larger, asked: observed.set };
 }
 
 interface StatefulSetPlan {
   /** The three steps, one after the other. */
-  readonly steps: Step;
-  readonly creation: Step;
+  readonly steps: PlanContribution;
+  readonly creation: PlanContribution;
   readonly status: AnySetStatus;
 }
 
@@ -73,7 +73,7 @@ export function withOrdinalSetSteps(
   } = planDrain(snapshot, found, allowed.stages);
 
   const hooks = [planVerify(snapshot, verification), handOver];
-  const grow: Stage = { step: 'growth', order: 'serial', tasks: growth.tasks };
+  const grow: PlanStage = { step: 'growth', order: 'serial', tasks: growth.tasks };
   const restarts = planRestartsToLeave(snapshot, members, allowed.stages);
   const work = [...allowed.stages, planOrphanedCopies(snapshot), grow, ...restarts.stages];
   const writes = [...work, forgetHandOvers(snapshot, work)];
@@ -129,11 +129,11 @@ export function withOrdinalSetSteps(
 function claimOwnersFirst(
   snapshot: Snapshot,
   found: FoundMembers,
-  creation: Step,
-): Step | undefined {
+  creation: PlanContribution,
+): PlanContribution | undefined {
   const tasks = [...planClaimDisowning(snapshot, found), ...planReleasedClaims(snapshot)];
   if (tasks.length === 0) return undefined;
-  const stage: Stage = { step: 'condemned-claims', order: orderOf(snapshot.set), tasks };
+  const stage: PlanStage = { step: 'condemned-claims', order: orderOf(snapshot.set), tasks };
   // Request the next sync right away for the other steps, because a write to a PVC does not trigger
   // one.
   return { stages: [stage], waits: creation.waits, dueAtMs: snapshot.nowMs };
@@ -142,7 +142,7 @@ function claimOwnersFirst(
 function progressOf(
   snapshot: Snapshot,
   found: FoundMembers,
-  { waits, ...known }: Omit<ProgressInput, 'held' | 'pending'> & Pick<Step, 'waits'>,
+  { waits, ...known }: Omit<ProgressInput, 'held' | 'pending'> & Pick<PlanContribution, 'waits'>,
 ): UpdateProgress {
   if (snapshot.set.spec?.updateStrategy?.type === 'Recreate') {
     return { status: recreateProgress(snapshot, known.counted) };
@@ -170,5 +170,5 @@ export function withOrdinalSetRecords(snapshot: Snapshot, planned: Plan): Plan {
   }
   decided = releaseOverdue(observed, decided);
   const status = withStartedMembers(decided.status, observed);
-  return { ...decided, status: withLeaving(status, observed, decided.stages) };
+  return { ...decided, status: withLeavingMembers(status, observed, decided.stages) };
 }

@@ -3,7 +3,7 @@ import type { Pod } from '../../../core/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../core/api/meta/object.ts';
 import { stallOf } from './acceptance/stalled-set.ts';
 import { claimChanges } from './claim-changes.ts';
-import type { Creation } from './creation.ts';
+import type { CreationStep } from './creation.ts';
 import type { FoundMembers } from './find-members.ts';
 import { ordinalOf } from './identity.ts';
 import { mayHoldOnlyCopy } from './leader/take-over.ts';
@@ -14,7 +14,7 @@ import {
   removalWait,
 } from './membership/removal-order.ts';
 import { isOrdered, orderOf } from './ordinals.ts';
-import type { Snapshot, Step, Task, Wait } from './snapshot.ts';
+import type { Snapshot, PlanContribution, MemberTask, Wait } from './snapshot.ts';
 import type { GateName } from './waits/gates.ts';
 import {
   hookWaits,
@@ -26,7 +26,7 @@ import {
   type Blocker,
 } from './waits/waits.ts';
 
-export interface Removal extends Step {
+export interface ScaleDownStep extends PlanContribution {
   /** In an ordered set, what the update has to wait for. */
   readonly blocker: Blocker | undefined;
 }
@@ -34,8 +34,8 @@ export interface Removal extends Step {
 export function removeCondemned(
   snapshot: Snapshot,
   found: FoundMembers,
-  { blocker, unhealthy }: Creation,
-): Removal {
+  { blocker, unhealthy }: CreationStep,
+): ScaleDownStep {
   const { condemned } = found;
   if (stallOf(snapshot.set) && condemned.length > 0) {
     const stalled = waitForSelf('SetStalled', setObject(snapshot));
@@ -58,7 +58,7 @@ export function removeCondemned(
 }
 
 interface ScaleDown {
-  readonly tasks: Task[];
+  readonly tasks: MemberTask[];
   readonly waits: readonly Wait[];
   readonly blocker: Blocker | undefined;
 }
@@ -98,7 +98,10 @@ function planTogether(snapshot: Snapshot, { condemned, members }: FoundMembers):
  * SS-256: the PVCs of all condemned pods are updated first. A leader without a successor keeps its
  * PVCs, whatever happens to its pod (OS-321).
  */
-function planCondemnedClaims(snapshot: Snapshot, { condemned, members }: FoundMembers): Task[] {
+function planCondemnedClaims(
+  snapshot: Snapshot,
+  { condemned, members }: FoundMembers,
+): MemberTask[] {
   return condemned.flatMap((pod) => {
     const ordinal = ordinalOf(pod);
     const isNeeded = mayHoldOnlyCopy(snapshot, members, pod);
@@ -109,7 +112,7 @@ function planCondemnedClaims(snapshot: Snapshot, { condemned, members }: FoundMe
   });
 }
 
-function deletion(snapshot: Snapshot, pod: Pod): Task {
+function deletion(snapshot: Snapshot, pod: Pod): MemberTask {
   return { ordinal: ordinalOf(pod), actions: [deletionOrHookAction(snapshot, pod, 'condemned')] };
 }
 

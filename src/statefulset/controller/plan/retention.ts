@@ -4,7 +4,7 @@ import type { OwnerReference, PersistentVolumeClaim } from '../../../core/api/ge
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import { deletedWith } from '../../../core/volume-guard/plan/reason.ts';
-import { setReference } from './identity.ts';
+import { ownerReferenceToSet } from './identity.ts';
 import { desiredOrdinals } from './ordinals.ts';
 
 /** The pod as an owner; a pod that is not created yet has the empty uid (SS-258). */
@@ -135,7 +135,7 @@ export function claimWithPolicy(
     (reference) => !isSetReference(reference, set) && !isPodReference(reference, pod),
   );
   const owner = hasUnexpectedController(set, claim, pod) ? 'none' : wantedOwner(set, pod);
-  if (owner === 'set') others.push(deletedWith(setReference(set), BY_POLICY));
+  if (owner === 'set') others.push(deletedWith(ownerReferenceToSet(set), BY_POLICY));
   if (owner === 'pod') {
     const reference = { apiVersion: 'v1', kind: 'Pod', name: pod.name, uid: pod.uid };
     others.push(

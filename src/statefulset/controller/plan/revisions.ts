@@ -16,7 +16,7 @@ import { builtinTypes } from '../../../core/api/meta/type-model.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { dataText, revisionHash, templateData } from '../../../core/workload/plan/revision-data.ts';
 import { memoizedPair } from './cache/memoize.ts';
-import { keepsControlledObjects, setReference } from './identity.ts';
+import { keepsControlledObjects, ownerReferenceToSet } from './identity.ts';
 
 /** SS-516: revisions are labelled with their hash. */
 const HASH_LABEL = 'controller.kubernetes.io/hash';
@@ -52,7 +52,7 @@ export function buildRevision(
       namespace: namespaceOf(set),
       labels: { ...set.spec?.template.metadata?.labels, [HASH_LABEL]: hash },
       ...(annotations ? { annotations } : {}),
-      ownerReferences: [setReference(set)],
+      ownerReferences: [ownerReferenceToSet(set)],
     },
     data,
     revision,

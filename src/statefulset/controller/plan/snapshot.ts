@@ -175,7 +175,7 @@ export type Action =
     };
 
 /** Actions on one member, in order; the first error ends them. */
-export interface Task {
+export interface MemberTask {
   readonly ordinal: number;
   readonly actions: readonly Action[];
 }
@@ -184,7 +184,7 @@ export interface Task {
  * Tasks of a stage run one by one, or by slow start (SS-304); an error ends the plan after the
  * stage.
  */
-export interface Stage {
+export interface PlanStage {
   readonly step:
     | 'overdue'
     | 'recreate'
@@ -198,7 +198,7 @@ export interface Stage {
     | 'verify'
     | 'marks';
   readonly order: 'serial' | 'slow-start';
-  readonly tasks: readonly Task[];
+  readonly tasks: readonly MemberTask[];
 }
 
 /** The object and field that must change for a gate to open, and the value it must have. */
@@ -238,7 +238,7 @@ export interface Wait {
 }
 
 export interface Plan {
-  readonly stages: readonly Stage[];
+  readonly stages: readonly PlanStage[];
   /**
    * The status before rollout completion is applied and update deletions are subtracted (SS-546).
    */
@@ -269,4 +269,4 @@ export interface Plan {
 }
 
 /** What one step of the planner contributes to a plan. */
-export type Step = Pick<Plan, 'stages' | 'waits' | 'dueAtMs'>;
+export type PlanContribution = Pick<Plan, 'stages' | 'waits' | 'dueAtMs'>;

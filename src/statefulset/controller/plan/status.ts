@@ -131,7 +131,10 @@ export function statusToWriteFirst(
  * True during an update without a `rollingUpdate` block, when the status counts determine which
  * revision a new pod gets (SS-422).
  */
-export function countsChooseRevision({ spec }: AnySet, status: AnySetStatus | undefined): boolean {
+export function isRevisionChosenByStatusCounts(
+  { spec }: AnySet,
+  status: AnySetStatus | undefined,
+): boolean {
   const isUpdating = status?.currentRevision !== status?.updateRevision;
   return isUpdating && spec?.updateStrategy?.rollingUpdate === undefined;
 }
@@ -141,7 +144,7 @@ export function countsChooseRevision({ spec }: AnySet, status: AnySetStatus | un
  * names the awaited pod.
  */
 export function onlyCountsDiffer(set: AnySet, status: AnySetStatus): boolean {
-  if (countsChooseRevision(set, status)) return false;
+  if (isRevisionChosenByStatusCounts(set, status)) return false;
   const stored = Object.fromEntries(COUNTS.map((field) => [field, set.status?.[field] ?? 0]));
   const rest = { ...withStoredMessage(set, status), ...stored };
   return statusDiffers(set, status) && !statusDiffers(set, rest);

@@ -5,17 +5,17 @@ import { indexFrom, type FoundMembers } from './find-members.ts';
 import type { Member } from './member.ts';
 import { isOrdered, ordinalStart } from './ordinals.ts';
 import { isUpdatedOutOfOrder, restrictUpdate, withLeaderLast } from './ordinalset-updates.ts';
-import type { Removal } from './remove-condemned.ts';
+import type { ScaleDownStep } from './remove-condemned.ts';
 import { firstOrdinalToUpdate } from './rollout/reach.ts';
-import type { Snapshot, Step } from './snapshot.ts';
+import type { Snapshot, PlanContribution } from './snapshot.ts';
 import { hasUpdateBudget, maxUnavailableOf, updateStep, type UpdateDecision } from './update.ts';
 import { outdatedWaits } from './waits/update-waits.ts';
 
 export function updateOutdated(
   snapshot: Snapshot,
   found: FoundMembers,
-  { blocker }: Pick<Removal, 'blocker'>,
-): Step {
+  { blocker }: Pick<ScaleDownStep, 'blocker'>,
+): PlanContribution {
   // SS-340: scaling comes first. SS-471: with the strategy OnDelete, only the user deletes pods.
   if (blocker || snapshot.set.spec?.updateStrategy?.type === 'OnDelete') {
     const closed = blocker && ({ gate: 'ScalingFirst', blocker } as const);

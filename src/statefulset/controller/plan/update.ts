@@ -7,7 +7,7 @@ import type { Member } from './member.ts';
 import { deletionOrHookAction } from './membership/hooks.ts';
 import { desiredOrdinals } from './ordinals.ts';
 import { resizeMember } from './rollout/resize.ts';
-import type { Action, Snapshot, Step, Task } from './snapshot.ts';
+import type { Action, Snapshot, PlanContribution, MemberTask } from './snapshot.ts';
 import { planReservations } from './volumes/migration.ts';
 import type { GateName } from './waits/gates.ts';
 import { outdatedWaits } from './waits/update-waits.ts';
@@ -37,7 +37,7 @@ export function updateStep(
   snapshot: Snapshot,
   found: FoundMembers,
   { deletions, awaited, gate, closed }: UpdateDecision,
-): Step {
+): PlanContribution {
   // A member without a pod normally gets one earlier in this plan, at the old revision, which is
   // then deleted here. If a stale PVC blocks that creation, skip the deletion. Upstream sends it
   // anyway, to no effect, but it could hit a pod that another client has just created.
@@ -69,7 +69,7 @@ export function updateStep(
 }
 
 /** The task has no action while the member is being resized in place. */
-function updateTask(snapshot: Snapshot, member: Member): Task {
+function updateTask(snapshot: Snapshot, member: Member): MemberTask {
   const { podName: name, pod, ordinal } = member;
   const deletion = (): Action =>
     pod

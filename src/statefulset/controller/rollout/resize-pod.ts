@@ -13,7 +13,7 @@ import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { pods } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { WriteLog } from '../../../core/workload/write-log.ts';
-import { RESIZING, REVISION_LABEL } from '../plan/identity.ts';
+import { RESIZING_ANNOTATION, REVISION_LABEL } from '../plan/identity.ts';
 import { resizeRefusedAnnotation } from '../plan/rollout/resize.ts';
 import type { TrackedCache } from '../set-caches.ts';
 import type { SetEvents } from '../status/set-events.ts';
@@ -37,7 +37,7 @@ export async function resizePod(pod: Pod, revision: string, context: ResizeConte
   };
   const target = { namespace: namespaceOf(pod), name: nameOf(pod), subresource: 'resize' };
   try {
-    await mark(pod, { annotations: { [RESIZING]: revision } }, context);
+    await mark(pod, { annotations: { [RESIZING_ANNOTATION]: revision } }, context);
     const body = { metadata: { uid: uidOf(pod) }, spec };
     record(await client.resource(pods).patch(target, { type: 'strategic', body }), context);
   } catch (error) {
@@ -45,7 +45,11 @@ export async function resizePod(pod: Pod, revision: string, context: ResizeConte
       events.pod('Update', nameOf(pod), error);
       throw error;
     }
-    await mark(pod, { annotations: { [RESIZING]: resizeRefusedAnnotation(revision) } }, context);
+    await mark(
+      pod,
+      { annotations: { [RESIZING_ANNOTATION]: resizeRefusedAnnotation(revision) } },
+      context,
+    );
     events.resizeRefused(nameOf(pod), error);
   }
 }
@@ -57,7 +61,7 @@ export async function finishResize(
   context: ResizeContext,
 ): Promise<void> {
   const labels = { [REVISION_LABEL]: revision };
-  await mark(pod, { labels, annotations: { [RESIZING]: null } }, context);
+  await mark(pod, { labels, annotations: { [RESIZING_ANNOTATION]: null } }, context);
   context.events.pod('Update', nameOf(pod));
 }
 

@@ -17,8 +17,8 @@ import { persistentVolumeClaims, persistentVolumes, pods } from '../../../core/a
 import type { TransportRequest } from '../../../core/client/transport.ts';
 import { MIN_READY_MS } from '../../../core/workload/plan/working-pods.ts';
 import { namespace, type TestController, useController } from '../testing/controller-test-kit.ts';
-import { OLD_VOLUME } from '../plan/claims.ts';
-import { COPIED, MIGRATION_SET_ANNOTATION } from '../plan/volumes/migration.ts';
+import { OLD_VOLUME_ANNOTATION } from '../plan/claims.ts';
+import { COPIED_ANNOTATION, MIGRATION_SET_ANNOTATION } from '../plan/volumes/migration.ts';
 import { DEFAULT_OPTIONS } from '../plan/testing/set-builder.ts';
 import { claimTemplate } from '../plan/testing/rules-test-kit.ts';
 import { ordinalSetKind } from '../set-kind.ts';
@@ -175,7 +175,7 @@ async function migrate(nth: number, when: 'beforeRequest' | 'beforeReply'): Prom
     kit.set().status?.conditions?.[0]?.reason === 'Complete';
   for (let turn = 0; turn < 60 && !isDone(); turn++) {
     await cluster.turn();
-    if (claim()?.metadata.annotations?.[OLD_VOLUME]) await kit.pass(MIN_READY_MS);
+    if (claim()?.metadata.annotations?.[OLD_VOLUME_ANNOTATION]) await kit.pass(MIN_READY_MS);
   }
   expect(isDone(), `write ${nth} fails (${when})`).toBe(true);
   expect(cluster.contents.get(cluster.volumeOf('data-web-0'))).toBe(cluster.written);
@@ -292,14 +292,17 @@ describe("OS-420: annotations that a tenant writes change nobody else's volume",
   };
 
   it('an old-volume annotation in a claim template has no effect on the volume that it names', async () => {
-    const metadata = { name: 'data', annotations: { [OLD_VOLUME]: 'victim Delete' } };
+    const metadata = { name: 'data', annotations: { [OLD_VOLUME_ANNOTATION]: 'victim Delete' } };
     const volumeClaimTemplates = templateOf('slow').map((claim) => ({ ...claim, metadata }));
     await kit.create({ replicas: 1, volumeClaimTemplates });
     await expectUntouched(new Cluster(kit));
   });
 
   it('a PVC that is forged to look like a finished copy has no effect on the volume that it names', async () => {
-    const annotations = { [MIGRATION_SET_ANNOTATION]: 'web', [COPIED]: 'victim victim Delete' };
+    const annotations = {
+      [MIGRATION_SET_ANNOTATION]: 'web',
+      [COPIED_ANNOTATION]: 'victim victim Delete',
+    };
     const metadata = { namespace, name: 'data-web-0-next', annotations };
     await kit.client.resource(persistentVolumeClaims).create({ ...claimTemplate('x'), metadata });
     await kit.create({ replicas: 1, volumeClaimTemplates: templateOf('slow') });

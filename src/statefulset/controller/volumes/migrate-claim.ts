@@ -42,21 +42,21 @@ import {
   removeHelper,
   runHelper,
   RUNS_AS_ANNOTATION,
-  trialPodOf,
+  readCheckPodOf,
   OWN_COPY_REASON,
   emptinessCheckPodOf,
 } from './migration-pod.ts';
 import {
   checkNewVolume,
   reserveVolume,
-  restorePolicy,
+  restoreReclaimPolicy,
   retainVolume,
-  returnVolume,
+  makeVolumeAvailable,
 } from './migration-volumes.ts';
-import { OLD_VOLUME } from '../plan/claims.ts';
+import { OLD_VOLUME_ANNOTATION } from '../plan/claims.ts';
 import {
   withoutUncheckedMark,
-  COPIED,
+  COPIED_ANNOTATION,
   copiedVolumes,
   migrationClaim,
   migrationClaimName,
@@ -110,7 +110,7 @@ async function reserve(migration: ClaimMigration, context: MigrationContext): Pr
   const old = await client.resource(persistentVolumeClaims).get(namespacedName(migration.claim));
   const [generation, volumeName = '', ...found] =
     old.metadata.annotations?.[REFUSAL]?.split(' ') ?? [];
-  await returnVolume(client, volumeName, next);
+  await makeVolumeAvailable(client, volumeName, next);
   // Do not retry at the same generation. Another attempt would get the same non-empty volume, and
   // might stop the member each time.
   if (generation === `${set.metadata.generation}`) {
@@ -129,7 +129,7 @@ async function check(migration: ClaimMigration, context: MigrationContext): Prom
   const next = await claims.get(nextPlaceOf(migration.claim));
   if (isUnexamined(next) && !emptinessIfUnbound(next))
     return await examine(emptinessCheckPodOf(migration), { migration, next }, context);
-  const trial = trialPodOf(migration, await claims.get(namespacedName(migration.claim)));
+  const trial = readCheckPodOf(migration, await claims.get(namespacedName(migration.claim)));
   if ((await outputOf(trial, { migration, next }, context)) === undefined) return;
   const annotations = { ...withoutUncheckedMark(next).metadata.annotations };
   // Add the UNEXAMINED annotation, which is missing if an earlier version created the PVC.
@@ -186,7 +186,7 @@ async function copy(migration: ClaimMigration, context: MigrationContext): Promi
   if (unowned !== '') context.events.ownersChanged(nameOf(claim), unowned);
   const old = await claims.get(namespacedName(claim));
   const [from = '', to = ''] = [old.spec?.volumeName, next.spec?.volumeName];
-  const annotations = { [COPIED]: `${from} ${to}`, ...originMark(old, to) };
+  const annotations = { [COPIED_ANNOTATION]: `${from} ${to}`, ...originMark(old, to) };
   // Remove the owner reference, so that the new PVC is not deleted with the set. From now on, it
   // may be the only PVC that has this data.
   const { ownerReferences: _owner, ...metadata } = next.metadata;
@@ -233,7 +233,7 @@ async function handOver(migration: ClaimMigration, context: MigrationContext): P
   if (!found) {
     await reserveVolume(client, await checkNewVolume(client, to, { next, claim }), claim);
     const origin = next.metadata.annotations?.[DATA_ORIGIN];
-    const marks = { [OLD_VOLUME]: from, ...(origin && { [DATA_ORIGIN]: origin }) };
+    const marks = { [OLD_VOLUME_ANNOTATION]: from, ...(origin && { [DATA_ORIGIN]: origin }) };
     const annotations = { ...claim.metadata.annotations, ...marks };
     const metadata = { ...claim.metadata, annotations };
     const spec = { ...next.spec, volumeName: to };
@@ -249,9 +249,9 @@ async function finish({ claim }: ClaimMigration, context: MigrationContext): Pro
   const { client, events } = context;
   const claims = client.resource(persistentVolumeClaims);
   const found = await claims.get(namespacedName(claim));
-  const { [OLD_VOLUME]: old = '', ...annotations } = found.metadata.annotations ?? {};
+  const { [OLD_VOLUME_ANNOTATION]: old = '', ...annotations } = found.metadata.annotations ?? {};
   const [from = ''] = old.split(' ');
-  if (from !== found.spec?.volumeName) await restorePolicy(client, from, found);
+  if (from !== found.spec?.volumeName) await restoreReclaimPolicy(client, from, found);
   record(context, await claims.update({ ...found, metadata: { ...found.metadata, annotations } }));
   events.migration(nameOf(claim));
 }
@@ -270,7 +270,7 @@ async function abandon(
   const next = await claims.get(nextPlaceOf(claim)).catch(ignoring(isNotFound));
   if (!next) return;
   const copied = copiedVolumes(next);
-  if (copied) await restorePolicy(client, copied.from, claim);
+  if (copied) await restoreReclaimPolicy(client, copied.from, claim);
   if (!isUnexamined(next) || isTerminating(next))
     return await removeClaim(client, next, OWN_COPY_REASON);
   await beginVolumeReturn(client, next);

@@ -72,7 +72,7 @@ export function copyPodOf(
 /**
  * The pod that shows, while the member still runs, that the image works and can read every file.
  */
-export function trialPodOf(
+export function readCheckPodOf(
   migration: ClaimMigration,
   old: PersistentVolumeClaim,
 ): HelperAdmissionRequest {

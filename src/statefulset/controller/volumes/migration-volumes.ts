@@ -43,7 +43,7 @@ export async function retainVolume(client: Client, claim: PersistentVolumeClaim)
 }
 
 /** Undoes `retainVolume`, for a volume that belongs or belonged to a PVC of this name. */
-export async function restorePolicy(
+export async function restoreReclaimPolicy(
   client: Client,
   name: string,
   claim: PersistentVolumeClaim,
@@ -81,7 +81,7 @@ export async function reserveVolume(
 }
 
 /** Makes a volume Available again after a PVC with the name of `next` has released it. */
-export async function returnVolume(
+export async function makeVolumeAvailable(
   client: Client,
   name: string,
   next: PersistentVolumeClaim,

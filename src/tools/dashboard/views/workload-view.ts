@@ -6,7 +6,7 @@ import { breakagesOf } from '../../../core/api/ordinal/breakage.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
 import { isRunningReady } from '../../../core/workload/plan/pod-state.ts';
 import { revisionOf } from '../../../statefulset/controller/plan/identity.ts';
-import { leads } from '../../../statefulset/controller/plan/leader/leader-record.ts';
+import { isLeaderPod } from '../../../statefulset/controller/plan/leader/leader-record.ts';
 import { forecastSet, type Rollout } from '../../explain/plan/forecast/forecast-set.ts';
 import type { WriteStep } from '../../explain/written.ts';
 import { sum, type Usage } from '../cluster/usage-history.ts';
@@ -108,7 +108,7 @@ function memberView(box: ReplicaCard, { set, facts }: Workload, { usage, write }
  * Uses the set's leader selector, or else an operator's role label: `role`, `cnpg.io/instanceRole`.
  */
 function roleOf(pod: Pod, set: AnySet | undefined): string | undefined {
-  if (set && leads(set, pod)) return 'leader';
+  if (set && isLeaderPod(set, pod)) return 'leader';
   const { labels = {} } = pod.metadata;
   return Object.entries(labels).find(([key]) => /(^|[/-]|instance)role$/i.test(key))?.[1];
 }

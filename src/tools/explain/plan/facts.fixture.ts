@@ -6,12 +6,12 @@ import { buildNode } from '../../../cluster/controllers/scheduler/plan/cluster.f
 import {
   buildMember,
   DEFAULT_OPTIONS,
-  NEW,
+  NEW_REVISION,
   NOW_MS,
-  OLD,
+  OLD_REVISION,
   type PodCondition,
 } from '../../../statefulset/controller/plan/testing/set-builder.ts';
-import { setReference } from '../../../statefulset/controller/plan/identity.ts';
+import { ownerReferenceToSet } from '../../../statefulset/controller/plan/identity.ts';
 import { commandText } from '../written.ts';
 import { explainSet } from './sets/explain-set.ts';
 import type { Facts } from './facts.ts';
@@ -23,7 +23,7 @@ export function buildFacts(parts: Partial<Facts> = {}): Facts {
     options: DEFAULT_OPTIONS,
     pods: [],
     claims: [],
-    revisions: [OLD, NEW].map((revision) => ({
+    revisions: [OLD_REVISION, NEW_REVISION].map((revision) => ({
       ...revision,
       metadata: { ...revision.metadata, labels: { app: 'web' } },
     })),
@@ -65,7 +65,7 @@ export function memberOf(
     metadata: {
       ...pod.metadata,
       creationTimestamp: formatTime(NOW_MS - 3_600_000),
-      ownerReferences: [setReference(set)],
+      ownerReferences: [ownerReferenceToSet(set)],
     },
     spec: { containers: [{ name: 'c', image: 'nginx' }], nodeName: 'a', ...spec },
     status: { ...pod.status, ...status },

@@ -16,13 +16,13 @@ import { buildPod } from '../new-pod.ts';
 import { desiredOrdinals, ordinalStart, ordinalsWithOffline } from '../ordinals.ts';
 import { buildRevision } from '../revisions.ts';
 import type { Snapshot } from '../snapshot.ts';
-import type { SetFacts } from './last-accepted.ts';
+import type { SpecAcceptanceContext } from './last-accepted.ts';
 
 /** OS-110: the message for an edit that would start a member on an empty volume, if it does. */
 export function emptiedVolumeFault(
   before: AnySet,
   set: AnySet,
-  claim: SetFacts['claim'],
+  claim: SpecAcceptanceContext['claim'],
 ): string | undefined {
   if (!before.spec?.volumeClaimTemplates?.length) return undefined;
   const byOverrides = new Map<string, readonly EmptiedVolume[]>();
@@ -49,7 +49,7 @@ export function removedClaimTemplates(before: AnySet, set: AnySet): string[] {
   return namesIn(before).filter((name) => !namesIn(set).includes(name));
 }
 
-export interface Replacement {
+export interface PodReplacement {
   readonly old: Pod;
   readonly successor: Pod;
 }
@@ -62,7 +62,7 @@ export function replacementsToCheck(
   before: AnySet,
   { set, pods, options }: Pick<Snapshot, 'set' | 'pods' | 'options'>,
   placeOf: (pod: Pod) => string = () => '',
-): Replacement[] {
+): PodReplacement[] {
   if (jsonEqual(podInputs(before), podInputs(set)) && !set.status?.rollout) return [];
   const revision = buildRevision(set, { revision: 1, collisionCount: 0 });
   const { indexOf } = desiredOrdinals(set);

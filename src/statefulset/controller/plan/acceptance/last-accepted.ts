@@ -20,7 +20,7 @@ import { ordinalStart } from '../ordinals.ts';
 import { isLess, sizeOf } from '../volumes/claim-size.ts';
 
 /** What a set has in its cluster, and how its specs are read and checked. */
-export interface SetFacts {
+export interface SpecAcceptanceContext {
   /** In the order of `sortRevisions`. */
   readonly revisions: readonly ControllerRevision[];
   readonly pods: readonly Pod[];
@@ -30,14 +30,17 @@ export interface SetFacts {
   readonly faultsOf: (set: AnySet) => readonly string[];
 }
 
-export interface Accepted {
+export interface AcceptedSpec {
   /** The set with that spec, and with defaults. */
   readonly set: AnySet;
   readonly record: AcceptedSpecRecord;
 }
 
 /** Undefined if the set has never had a valid spec. */
-export function lastAccepted(set: AnySet, facts: SetFacts): Accepted | undefined {
+export function lastAcceptedSpec(
+  set: AnySet,
+  facts: SpecAcceptanceContext,
+): AcceptedSpec | undefined {
   const { revisions, read } = facts;
   const record = set.status?.accepted;
   const recorded = revisions.find((one) => nameOf(one) === record?.revision);
@@ -63,7 +66,7 @@ export function lastAccepted(set: AnySet, facts: SetFacts): Accepted | undefined
 function recoveredSpec(
   set: AnySet,
   revision: ControllerRevision,
-  facts: SetFacts,
+  facts: SpecAcceptanceContext,
 ): AnySetSpec | undefined {
   const { spec: present, status } = set;
   if (!present) return undefined;
@@ -91,7 +94,11 @@ function recoveredSpec(
 const ROUNDS_MAX = 5;
 
 /** The fields that replace the one that `fault` names. */
-function fallback(fault: string, spec: AnySetSpec, { pods }: SetFacts): Partial<AnySetSpec> {
+function fallback(
+  fault: string,
+  spec: AnySetSpec,
+  { pods }: SpecAcceptanceContext,
+): Partial<AnySetSpec> {
   const [, field = '', index] = /^spec\.(\w+)(?:\[(\d+)\])?/.exec(fault) ?? [];
   const { ordinals, overrides = [], template } = spec;
   switch (field) {
@@ -132,7 +139,7 @@ function fallback(fault: string, spec: AnySetSpec, { pods }: SetFacts): Partial<
 function recoveredClaims(
   set: AnySet,
   { spec: podSpec }: AnySetSpec['template'],
-  { pods, claim }: SetFacts,
+  { pods, claim }: SpecAcceptanceContext,
 ): AnySetSpec['volumeClaimTemplates'] {
   const present = set.spec?.volumeClaimTemplates ?? [];
   const mounted = undeclaredVolumes(podSpec);

@@ -11,7 +11,7 @@ import {
 import type { AnySet, AnySetCondition, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import type { Plan, Snapshot } from '../snapshot.ts';
-import type { Accepted, SetFacts } from './last-accepted.ts';
+import type { AcceptedSpec, SpecAcceptanceContext } from './last-accepted.ts';
 
 /** A symbol, so that the mark survives copies of the spec but is never sent to the API server. */
 const STALL = Symbol('stall');
@@ -33,8 +33,8 @@ export const isPausedByStall = (set: AnySet) =>
 /** Undefined if the accepted spec cannot run either, as when the controller has lost its guard. */
 export function stalledSet(
   { spec: present }: AnySet,
-  { set, record }: Accepted,
-  { stall, faultsOf }: { stall: Stall } & Pick<SetFacts, 'faultsOf'>,
+  { set, record }: AcceptedSpec,
+  { stall, faultsOf }: { stall: Stall } & Pick<SpecAcceptanceContext, 'faultsOf'>,
 ): AnySet | undefined {
   if (!set.spec || !present) return undefined;
   const fenced = { ...set.spec, ...fencesOf(present, set.spec) };

@@ -18,7 +18,7 @@ import { ordinalOf, revisionOf } from '../identity.ts';
 import { hasIdentityAndStorage } from '../new-pod.ts';
 import { memoized } from './memoize.ts';
 
-export interface PodFacts extends Readiness {
+export interface PodSummary extends Readiness {
   readonly pod: Pod;
   readonly ordinal: number;
   readonly revisionName: string;
@@ -31,9 +31,10 @@ export interface PodFacts extends Readiness {
   chosenIn: string | undefined;
 }
 
-export const factsOfAll = (pods: readonly Pod[]): readonly PodFacts[] => pods.map(factsOf);
+export const podSummariesOf = (pods: readonly Pod[]): readonly PodSummary[] =>
+  pods.map(podSummaryOf);
 
-export const factsOf = memoized((pod: Pod): PodFacts => ({
+export const podSummaryOf = memoized((pod: Pod): PodSummary => ({
   pod,
   ordinal: ordinalOf(pod),
   revisionName: internString(revisionOf(pod)),
@@ -63,7 +64,7 @@ export function specKeyOf(set: AnySet): string {
 export function selectorMatchesAll(set: AnySet, pods: readonly Pod[]): boolean {
   const selector = parsedSelector(set.spec?.selector);
   const specKey = specKeyOf(set);
-  return factsOfAll(pods).every((facts) => {
+  return podSummariesOf(pods).every((facts) => {
     if (facts.chosenIn === specKey) return true;
     const isChosen = selector !== undefined && matches(selector, facts.pod.metadata.labels);
     if (isChosen) facts.chosenIn = specKey;
@@ -72,7 +73,7 @@ export function selectorMatchesAll(set: AnySet, pods: readonly Pod[]): boolean {
 }
 
 /** Caches a true result of `hasIdentityAndStorage` for `specKey`. */
-export function matchesSpec(facts: PodFacts, set: AnySet, specKey: string): boolean {
+export function matchesSpec(facts: PodSummary, set: AnySet, specKey: string): boolean {
   if (facts.specKey === specKey) return true;
   const fits = hasIdentityAndStorage(set, facts.pod, facts.ordinal);
   if (fits) facts.specKey = specKey;

@@ -11,10 +11,10 @@ import { isAvailableSince } from '../../../../core/workload/plan/pod-state.ts';
 import { memberOf, revisionIn, type Member } from '../member.ts';
 import { desiredOrdinals } from '../ordinals.ts';
 import type { Snapshot } from '../snapshot.ts';
-import { factsOf, specKeyOf, type PodFacts } from './pod-facts.ts';
+import { podSummaryOf, specKeyOf, type PodSummary } from './pod-facts.ts';
 
 /** Counts of the pods that have a phase. */
-export interface Counts {
+export interface PodCounts {
   replicas: number;
   ready: number;
   available: number;
@@ -27,15 +27,15 @@ export interface Counts {
  * idle-members.ts modifies an existing index.
  */
 export interface PodIndex {
-  readonly counts: Counts;
+  readonly counts: PodCounts;
   /** Undefined where the pod is missing. */
   readonly members: (Member | undefined)[];
   /** The revision of each pod that is not terminating. */
   readonly revisions: (string | undefined)[];
   /** For each member, the `claimsState` at which it was last found to need no action. */
   readonly idleWith: (string | undefined)[];
-  readonly condemned: Set<PodFacts>;
-  readonly awaitingMinReady: Set<PodFacts>;
+  readonly condemned: Set<PodSummary>;
+  readonly awaitingMinReady: Set<PodSummary>;
   /** Two pods have the same ordinal, such as web-1 and web-01. */
   hasDuplicateOrdinal: boolean;
 }
@@ -83,7 +83,7 @@ function newIndex(snapshot: Snapshot): PodIndex {
     awaitingMinReady: new Set(),
     hasDuplicateOrdinal: false,
   };
-  addPods(index, snapshot.pods.map(factsOf), snapshot);
+  addPods(index, snapshot.pods.map(podSummaryOf), snapshot);
   return index;
 }
 
@@ -93,7 +93,7 @@ function updatedIndex(
   { nowMs, index: before }: Known,
   { left, entered }: ListChanges<Pod>,
 ): PodIndex {
-  const gone = left.map(factsOf);
+  const gone = left.map(podSummaryOf);
   const availability = availabilityIn(snapshot);
   const nowAvailable = [...before.awaitingMinReady].filter(
     (facts) => isAvailableSince(facts, availability) && !gone.includes(facts),
@@ -109,11 +109,11 @@ function updatedIndex(
     hasDuplicateOrdinal: false,
   };
   removePods(index, [...gone, ...nowAvailable], { ...snapshot, nowMs });
-  addPods(index, [...entered.map(factsOf), ...nowAvailable], snapshot);
+  addPods(index, [...entered.map(podSummaryOf), ...nowAvailable], snapshot);
   return index;
 }
 
-function addPods(index: PodIndex, pods: readonly PodFacts[], snapshot: Snapshot): void {
+function addPods(index: PodIndex, pods: readonly PodSummary[], snapshot: Snapshot): void {
   const { indexOf } = desiredOrdinals(snapshot.set);
   const specKey = specKeyOf(snapshot.set);
   const availability = availabilityIn(snapshot);
@@ -139,7 +139,7 @@ function addPods(index: PodIndex, pods: readonly PodFacts[], snapshot: Snapshot)
  * Removes pods from the index. `snapshot` must have the time of the previous index, because the
  * pods were counted at that time.
  */
-function removePods(index: PodIndex, pods: readonly PodFacts[], snapshot: Snapshot): void {
+function removePods(index: PodIndex, pods: readonly PodSummary[], snapshot: Snapshot): void {
   const { indexOf } = desiredOrdinals(snapshot.set);
   const specKey = specKeyOf(snapshot.set);
   const availability = availabilityIn(snapshot);
@@ -163,8 +163,8 @@ function availabilityIn({ set, nowMs }: Snapshot) {
 
 /** SS-541 … SS-548: counts the pods' current state, regardless of planned actions. */
 function count(
-  counts: Counts,
-  facts: PodFacts,
+  counts: PodCounts,
+  facts: PodSummary,
   { revision, isAvailable, change }: { revision: string; isAvailable: boolean; change: 1 | -1 },
 ): void {
   if (!facts.isCreated) return;

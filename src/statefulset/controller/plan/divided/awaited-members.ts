@@ -32,7 +32,7 @@ export function awaitedOrdinals(
 }
 
 /** Reports the awaited members in the status of one cluster. */
-export function awaitedIn(
+export function awaitedMembersInCluster(
   observation: ClusterObservation,
   division: ClusterAssignment | undefined,
   context: string,

@@ -9,8 +9,8 @@ import { clusterFaults } from '../../../../core/api/ordinal/cluster-validation.t
 import { buildSet, NOW_MS } from '../testing/set-builder.ts';
 import { awaitedOrdinals } from './awaited-members.ts';
 import { minAvailableByCluster } from './floors.ts';
-import { dueFences, roleOf } from './role.ts';
-import type { ClusterObservation, Unreachable } from './observation.ts';
+import { clustersToFence, roleOf } from './role.ts';
+import type { ClusterObservation, UnreachableCluster } from './observation.ts';
 
 function setOf(spec: Partial<AnySetSpec>, division?: ClusterAssignment): AnySet {
   const set = buildSet({ replicas: 5 });
@@ -64,12 +64,12 @@ test('OS-709: the PDBs of all clusters together protect the quorum, and allow no
   }
 });
 
-const LOST: Unreachable = { cause: 'Lost', message: '', forMs: 60_000 };
+const LOST: UnreachableCluster = { cause: 'Lost', message: '', forMs: 60_000 };
 
 function observationOf(
   self: string,
   set: AnySet,
-  silent: Record<string, Unreachable>,
+  silent: Record<string, UnreachableCluster>,
 ): ClusterObservation {
   const near = (set.spec?.clusters ?? []).filter(({ context }) => !silent[context]);
   const own = { set, pods: [], claims: [], budget: undefined };
@@ -83,7 +83,7 @@ const divisionOf = (...ranges: string[]): ClusterAssignment => {
   return { home: 'a', epoch: 1, since: '', serial: 1, clusters };
 };
 
-test.each<[string[], string, Record<string, Unreachable>, string[]]>([
+test.each<[string[], string, Record<string, UnreachableCluster>, string[]]>([
   [['0-2', '3-4'], 'a', { b: LOST }, ['b']],
   [['0-2', '3-4'], 'b', { a: LOST }, []],
   [['0-1', '2-4'], 'a', { b: LOST }, []],
@@ -103,13 +103,13 @@ test.each<[string[], string, Record<string, Unreachable>, string[]]>([
       { clusters: division.clusters, hooks: { fence: { command: ['f'] } } },
       division,
     );
-    expect(dueFences(observationOf(self, set, silent), division)).toEqual(fenced);
+    expect(clustersToFence(observationOf(self, set, silent), division)).toEqual(fenced);
   },
 );
 
 test('OS-706: a copy of the set becomes the home only when every other cluster is reachable or fenced', () => {
   const division = divisionOf('0-1', '2-3', '4');
-  const roleWith = (fenced: string, silent: Record<string, Unreachable>) => {
+  const roleWith = (fenced: string, silent: Record<string, UnreachableCluster>) => {
     const clusters = division.clusters.map((one) => ({
       ...one,
       fenced: fenced.includes(one.context),

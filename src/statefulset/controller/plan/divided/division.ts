@@ -20,7 +20,7 @@ import { startedMembersOf } from '../membership/started-members.ts';
 import { isMarkedFenced } from './fence-marks.ts';
 import {
   contextsOf,
-  entryOf,
+  clusterSpecOf,
   isGated,
   membersIn,
   clusterShareOf,
@@ -35,7 +35,7 @@ export function compareHomes(a: ClusterAssignment, b: ClusterAssignment): number
   return a.epoch - b.epoch || order(a.since, b.since) || order(b.home, a.home);
 }
 
-export function isNewer(a: ClusterAssignment, b: ClusterAssignment | undefined): boolean {
+export function isNewerAssignment(a: ClusterAssignment, b: ClusterAssignment | undefined): boolean {
   return !b || (compareHomes(a, b) || a.serial - b.serial) > 0;
 }
 
@@ -63,7 +63,7 @@ export function destinationOf(set: AnySet, division: ClusterAssignment, ordinal:
   if (asked === undefined) return division.home;
   if (!isFenced(division, asked) && !isMarkedFenced(set, asked)) return asked;
   const holder = clusterByOrdinal(division).get(ordinal);
-  const stays = holder !== undefined && !isFenced(division, holder) && entryOf(set, holder);
+  const stays = holder !== undefined && !isFenced(division, holder) && clusterSpecOf(set, holder);
   return stays ? holder : division.home;
 }
 
@@ -102,7 +102,7 @@ function fenceOf({ set, fencedByHook }: ClusterObservation, { context, fencedBy 
 
 /** True if the set lets a fenced cluster have members again. */
 export function liftsFence(set: AnySet, { context, fencedBy }: ClusterShare): boolean {
-  const entry = entryOf(set, context);
+  const entry = clusterSpecOf(set, context);
   return !isMarkedFenced(set, context) && (fencedBy !== 'Hook' || !entry || entry.fenced === false);
 }
 
@@ -163,7 +163,7 @@ export function isClusterUnused(
   { home }: ClusterAssignment,
   share: ClusterShare,
 ): boolean {
-  return share.context !== home && share.ordinals === '' && !entryOf(set, share.context);
+  return share.context !== home && share.ordinals === '' && !clusterSpecOf(set, share.context);
 }
 
 /**

@@ -21,7 +21,7 @@ import { isMarkedFenced } from './fence-marks.ts';
 import { type ClusterObservation, membersIn } from './observation.ts';
 
 /** The condition that says why the names of members in other clusters do not resolve here. */
-export const NAMES_MISSING = 'MemberNamesMissing';
+export const MEMBER_NAMES_MISSING_CONDITION = 'MemberNamesMissing';
 
 /** The slices of a set are found by these labels. Kubernetes ignores those of other managers. */
 export const sliceLabelsOf = (set: AnySet) => ({

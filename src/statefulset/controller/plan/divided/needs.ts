@@ -20,14 +20,17 @@ import { buildPod } from '../new-pod.ts';
  */
 const COPIED_FROM = 'apps.ordinal.dev/copied-from';
 
-export interface Need {
+export interface MemberDependency {
   readonly resource: ResourceDefinition;
   readonly name: string;
 }
 
 /** The dependencies of all members, because any cluster may have to run them. */
-export function needsOf(set: AnySet, revisions: readonly ControllerRevision[]): Need[] {
-  const needs = new Map<string, Need>();
+export function memberDependenciesOf(
+  set: AnySet,
+  revisions: readonly ControllerRevision[],
+): MemberDependency[] {
+  const needs = new Map<string, MemberDependency>();
   const add = (resource: ResourceDefinition, name = '') => {
     if (name !== '') needs.set(`${resource.kind}/${name}`, { resource, name });
   };
@@ -62,7 +65,7 @@ function contentOf(object: Fields): object | undefined {
 }
 
 /** The copy to write in the cluster of `owner`, or undefined if no write is needed. */
-export function copyOf(
+export function dependencyCopyToWrite(
   original: KubernetesObject,
   { there, owner, home }: { there: KubernetesObject | undefined; owner: AnySet; home: string },
 ): KubernetesObject | undefined {

@@ -23,7 +23,7 @@ export interface ObservedObjects {
   readonly budgets?: readonly PodDisruptionBudget[];
 }
 
-export interface Unreachable {
+export interface UnreachableCluster {
   /**
    * `Refuses`: the cluster responds but denies access. Only a `Lost` cluster is fenced by a hook.
    */
@@ -39,7 +39,7 @@ export interface ClusterObservation {
   readonly set: AnySet;
   /** The reachable clusters by name, including the local one. */
   readonly seen: ReadonlyMap<string, ObservedObjects>;
-  readonly silent: ReadonlyMap<string, Unreachable>;
+  readonly silent: ReadonlyMap<string, UnreachableCluster>;
   /** Clusters for which the hook `fence` has succeeded since they last answered. */
   readonly fencedByHook: ReadonlySet<string>;
   readonly nowMs: number;
@@ -51,7 +51,7 @@ export function contextsOf({ spec }: AnySet, division: ClusterAssignment | undef
   return [...new Set(all.map(({ context }) => context))];
 }
 
-export const entryOf = ({ spec }: AnySet, name: string) =>
+export const clusterSpecOf = ({ spec }: AnySet, name: string) =>
   spec?.clusters?.find(({ context }) => context === name);
 
 export const clusterShareOf = (division: ClusterAssignment | undefined, name: string) =>
@@ -93,7 +93,7 @@ export function reportOnAllBudgets(observation: ClusterObservation): BudgetRepor
   return { reason: 'ProtectsLess', message };
 }
 
-export const withOrdinal = (pods: readonly Pod[], ordinal: number) =>
+export const podsWithOrdinal = (pods: readonly Pod[], ordinal: number) =>
   pods.filter((pod) => ordinalOf(pod) === ordinal);
 
 /**

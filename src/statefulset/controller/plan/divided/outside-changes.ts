@@ -12,7 +12,7 @@ import {
   ORDINAL_GROUP,
 } from '../../../../core/api/ordinal/any-set.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
-import { annotatedFences, FENCED, isMarkedFenced } from './fence-marks.ts';
+import { annotatedFences, FENCED_CLUSTERS_ANNOTATION, isMarkedFenced } from './fence-marks.ts';
 import type { ClusterObservation } from './observation.ts';
 
 export const CHANGED_OUTSIDE_HOME = 'ChangedOutsideHome';
@@ -51,7 +51,7 @@ const agree = (copy: AnySet, source: AnySet) =>
 /** The copy with the spec and the fences of `source`. A new copy has no generation yet. */
 export function updatedCopy(copy: AnySet, source: AnySet, hasChange = isEdited(copy)): AnySet {
   const {
-    [FENCED]: _fenced,
+    [FENCED_CLUSTERS_ANNOTATION]: _fenced,
     [CHANGE_DISCARDED]: mark,
     ...others
   } = copy.metadata.annotations ?? {};
@@ -62,7 +62,7 @@ export function updatedCopy(copy: AnySet, source: AnySet, hasChange = isEdited(c
     ...others,
     [LAST_COPIED]: versionOf(generation + (jsonEqual(copy.spec, source.spec) ? 0 : 1), source),
     [HOME_VERSION]: identityOf(source),
-    ...(fenced && { [FENCED]: fenced }),
+    ...(fenced && { [FENCED_CLUSTERS_ANNOTATION]: fenced }),
     ...(isDiscarded && { [CHANGE_DISCARDED]: 'true' }),
   };
   return { ...copy, metadata: { ...copy.metadata, annotations }, spec: source.spec };

@@ -10,7 +10,7 @@ import { buildPod } from '../new-pod.ts';
 import { allowsEviction } from '../membership/other-budgets.ts';
 import { desiredOrdinals } from '../ordinals.ts';
 import { plan } from '../plan.ts';
-import type { Action, Plan, Snapshot, Task } from '../snapshot.ts';
+import type { Action, Plan, Snapshot, MemberTask } from '../snapshot.ts';
 import { awaitedOrdinals } from './awaited-members.ts';
 import {
   compareHomes,
@@ -26,10 +26,10 @@ import {
   otherBudgetsIn,
   PLACEMENT_GATE,
   type ClusterObservation,
-  withOrdinal,
+  podsWithOrdinal,
 } from './observation.ts';
 
-export interface Placement {
+export interface MemberPlacementInput {
   readonly observation: ClusterObservation;
   readonly division: ClusterAssignment;
   /**
@@ -52,14 +52,14 @@ export interface MembersPlan {
 const MOVES = 'moves to another cluster';
 
 export function planMembers(
-  placement: Placement,
+  placement: MemberPlacementInput,
   given: Omit<Snapshot, 'pods' | 'claim'>,
 ): MembersPlan {
   const snapshot = unionOf(placement, given);
   const decided = planWithQuorum(snapshot);
   const { floors, isSafe } = budgetsOf(placement, snapshot, decided);
   const awaited = awaitedOrdinals(placement.observation, placement.division);
-  const isAllowed = ({ ordinal, actions }: Task) =>
+  const isAllowed = ({ ordinal, actions }: MemberTask) =>
     !awaited.includes(ordinal) &&
     answeringHolder(placement, ordinal) !== undefined &&
     (isSafe || !actions.some(takesDown)) &&
@@ -78,7 +78,7 @@ export function planMembers(
 }
 
 function answeringHolder(
-  { observation, division }: Placement,
+  { observation, division }: MemberPlacementInput,
   ordinal: number,
 ): string | undefined {
   const holder = clusterByOrdinal(division).get(ordinal);
@@ -91,17 +91,20 @@ function answeringHolder(
  * True if all clusters agree on the cluster that the ordinal belongs to, and no other cluster is
  * seen to run a pod for it.
  */
-function mayStart({ observation, division, agreed }: Placement, ordinal: number): boolean {
+function mayStart(
+  { observation, division, agreed }: MemberPlacementInput,
+  ordinal: number,
+): boolean {
   const holder = clusterByOrdinal(division).get(ordinal);
   if (!agreed || compareHomes(agreed, division) !== 0) return false;
   if (clusterByOrdinal(agreed).get(ordinal) !== holder) return false;
   return [...observation.seen].every(
-    ([context, { pods }]) => context === holder || withOrdinal(pods, ordinal).every(isGated),
+    ([context, { pods }]) => context === holder || podsWithOrdinal(pods, ordinal).every(isGated),
   );
 }
 
 /** The pods that are in the cluster to which their ordinal is assigned. */
-function heldPods(placement: Placement): Pod[] {
+function heldPods(placement: MemberPlacementInput): Pod[] {
   const { observation } = placement;
   return [...observation.seen.keys()].flatMap((context) =>
     membersIn(observation, context).filter(
@@ -126,7 +129,10 @@ export function strayPodsIn(
   return membersIn(observation, context).filter(isStray);
 }
 
-function unionOf(placement: Placement, given: Omit<Snapshot, 'pods' | 'claim'>): Snapshot {
+function unionOf(
+  placement: MemberPlacementInput,
+  given: Omit<Snapshot, 'pods' | 'claim'>,
+): Snapshot {
   const { observation, division } = placement;
   const { set, revisions } = given;
   const { indexOf, isMember } = desiredOrdinals(set);
@@ -152,7 +158,7 @@ function unionOf(placement: Placement, given: Omit<Snapshot, 'pods' | 'claim'>):
 }
 
 /** Remote PVCs name the set's copy as their owner, while the planner expects the set itself. */
-export function claimsAsOwnedBySet(placement: Placement): PersistentVolumeClaim[] {
+export function claimsAsOwnedBySet(placement: MemberPlacementInput): PersistentVolumeClaim[] {
   const { set, seen } = placement.observation;
   return [...seen].flatMap(([context, { set: copy, claims }]) =>
     claims
@@ -174,7 +180,7 @@ function withOverrideMark(pod: Pod, mark: string | undefined): Pod {
   return { ...pod, metadata: { ...pod.metadata, annotations } };
 }
 
-function asSent(placement: Placement, action: Action): Action {
+function asSent(placement: MemberPlacementInput, action: Action): Action {
   if (
     action.type === 'update-pod' &&
     action.pod.metadata.annotations?.[OVERRIDE_ANNOTATION] === MOVES
@@ -218,7 +224,11 @@ const takesDown = (action: Action) =>
  * Computes the PDBs to write. If any PDB has to be raised, only the raises are written and `isSafe`
  * is false, so no PDB is lowered and no member is taken down until then.
  */
-function budgetsOf(placement: Placement, snapshot: Snapshot, { minAvailable, stages }: Plan) {
+function budgetsOf(
+  placement: MemberPlacementInput,
+  snapshot: Snapshot,
+  { minAvailable, stages }: Plan,
+) {
   const { observation, division } = placement;
   const contexts = [...observation.seen].flatMap(([context, { set }]) => (set ? [context] : []));
   if (minAvailable === undefined) {

@@ -17,12 +17,12 @@ import { formatTime } from '../../../../core/base/pure/time.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
 import { claimNames } from '../claims.ts';
 import { ordinalOf, revisionOf } from '../identity.ts';
-import { awaitedIn } from './awaited-members.ts';
+import { awaitedMembersInCluster } from './awaited-members.ts';
 import { clusterByOrdinal } from './division.ts';
 import { isMarkedFenced } from './fence-marks.ts';
 import {
   contextsOf,
-  entryOf,
+  clusterSpecOf,
   membersIn,
   clusterShareOf,
   type ClusterObservation,
@@ -51,7 +51,7 @@ export function linkFaults({ self, set, seen, silent }: ClusterObservation): str
     if (!isUnknown || isMarkedFenced(set, context) || context === self) return [];
     return [`${path}: there is no link to ${JSON.stringify(context)}: see ordinal link`];
   });
-  if (faults.length > 0 || !set.spec?.clusters || entryOf(set, self)) return faults;
+  if (faults.length > 0 || !set.spec?.clusters || clusterSpecOf(set, self)) return faults;
   return [`spec.clusters: this cluster, ${self}, must be one of them; it needs no ordinals`];
 }
 
@@ -65,7 +65,7 @@ export function readyMembers(observation: ClusterObservation): number {
  * Adds the state of each cluster and its summary condition to the status. `troubles` has the errors
  * by cluster.
  */
-export function withReport(
+export function withClusterReports(
   status: AnySetStatus,
   observation: ClusterObservation,
   troubles: ReadonlyMap<string, string> = new Map(),
@@ -103,7 +103,7 @@ function reportOf(
   const ready = members.filter(isUp);
   const updated = ready.filter((pod) => revisionOf(pod) === status.updateRevision);
   const text = (pods: readonly Pod[]) => formatOrdinals(pods.map(ordinalOf));
-  const awaited = awaitedIn(observation, status.division, context);
+  const awaited = awaitedMembersInCluster(observation, status.division, context);
   const message =
     trouble ??
     awaited ??

@@ -6,13 +6,13 @@ import {
   compareHomes,
   clusterByOrdinal,
   isFenced,
-  isNewer,
+  isNewerAssignment,
   unfencedUnreachableClusters,
 } from './division.ts';
 import { isMarkedFenced } from './fence-marks.ts';
-import { entryOf, type ClusterObservation } from './observation.ts';
+import { clusterSpecOf, type ClusterObservation } from './observation.ts';
 
-export type Role =
+export type MultiClusterRole =
   /**
    * Another cluster has a newer division. If `withSpec` is set, that division comes from a later
    * home cluster, so the spec must be taken over as well.
@@ -29,13 +29,14 @@ export type Role =
   /** There is no home yet. */
   | { readonly type: 'wait' };
 
-export function roleOf(observation: ClusterObservation): Role {
+export function roleOf(observation: ClusterObservation): MultiClusterRole {
   const { self, set, seen } = observation;
   const own = set.status?.division;
   let newest: { from: string; division: ClusterAssignment } | undefined;
   for (const [from, { set: other }] of seen) {
     const division = other?.status?.division;
-    if (division && isNewer(division, newest?.division ?? own)) newest = { from, division };
+    if (division && isNewerAssignment(division, newest?.division ?? own))
+      newest = { from, division };
   }
   if (newest) {
     const isLater = !own || compareHomes(newest.division, own) > 0;
@@ -51,7 +52,7 @@ export function roleOf(observation: ClusterObservation): Role {
  * The role of this cluster before any division exists. The first home is the first cluster in
  * `spec.clusters` to which the manifest was applied.
  */
-function firstRole(observation: ClusterObservation): Role {
+function firstRole(observation: ClusterObservation): MultiClusterRole {
   const { self, set, seen, nowMs } = observation;
   const division = { home: self, epoch: 1, since: formatTime(nowMs), serial: 0, clusters: [] };
   const first = set.spec?.clusters?.find(
@@ -72,7 +73,7 @@ function takenOver(
 ): ClusterAssignment | undefined {
   const { self, set, fencedByHook, nowMs } = observation;
   const isOff = (context: string) => isMarkedFenced(set, context) || fencedByHook.has(context);
-  if (!isOff(division.home) || isOff(self) || !entryOf(set, self)) return undefined;
+  if (!isOff(division.home) || isOff(self) || !clusterSpecOf(set, self)) return undefined;
   const clusters = division.clusters.map(({ fencedBy, ...share }) => {
     const by = fencedByHook.has(share.context) ? 'Hook' : fencedBy;
     return share.context === self || !by ? share : { ...share, fencedBy: by };
@@ -89,7 +90,10 @@ const FENCE_AFTER_SECONDS = 60;
  * the hook: the side with the majority of members, or with exactly half of them and the home
  * cluster.
  */
-export function dueFences(observation: ClusterObservation, division: ClusterAssignment): string[] {
+export function clustersToFence(
+  observation: ClusterObservation,
+  division: ClusterAssignment,
+): string[] {
   const { self, set, seen, silent, fencedByHook } = observation;
   const hook = set.spec?.hooks?.fence;
   if (!hook || isFenced(division, self)) return [];

@@ -5,7 +5,7 @@ import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import { guardFaults, withGuard } from './fence.ts';
 import { fencedSecondsOf, guardIn } from './guard-container.ts';
-import { decide, members, texts } from '../testing/rules-test-kit.ts';
+import { planForPods, members, plannedActionTexts } from '../testing/rules-test-kit.ts';
 import {
   buildMember,
   buildSet,
@@ -44,7 +44,7 @@ it('OS-601: the guard container starts first, and all other containers mount its
 it('OS-601: members are replaced when fencing is switched on or changed', () => {
   const set = buildFenced();
   const pods = members(set, ['ready', 'ready', 'ready']);
-  expect(texts(set, pods, { options })).toEqual(['delete web-2 (update)']);
+  expect(plannedActionTexts(set, pods, { options })).toEqual(['delete web-2 (update)']);
 });
 
 it('OS-601: fencing is refused if no guard image is configured', () => {
@@ -61,13 +61,13 @@ it('OS-603: an overdue terminating pod of a fenced set is checked for release, b
     pod.metadata.deletionTimestamp = formatTime(NOW_MS + inMs);
     return [pod];
   };
-  expect(texts(fenced, ending(fenced, 0), { options })).toEqual(['release web-0']);
-  const early = decide(fenced, ending(fenced, 7000), { options });
+  expect(plannedActionTexts(fenced, ending(fenced, 0), { options })).toEqual(['release web-0']);
+  const early = planForPods(fenced, ending(fenced, 7000), { options });
   expect([early.stages, early.dueAtMs]).toEqual([[], NOW_MS + 7000]);
   const plain: AnySet = buildFenced({ fencing: undefined });
-  expect(texts(plain, ending(plain, 0))).toEqual([]);
+  expect(plannedActionTexts(plain, ending(plain, 0))).toEqual([]);
   // It is from before `fencing` was set, so nothing stops it.
-  expect(texts(fenced, ending(plain, 0), { options })).toEqual([]);
+  expect(plannedActionTexts(fenced, ending(plain, 0), { options })).toEqual([]);
 });
 
 describe('OS-606: the user of the guard', () => {

@@ -8,7 +8,7 @@ import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
 import { addGuard, fencedSecondsOf } from './guard-container.ts';
 import { ordinalOf } from '../identity.ts';
-import type { EngineOptions, Plan, Snapshot, Stage } from '../snapshot.ts';
+import type { EngineOptions, Plan, Snapshot, PlanStage } from '../snapshot.ts';
 
 /**
  * The default Lease duration. It is longer than a restart of the API server takes, but it is also
@@ -49,7 +49,7 @@ export function releaseOverdue({ set, pods, nowMs }: Snapshot, decided: Plan): P
     }));
   const laterMs = going.map(endMs).filter((ms) => ms > nowMs);
   const dueAtMs = Math.min(decided.dueAtMs ?? Infinity, ...laterMs);
-  const stage: Stage = { step: 'overdue', order: 'serial', tasks };
+  const stage: PlanStage = { step: 'overdue', order: 'serial', tasks };
   return {
     ...decided,
     stages: tasks.length > 0 ? [stage, ...decided.stages] : decided.stages,

@@ -15,7 +15,7 @@ export const FENCE_FOLDER = '/run/ordinal-fence';
  * A subPath of the fence volume that the other containers mount. While its parent is not a
  * directory, the mount fails and they cannot start.
  */
-export const GATE = 'gate/open';
+export const FENCE_GATE_SUBPATH = 'gate/open';
 const FENCE_VOLUME = 'ordinal-fence';
 
 /**
@@ -39,7 +39,12 @@ const TOKEN_VOLUME: Volume = {
 const TOKEN_FOLDER = '/var/run/secrets/kubernetes.io/serviceaccount';
 
 export function addGuard(spec: PodSpec, program: GuardProgram, leaseSeconds: number): PodSpec {
-  const gate = { name: FENCE_VOLUME, mountPath: FENCE_FOLDER, subPath: GATE, readOnly: true };
+  const gate = {
+    name: FENCE_VOLUME,
+    mountPath: FENCE_FOLDER,
+    subPath: FENCE_GATE_SUBPATH,
+    readOnly: true,
+  };
   const behindGate = (container: Container): Container => ({
     ...container,
     volumeMounts: [...(container.volumeMounts ?? []), gate],
@@ -117,7 +122,9 @@ export function fencedSecondsOf(pod: Pod): number | undefined {
   const guard = guardIn(pod);
   if (!spec || !guard) return undefined;
   const isBehindGate = ({ volumeMounts = [] }: Container) =>
-    volumeMounts.some(({ name, subPath }) => name === FENCE_VOLUME && subPath === GATE);
+    volumeMounts.some(
+      ({ name, subPath }) => name === FENCE_VOLUME && subPath === FENCE_GATE_SUBPATH,
+    );
   const fenced = [...(spec.initContainers ?? []), ...spec.containers].filter(isBehindGate);
   const user = userOf(spec, guard);
   if (user !== 0 && user !== commonUser(spec, fenced)) return undefined;

@@ -13,8 +13,8 @@ import { isBuiltBySet } from '../membership/hook-target.ts';
 import { isLeaving, runHook } from '../membership/hooks.ts';
 import { budgetsOn, otherBudgets } from '../membership/other-budgets.ts';
 import { isInUpdateRange } from '../rollout/reach.ts';
-import type { Snapshot, Stage } from '../snapshot.ts';
-import { leads } from './leader-record.ts';
+import type { Snapshot, PlanStage } from '../snapshot.ts';
+import { isLeaderPod } from './leader-record.ts';
 
 /**
  * The minimum time between two hand-overs by the same pod. The hook chooses the new leader, so two
@@ -40,7 +40,7 @@ export const isCordoned = (node: Node | undefined) =>
   ) === true;
 
 export interface Drain {
-  readonly stage: Stage;
+  readonly stage: PlanStage;
   readonly protectedLeader?: string;
   /** When a leader that has recently handed over may be asked to do so again. */
   readonly dueAtMs?: number;
@@ -55,7 +55,7 @@ const NOTHING: Drain = { stage: { step: 'hand-over', order: 'serial', tasks: [] 
 export function planDrain(
   snapshot: Snapshot,
   found: FoundMembers,
-  stages: readonly Stage[],
+  stages: readonly PlanStage[],
 ): Drain {
   const { set, isCordoned, nowMs } = snapshot;
   const hook = set.spec?.hooks?.handOver;
@@ -63,7 +63,7 @@ export function planDrain(
   const working = found.members.flatMap(({ pod, ordinal, isDeleting }) =>
     pod && !isDeleting && isRunningReady(pod) && !isLeaving(set, pod) ? [{ pod, ordinal }] : [],
   );
-  const leader = working.find(({ pod }) => leads(set, pod));
+  const leader = working.find(({ pod }) => isLeaderPod(set, pod));
   if (!leader || !isBuiltBySet(snapshot, leader.pod)) return NOTHING;
   const { pod, ordinal } = leader;
   // Without a member to take over, waiting would block the drain forever.

@@ -19,7 +19,7 @@ export function leaderRecord(
   { before, nowMs }: { before: LeaderRecord | undefined; nowMs: number },
 ): LeaderRecord | undefined {
   if (!set.spec?.leader) return undefined;
-  const leaders = pods.filter((pod) => leads(set, pod));
+  const leaders = pods.filter((pod) => isLeaderPod(set, pod));
   const ready = leaders.filter((pod) => isRunningReady(pod) && !isTerminating(pod));
   const rivals = ready.length > 1 && {
     rivals: ready.map(nameOf).toSorted().join(', '),
@@ -39,7 +39,7 @@ export function rivalLeadersDueMs(record: LeaderRecord | undefined): number | un
 }
 
 /** True for the pod that has the labels of the leader. */
-export function leads({ spec }: AnySet, { metadata }: Pod): boolean {
+export function isLeaderPod({ spec }: AnySet, { metadata }: Pod): boolean {
   const selector = spec?.leader && parsedSelector(spec.leader.selector);
   return selector !== undefined && matches(selector, metadata.labels);
 }

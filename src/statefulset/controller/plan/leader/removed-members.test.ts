@@ -9,7 +9,7 @@ import {
   claimsIn,
   claimTemplate,
   createdPods,
-  decide,
+  planForPods,
   ownerPod,
   storedClaim,
 } from '../testing/rules-test-kit.ts';
@@ -42,12 +42,16 @@ const leading = (pod: Pod) =>
 const CLAIMS = [0, 3, 5].map((ordinal) => storedClaim(`data-web-${ordinal}`));
 
 function led(set: AnySet, pods: Pod[], claims = CLAIMS) {
-  return decide(set, pods, { claim: claimsIn(claims), leader: { name: 'web-0' } });
+  return planForPods(set, pods, { claim: claimsIn(claims), leader: { name: 'web-0' } });
 }
 
 function leaderless(set: AnySet, pods: Pod[], { forMs = 30_000, claims = CLAIMS } = {}) {
   const leader = { name: 'web-3', lostTime: '2026-01-01T00:00:00Z' };
-  return decide(set, pods, { claim: claimsIn(claims), leader, lostLeader: { ...leader, forMs } });
+  return planForPods(set, pods, {
+    claim: claimsIn(claims),
+    leader,
+    lostLeader: { ...leader, forMs },
+  });
 }
 
 describe('OS-321: the PVCs of a member that is removed', () => {

@@ -17,7 +17,7 @@ import {
   retentionPolicy,
 } from '../retention.ts';
 import { isSurgeMember, withSurge } from '../rollout/surge.ts';
-import type { Plan, Snapshot, Stage, Task } from '../snapshot.ts';
+import type { Plan, Snapshot, PlanStage, MemberTask } from '../snapshot.ts';
 import type { LeaderRecord } from './leader-record.ts';
 import { electionLeftMs, hasWorkingLeader, needsTakeOver } from './take-over.ts';
 
@@ -74,7 +74,7 @@ export function ordinalsNeededForLeader(snapshot: Snapshot): number[] {
  * the member's PVCs, so that the garbage collector deletes them and no new pod uses them in the
  * meantime (SS-258).
  */
-function releaseOf(snapshot: Snapshot, member: RemovedMember): Task | undefined {
+function releaseOf(snapshot: Snapshot, member: RemovedMember): MemberTask | undefined {
   const { set } = snapshot;
   const { name, uid, deleteClaims } = member;
   if (!deleteClaims || uid === undefined || retentionPolicy(set).whenScaled !== 'Delete') {
@@ -93,7 +93,7 @@ function releaseOf(snapshot: Snapshot, member: RemovedMember): Task | undefined 
 }
 
 /** Plans the deletion of removed members' PVCs, but only once another member has their data. */
-export function planReleasedClaims(snapshot: Snapshot): Task[] {
+export function planReleasedClaims(snapshot: Snapshot): MemberTask[] {
   const gone = vanished(snapshot);
   if (gone.length === 0 || !isDataElsewhere(snapshot)) return [];
   return gone.flatMap((member) => releaseOf(snapshot, member) ?? []);
@@ -114,7 +114,7 @@ export function withRemovedMembers(asked: Snapshot, decided: Plan): Plan {
 function removedMembers(
   asked: Snapshot,
   surged: AnySet,
-  stages: readonly Stage[],
+  stages: readonly PlanStage[],
 ): RemovedMember[] {
   const { set, pods } = asked;
   const isWanted = (ordinal: number) => desiredOrdinals(set).indexOf(ordinal) >= 0;

@@ -14,7 +14,7 @@ import { desiredOrdinals } from '../ordinals.ts';
 import type { Snapshot, Wait } from '../snapshot.ts';
 import { GATES } from '../waits/gates.ts';
 import { podObject, targetOf } from '../waits/waits.ts';
-import { leads } from './leader-record.ts';
+import { isLeaderPod } from './leader-record.ts';
 
 /** How long a set that has lost its leader gets to elect a new one. */
 const ELECTION_MS = 30_000;
@@ -39,7 +39,7 @@ export function takeOverWait(
     const waitsFor = targetOf(gate, podObject(name));
     return { object: podObject(nameOf(pod)), gate, waitsFor, sinceMs: undefined };
   };
-  const isLeader = leads(set, pod);
+  const isLeader = isLeaderPod(set, pod);
   if (isLeader && !hasCandidate(snapshot, members, pod)) {
     const [resting] = parseRanges(set.spec?.ordinals?.offline);
     return wait('HeirMissing', members[0]?.podName ?? podNameOf(set, resting?.first ?? 0));
@@ -48,7 +48,7 @@ export function takeOverWait(
   // An unready follower may be removed, unless it was the leader a moment ago.
   if (isLeader === isRunningReady(pod) && lost !== nameOf(pod)) return undefined;
   if (hasWorkingLeader(snapshot)) return undefined;
-  const broken = pods.find((one) => leads(set, one))?.metadata.name ?? lost;
+  const broken = pods.find((one) => isLeaderPod(set, one))?.metadata.name ?? lost;
   return broken === undefined ? undefined : wait('LeaderBroken', broken);
 }
 
@@ -63,7 +63,7 @@ export function mayHoldOnlyCopy(snapshot: Snapshot, members: readonly Member[], 
 }
 
 export const hasWorkingLeader = ({ set, pods }: Snapshot) =>
-  pods.some((pod) => leads(set, pod) && isUp(pod));
+  pods.some((pod) => isLeaderPod(set, pod) && isUp(pod));
 
 /**
  * Whether another member can take over from the leader `pod`. If the leader's pod will be

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
 import { buildPod } from '../new-pod.ts';
 import { buildRevision } from '../revisions.ts';
-import { actionsOf, buildOrdinalSet, decide } from '../testing/rules-test-kit.ts';
+import { actionsOf, buildOrdinalSet, planForPods } from '../testing/rules-test-kit.ts';
 
 const templateOf = (...names: string[]) => ({
   metadata: { labels: { app: 'web' } },
@@ -29,7 +29,7 @@ function containerOfHook(spec: Partial<AnySetSpec>, injected: string[] = []) {
   const conditions = [{ type: 'Ready', status: 'True' }];
   const pod = { ...built, spec: { containers }, status: { phase: 'Running', conditions } };
   const revisions = { current, update, collisionCount: 0, known: [current, update] };
-  const [action] = actionsOf(decide(set, [pod], { revisions }));
+  const [action] = actionsOf(planForPods(set, [pod], { revisions }));
   return action?.type === 'run-hook' ? action.call.hook.container : undefined;
 }
 

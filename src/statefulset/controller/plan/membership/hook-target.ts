@@ -26,7 +26,11 @@ export function isBuiltBySet({ set, revisions }: Source, pod: Pod): boolean {
  * Fills in the hook's default container, which is the first one in the template. The order in the
  * pod is ignored, because admission or an override may have put a sidecar first.
  */
-export function withContainer({ set, revisions }: Source, pod: Pod, hook: SetHook): SetHook {
+export function withDefaultHookContainer(
+  { set, revisions }: Source,
+  pod: Pod,
+  hook: SetHook,
+): SetHook {
   if (hook.container !== undefined) return hook;
   const built = revisions?.known?.find((revision) => nameOf(revision) === revisionOf(pod));
   const template = built ? templateAtRevision(set, built) : (set.spec?.template ?? {});

@@ -6,17 +6,17 @@ import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { isFutureTime, parseTime } from '../../../../core/base/pure/time.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { ordinalOf } from '../identity.ts';
-import { leads } from '../leader/leader-record.ts';
+import { isLeaderPod } from '../leader/leader-record.ts';
 import { desiredOrdinals } from '../ordinals.ts';
-import type { Action, HookCall, Snapshot, Stage } from '../snapshot.ts';
-import { isBuiltBySet, withContainer } from './hook-target.ts';
+import type { Action, HookCall, Snapshot, PlanStage } from '../snapshot.ts';
+import { isBuiltBySet, withDefaultHookContainer } from './hook-target.ts';
 import { skipsLeave } from './skip-leave.ts';
 
 /**
  * The annotation on a pod whose `leave` hook has started. The hook is retried until it succeeds or
  * is cancelled.
  */
-export const LEAVING = 'apps.ordinal.dev/leaving';
+export const LEAVING_ANNOTATION = 'apps.ordinal.dev/leaving';
 /** On a leaving pod: when the hook failed, and what it reported. */
 export const LEAVE_FAILED = 'apps.ordinal.dev/leave-failed';
 /** Set by the user on a leaving pod, to keep the member and its data (OS-308). */
@@ -28,7 +28,7 @@ export const HOOK_DONE_AT = 'apps.ordinal.dev/hook-done-at';
 const HAND_OVER = 'hand-over ';
 
 export function isLeaving(set: AnySet, { metadata }: Pod): boolean {
-  return set.kind === 'OrdinalSet' && metadata.annotations?.[LEAVING] !== undefined;
+  return set.kind === 'OrdinalSet' && metadata.annotations?.[LEAVING_ANNOTATION] !== undefined;
 }
 
 /** True if the member's `leave` hook has succeeded, so that only its pod and PVCs remain. */
@@ -59,7 +59,7 @@ export function isLeaveCancelled(set: AnySet, pod: Pod): boolean {
  */
 function stayCall({ spec }: AnySet): HookCall {
   const join = spec?.hooks?.join;
-  const cleared = { [LEAVING]: null, [LEAVE_FAILED]: null, [CANCEL_LEAVE]: null };
+  const cleared = { [LEAVING_ANNOTATION]: null, [LEAVE_FAILED]: null, [CANCEL_LEAVE]: null };
   const done = { ...cleared, [HOOK_DONE]: join ? 'join' : null };
   return { hook: join ?? { command: [] }, mark: 'stay', done };
 }
@@ -89,7 +89,7 @@ export function deletionOrHookAction(snapshot: Snapshot, pod: Pod, why: Why): Ac
 }
 
 export function runHook(snapshot: Snapshot, pod: Pod, call: HookCall): Action {
-  const hook = withContainer(snapshot, pod, call.hook);
+  const hook = withDefaultHookContainer(snapshot, pod, call.hook);
   const refusal = 'hooks run only in pods that were built from a revision of the set';
   return {
     type: 'run-hook',
@@ -100,7 +100,7 @@ export function runHook(snapshot: Snapshot, pod: Pod, call: HookCall): Action {
 
 /** True for a leader that is not deleted before its hook `handOver` has succeeded. */
 export function awaitsHandOver(snapshot: Snapshot, pod: Pod): boolean {
-  if (!leads(snapshot.set, pod)) return false;
+  if (!isLeaderPod(snapshot.set, pod)) return false;
   const next = deletionOrHookAction(snapshot, pod, 'condemned');
   return next.type === 'run-hook' && next.call.mark.startsWith(HAND_OVER);
 }
@@ -114,7 +114,7 @@ function callsBefore({ set }: Snapshot, pod: Pod, why: Why): HookCall[] {
   const isForGood = hasBegun || (why === 'condemned' && !isMember(ordinalOf(pod)));
   // A hand-over needs another member to take over.
   const others = why === 'update' ? count - 1 : count;
-  const isHeard = others > 0 && leads(set, pod) && isRunningReady(pod);
+  const isHeard = others > 0 && isLeaderPod(set, pod) && isRunningReady(pod);
   const calls: HookCall[] = [];
   // A member that was elected while it was already leaving must hand over too.
   if (handOver && isHeard) {
@@ -142,9 +142,9 @@ function isDone(
  * Clears the hand-over mark of a pod whose deletion is delayed, because it may be elected again and
  * need another hand-over. `stages` is the rest of the plan.
  */
-export function forgetHandOvers({ set, pods }: Snapshot, stages: readonly Stage[]): Stage {
+export function forgetHandOvers({ set, pods }: Snapshot, stages: readonly PlanStage[]): PlanStage {
   const hasHandedOver = (pod: Pod) =>
-    pod.metadata.annotations?.[HOOK_DONE]?.startsWith(HAND_OVER) && !leads(set, pod);
+    pod.metadata.annotations?.[HOOK_DONE]?.startsWith(HAND_OVER) && !isLeaderPod(set, pod);
   const isLeftAlone = (pod: Pod) =>
     !isTerminating(pod) &&
     !stages.some(({ tasks }) => tasks.some(({ ordinal }) => ordinal === ordinalOf(pod)));

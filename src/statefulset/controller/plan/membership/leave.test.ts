@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
-import { CANCEL_LEAVE, HOOK_DONE, LEAVE_FAILED, LEAVING } from './hooks.ts';
+import { CANCEL_LEAVE, HOOK_DONE, LEAVE_FAILED, LEAVING_ANNOTATION } from './hooks.ts';
 import { withReadiness } from '../rollout/conditions.ts';
 import {
   buildOrdinalSet,
@@ -10,7 +10,7 @@ import {
   claimsIn,
   claimTemplate,
   createdPods,
-  decide,
+  planForPods,
   ownerPod,
   storedClaim,
 } from '../testing/rules-test-kit.ts';
@@ -24,7 +24,10 @@ import {
 
 const hooks = { leave: { command: ['leave'] }, join: { command: ['join'] } };
 const CLAIMS = [0, 1, 2].map((ordinal) => storedClaim(`data-web-${ordinal}`));
-const BEGUN = { [LEAVING]: 'true', [LEAVE_FAILED]: '2026-01-01T00:00:00Z exit code 1: no room' };
+const BEGUN = {
+  [LEAVING_ANNOTATION]: 'true',
+  [LEAVE_FAILED]: '2026-01-01T00:00:00Z exit code 1: no room',
+};
 
 function setOf(spec: Partial<AnySetSpec> = {}, leavingMembers?: string): AnySet {
   const set = buildOrdinalSet({
@@ -50,7 +53,7 @@ function marked(
 function planOf(set: AnySet, last?: Pod, claims: readonly PersistentVolumeClaim[] = CLAIMS) {
   const pods = [buildMember(set, 0), buildMember(set, 1), ...(last ? [last] : [])];
   const { revisions } = buildSnapshot(set, pods);
-  return decide(set, pods, {
+  return planForPods(set, pods, {
     claim: claimsIn(claims),
     revisions: { ...revisions, current: revisions.update },
   });
@@ -68,7 +71,10 @@ describe('OS-307: whenScaled: Delete', () => {
 
   it('gives the PVC to the pod after the leave hook, also if the member is wanted again', () => {
     for (const one of [set, setOf()]) {
-      const decided = planOf(one, marked(one, { [LEAVING]: 'true', [HOOK_DONE]: 'leave' }));
+      const decided = planOf(
+        one,
+        marked(one, { [LEAVING_ANNOTATION]: 'true', [HOOK_DONE]: 'leave' }),
+      );
       expect(actionTexts(decided)).toEqual(['update-claims web-2', 'delete web-2 (condemned)']);
       expect(claimOwners(decided)).toEqual({ 'data-web-2': ['Pod web-2'] });
       expect(decided.status.leavingMembers).toBeUndefined();
@@ -108,16 +114,18 @@ describe('OS-308: a member that is wanted again', () => {
   it('comes back as leaving when its pod is lost, and does not join', () => {
     const recorded = setOf({}, '2');
     const decided = planOf(recorded);
-    expect(createdPods(decided)[0]?.metadata.annotations).toMatchObject({ [LEAVING]: 'true' });
+    expect(createdPods(decided)[0]?.metadata.annotations).toMatchObject({
+      [LEAVING_ANNOTATION]: 'true',
+    });
     expect(decided.status.leavingMembers).toBe('2');
-    expect(actionTexts(planOf(recorded, marked(set, { [LEAVING]: 'true' }, 'pending')))).toEqual(
-      [],
-    );
+    expect(
+      actionTexts(planOf(recorded, marked(set, { [LEAVING_ANNOTATION]: 'true' }, 'pending'))),
+    ).toEqual([]);
   });
 
   it('is a new member when its PVC is gone too', () => {
     const decided = planOf(setOf({}, '2'), undefined, CLAIMS.slice(0, 2));
-    expect(createdPods(decided)[0]?.metadata.annotations?.[LEAVING]).toBeUndefined();
+    expect(createdPods(decided)[0]?.metadata.annotations?.[LEAVING_ANNOTATION]).toBeUndefined();
     expect(decided.status.leavingMembers).toBeUndefined();
   });
 
@@ -143,7 +151,7 @@ describe('OS-308: a member that is wanted again', () => {
 
   it('does not keep a lost member with a higher ordinal from coming back', () => {
     const pods = [buildMember(set, 0), marked(set, BEGUN, 'ready', 1)];
-    expect(actionTexts(decide(set, pods, { claim: claimsIn(CLAIMS) }))).toEqual([
+    expect(actionTexts(planForPods(set, pods, { claim: claimsIn(CLAIMS) }))).toEqual([
       'hook leave in web-1',
       'create web-2',
     ]);

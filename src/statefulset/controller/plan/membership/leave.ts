@@ -17,13 +17,13 @@ import {
   hasLeft,
   isLeaving,
   LEAVE_FAILED,
-  LEAVING,
+  LEAVING_ANNOTATION,
 } from './hooks.ts';
 import { ordinalOf } from '../identity.ts';
 import { migrationClaimName } from '../volumes/migration.ts';
 import { desiredOrdinals } from '../ordinals.ts';
 import { retentionPolicy } from '../retention.ts';
-import type { Snapshot, Stage } from '../snapshot.ts';
+import type { Snapshot, PlanStage } from '../snapshot.ts';
 
 /** The ordinals in `status.leavingMembers` that have no pod but still have a PVC. */
 export function leavingWithoutPod({ set, pods, claim }: Snapshot): number[] {
@@ -41,7 +41,7 @@ export function leavingWithoutPod({ set, pods, claim }: Snapshot): number[] {
 /** The new pod of a member, marked if that member has yet to finish leaving. */
 export function withLeavingMark(snapshot: Snapshot, pod: Pod): Pod {
   if (!leavingWithoutPod(snapshot).includes(ordinalOf(pod))) return pod;
-  const annotations = { ...pod.metadata.annotations, [LEAVING]: 'true' };
+  const annotations = { ...pod.metadata.annotations, [LEAVING_ANNOTATION]: 'true' };
   return { ...pod, metadata: { ...pod.metadata, annotations } };
 }
 
@@ -55,10 +55,10 @@ export const leavingPods = ({ set, pods }: Snapshot): Pod[] =>
   mayHaveLeaving(set) ? pods.filter((pod) => isLeaving(set, pod)) : [];
 
 /** Adds `leavingMembers` to the status. The status is stored before `stages` are carried out. */
-export function withLeaving(
+export function withLeavingMembers(
   status: AnySetStatus,
   snapshot: Snapshot,
-  stages: readonly Stage[],
+  stages: readonly PlanStage[],
 ): AnySetStatus {
   if (!mayHaveLeaving(snapshot.set)) return status;
   const called = stages

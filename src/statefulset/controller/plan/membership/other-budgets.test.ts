@@ -5,7 +5,7 @@ import { BUDGET_SET_ANNOTATION, otherBudgets, reportOnBudgets } from './other-bu
 import {
   actionsOf,
   buildOrdinalSet,
-  decide,
+  planForPods,
   members,
   parallel,
 } from '../testing/rules-test-kit.ts';
@@ -29,7 +29,7 @@ function budgetOf(spec: object, status: object = {}, name = 'of-chart'): PodDisr
 /** How each old member is taken down. */
 function updates(budgets: PodDisruptionBudget[], states = READY): string[] {
   const pods = members(set, states, 'web-old');
-  return actionsOf(decide(set, pods, { budgets })).flatMap((action) =>
+  return actionsOf(planForPods(set, pods, { budgets })).flatMap((action) =>
     action.type === 'delete-pod' ? `${action.evicts ? 'evict' : 'delete'} ${action.name}` : [],
   );
 }
@@ -37,8 +37,8 @@ function updates(budgets: PodDisruptionBudget[], states = READY): string[] {
 it('OS-333: the set creates no PDB if another PDB selects its members, even before they exist', () => {
   const ofOthers = budgetOf({ selector: { matchLabels: { app: 'api' } } });
   for (const pods of [[], members(set, READY)]) {
-    expect(decide(set, pods, { budgets: [budgetOf({})] }).minAvailable).toBeUndefined();
-    expect(decide(set, pods, { budgets: [ofOthers] }).minAvailable).toBe(2);
+    expect(planForPods(set, pods, { budgets: [budgetOf({})] }).minAvailable).toBeUndefined();
+    expect(planForPods(set, pods, { budgets: [ofOthers] }).minAvailable).toBe(2);
   }
 });
 

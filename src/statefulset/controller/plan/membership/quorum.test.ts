@@ -2,9 +2,15 @@
 import { describe, expect, it } from 'vitest';
 import type { Pod, PodDisruptionBudget } from '../../../../core/api/generated/types.ts';
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
-import { HOOK_DONE, LEAVING } from './hooks.ts';
+import { HOOK_DONE, LEAVING_ANNOTATION } from './hooks.ts';
 import { selectorMatchesAll } from '../cache/pod-facts.ts';
-import { actionsOf, decide, members, parallel, texts } from '../testing/rules-test-kit.ts';
+import {
+  actionsOf,
+  planForPods,
+  members,
+  parallel,
+  plannedActionTexts,
+} from '../testing/rules-test-kit.ts';
 import { actionTexts, buildMember, buildSet, NOW_MS, waitTexts } from '../testing/set-builder.ts';
 
 const buildOrdinalSet = (spec: Partial<AnySetSpec>): AnySet => {
@@ -30,10 +36,10 @@ const budgetOf = (minAvailable: number, currentHealthy: number): PodDisruptionBu
 
 /** What is done and what the budget asks for, first without one, then with that one. */
 function inTurn(set: AnySet, pods: readonly Pod[]) {
-  const before = decide(set, pods);
+  const before = planForPods(set, pods);
   const asked = before.minAvailable ?? NaN;
   const healthy = pods.filter(({ status }) => status?.conditions?.[0]?.status === 'True').length;
-  const after = decide(set, pods, { budget: budgetOf(asked, healthy) });
+  const after = planForPods(set, pods, { budget: budgetOf(asked, healthy) });
   expect(after.minAvailable).toBe(asked);
   return { before: actionTexts(before), asked, after: actionTexts(after) };
 }
@@ -52,16 +58,16 @@ describe('OS-310: the PDB of an idle set', () => {
   ])('minAvailable %s gives these PDB values for 1 to 5 members: %j', (minAvailable, wanted) => {
     const found = wanted.map((_, index) => {
       const set = buildOrdinalSet({ minAvailable, replicas: index + 1 });
-      return decide(set, same(set, index + 1)).minAvailable;
+      return planForPods(set, same(set, index + 1)).minAvailable;
     });
     expect(found).toEqual(wanted);
   });
 
   it('offline members count as members; a set without minAvailable has no PDB', () => {
     const rest = buildOrdinalSet({ replicas: 5, ordinals: { offline: [4] } });
-    expect(decide(rest, same(rest, 4)).minAvailable).toBe(3);
+    expect(planForPods(rest, same(rest, 4)).minAvailable).toBe(3);
     const none = buildOrdinalSet({ minAvailable: undefined });
-    expect(decide(none, same(none, 3))).not.toHaveProperty('minAvailable');
+    expect(planForPods(none, same(none, 3))).not.toHaveProperty('minAvailable');
   });
 });
 
@@ -70,7 +76,7 @@ describe('OS-311: a ready member is evicted, and only when enough others are rea
     const set = buildOrdinalSet({});
     const pods = members(set, ['ready', 'ready', 'ready'], 'web-old');
     expect(inTurn(set, pods)).toEqual({ before: [], asked: 2, after: ['evict web-2 (update)'] });
-    expect(waitTexts(decide(set, pods))[0]).toBe(
+    expect(waitTexts(planForPods(set, pods))[0]).toBe(
       'Pod/web-2 QuorumNeeded: PodDisruptionBudget/web status.currentHealthy = at least 3',
     );
   });
@@ -87,7 +93,7 @@ describe('OS-311: a ready member is evicted, and only when enough others are rea
   it('an unready member is deleted without waiting for the PDB', () => {
     const set = buildOrdinalSet({});
     const pods = members(set, ['ready', 'unready', 'ready'], 'web-old');
-    expect(actionTexts(decide(set, pods))).toEqual(['delete web-1 (update)']);
+    expect(actionTexts(planForPods(set, pods))).toEqual(['delete web-1 (update)']);
   });
 
   it("no member is evicted while the PDB's status is stale", () => {
@@ -95,7 +101,7 @@ describe('OS-311: a ready member is evicted, and only when enough others are rea
     const pods = members(set, ['ready', 'ready', 'ready'], 'web-old');
     const budget = budgetOf(2, 3);
     const unseen = { ...budget, metadata: { ...budget.metadata, generation: 5 } };
-    expect(actionsOf(decide(set, pods, { budget: unseen }))).toEqual([]);
+    expect(actionsOf(planForPods(set, pods, { budget: unseen }))).toEqual([]);
   });
 
   it('a set of two members is updated one at a time', () => {
@@ -118,7 +124,7 @@ describe('OS-323: an update that the quorum can never allow', () => {
     const pods = members(set, ['ready', 'ready', 'ready'], 'web-old');
     const left = pods.filter((_, ordinal) => !('ordinals' in spec) || ordinal !== 1);
     expect(inTurn(set, left).after).toEqual([]);
-    const decided = decide(set, left, { nowMs: NOW_MS + 60_000 });
+    const decided = planForPods(set, left, { nowMs: NOW_MS + 60_000 });
     const { conditions, failedRevision } = decided.status;
     expect(failedRevision).toBeUndefined();
     expect(conditions).toMatchObject([
@@ -186,7 +192,7 @@ describe('OS-312: scaling down', () => {
       expect(inTurn(set, all).after).toEqual([goodbye('web-4')]);
       expect(inTurn(set, all.slice(0, 4)).after).toEqual([goodbye('web-3')]);
       const leaving = { ...(all[3] as Pod) };
-      leaving.metadata = { ...leaving.metadata, annotations: { [LEAVING]: 'true' } };
+      leaving.metadata = { ...leaving.metadata, annotations: { [LEAVING_ANNOTATION]: 'true' } };
       const on = inTurn(set, all.slice(0, 4).with(3, leaving));
       expect(on.after).toEqual([goodbye('web-3').replace('evict', 'delete')]);
       const two = members(set, ['ready', 'unready', 'unready', 'ready']);
@@ -217,7 +223,7 @@ describe('OS-312: scaling down', () => {
     const set = buildOrdinalSet({ ...parallel, replicas: 3 });
     const pods = members(set, ['ready', 'ready', 'ready', 'ready', 'terminating']);
     expect(inTurn(set, pods).after).toEqual([]);
-    const { waits, dueAtMs } = decide(set, pods);
+    const { waits, dueAtMs } = planForPods(set, pods);
     expect(waits.map(({ gate }) => gate).slice(0, 2)).toEqual([
       'PodTerminating',
       'HigherCondemned',
@@ -225,11 +231,11 @@ describe('OS-312: scaling down', () => {
     expect(dueAtMs).toBe(NOW_MS + 30_000);
     const budget = budgetOf(3, 4);
     const after = (ms: number) =>
-      actionTexts(decide(set, pods, { endingForMs: new Map([['uid-4', ms]]), budget }));
+      actionTexts(planForPods(set, pods, { endingForMs: new Map([['uid-4', ms]]), budget }));
     expect(after(29_999)).toEqual([]);
     expect(after(30_000)).toEqual(['evict web-3 (condemned)']);
     // The time of day says nothing.
-    expect(actionTexts(decide(set, pods, { nowMs: NOW_MS + 3_600_000, budget }))).toEqual([]);
+    expect(actionTexts(planForPods(set, pods, { nowMs: NOW_MS + 3_600_000, budget }))).toEqual([]);
   });
 
   it('OS-318: an unready lower member does not block the removal of higher ones', () => {
@@ -238,7 +244,7 @@ describe('OS-312: scaling down', () => {
     expect(inTurn(set, pods).after).toEqual(['evict web-4 (condemned)']);
     expect(inTurn(set, pods.slice(0, 4)).after).toEqual(['delete web-3 (condemned)']);
     const waiting = buildOrdinalSet({ replicas: 3, minAvailable: undefined });
-    expect(texts(waiting, pods)).toEqual([]);
+    expect(plannedActionTexts(waiting, pods)).toEqual([]);
   });
 
   it('OS-318: an unready higher member does not block a lower one from going offline', () => {
@@ -265,9 +271,9 @@ describe('OS-312: scaling down', () => {
       const [first, second, third] = pods;
       return [first, second, { ...third, metadata: { ...third.metadata, annotations } }];
     };
-    const leaving = decide(set, marked({ [LEAVING]: 'true' }));
+    const leaving = planForPods(set, marked({ [LEAVING_ANNOTATION]: 'true' }));
     expect([actionTexts(leaving), leaving.minAvailable]).toEqual([['hook leave in web-2'], 3]);
-    const left = decide(set, marked({ [LEAVING]: 'true', [HOOK_DONE]: 'leave' }));
+    const left = planForPods(set, marked({ [LEAVING_ANNOTATION]: 'true', [HOOK_DONE]: 'leave' }));
     expect([actionTexts(left), left.minAvailable]).toEqual([['delete web-2 (condemned)'], 2]);
   });
 });

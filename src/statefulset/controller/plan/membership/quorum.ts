@@ -7,13 +7,13 @@ import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { quorumSize } from '../../../../core/api/meta/share.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { isReady } from '../../../../core/workload/plan/pod-state.ts';
-import { factsOfAll, type PodFacts } from '../cache/pod-facts.ts';
+import { podSummariesOf, type PodSummary } from '../cache/pod-facts.ts';
 import type { FoundMembers } from '../find-members.ts';
 import { ordinalOf } from '../identity.ts';
 import type { Member } from '../member.ts';
 import { desiredOrdinals } from '../ordinals.ts';
 import { brokenFromMs } from '../rollout/pod-health.ts';
-import type { Action, Plan, Snapshot, Step, Task, Wait } from '../snapshot.ts';
+import type { Action, Plan, Snapshot, PlanContribution, MemberTask, Wait } from '../snapshot.ts';
 import { podObject, targetOf } from '../waits/waits.ts';
 import { deletionOrHookAction, hasLeft, isLeaving } from './hooks.ts';
 import { allowsEviction, otherBudgets, countNotBeingEvicted } from './other-budgets.ts';
@@ -41,7 +41,7 @@ export function noSpareMemberMessage(set: AnySet): string | undefined {
 /** A set's ready members and the number that it requires. */
 interface Quorum {
   /** The pods that a PDB counts as healthy. */
-  readonly ready: readonly PodFacts[];
+  readonly ready: readonly PodSummary[];
   /** The ready pods that are not leaving, by name. */
   readonly staying: ReadonlyMap<string, Pod>;
   /** The number of ready members required now. */
@@ -52,7 +52,7 @@ interface Quorum {
 
 function quorumOf(snapshot: Snapshot, outgoing: readonly Pod[]): Quorum {
   const { set, pods } = snapshot;
-  const ready = factsOfAll(pods).filter((one) => one.isReady && !one.isTerminating);
+  const ready = podSummariesOf(pods).filter((one) => one.isReady && !one.isTerminating);
   const staying = ready.filter(({ pod }) => !isLeaving(set, pod));
   // A leaving member may still be ready, but does not count towards the quorum.
   const leaving = ready.length - staying.length;
@@ -84,15 +84,15 @@ function quorumOf(snapshot: Snapshot, outgoing: readonly Pod[]): Quorum {
 export function keepQuorum(
   snapshot: Snapshot,
   { condemned, members }: FoundMembers,
-  steps: Step,
-): Step & Pick<Plan, 'minAvailable'> {
+  steps: PlanContribution,
+): PlanContribution & Pick<Plan, 'minAvailable'> {
   const { set } = snapshot;
   if (set.spec?.minAvailable === undefined) return steps;
   const { isMember } = desiredOrdinals(set);
   const outgoing = condemned.filter((pod) => !isMember(ordinalOf(pod)) && !hasLeft(pod));
   const { ready, staying, required, withoutNext } = quorumOf(snapshot, outgoing);
   const tasks = steps.stages.flatMap((stage) => stage.tasks);
-  const taken = ({ actions }: Task) => staying.get(takenPod(actions[0]));
+  const taken = ({ actions }: MemberTask) => staying.get(takenPod(actions[0]));
   const first = tasks.find(taken);
   const pod = first && taken(first);
   const others = otherBudgets(snapshot);
@@ -119,7 +119,7 @@ export function keepQuorum(
           others,
         ) > left;
   const evicts = others.length === 0 || allowsEviction(pod, others);
-  const goesOn = (task: Task) => (task === first ? isFree : taken(task) === undefined);
+  const goesOn = (task: MemberTask) => (task === first ? isFree : taken(task) === undefined);
   const waits = isFree
     ? []
     : [quorumWait(snapshot, pod, { healthy: minAvailable + (leaves ? 0 : 1), outgoing })];
@@ -154,10 +154,10 @@ function brokenAtMs(members: readonly Member[], nowMs: number): number {
   return Math.max(...since);
 }
 
-const isIn = (tasks: readonly Task[], pod: Pod) =>
+const isIn = (tasks: readonly MemberTask[], pod: Pod) =>
   tasks.some(({ ordinal }) => ordinal === ordinalOf(pod));
 
-const removalOf = (snapshot: Snapshot, pod: Pod): Task => ({
+const removalOf = (snapshot: Snapshot, pod: Pod): MemberTask => ({
   ordinal: ordinalOf(pod),
   actions: [deletionOrHookAction(snapshot, pod, 'condemned')],
 });
@@ -168,7 +168,7 @@ function takenPod(action: Action | undefined): string {
   return action?.type === 'delete-pod' ? action.name : '';
 }
 
-function evicting(task: Task): Task {
+function evicting(task: MemberTask): MemberTask {
   const actions = task.actions.map((action) =>
     action.type === 'delete-pod' ? { ...action, evicts: true } : action,
   );

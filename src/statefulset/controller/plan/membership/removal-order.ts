@@ -6,7 +6,7 @@ import { isTerminating, uidOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { ordinalOf } from '../identity.ts';
-import { leads } from '../leader/leader-record.ts';
+import { isLeaderPod } from '../leader/leader-record.ts';
 import { electionLeftMs, takeOverWait } from '../leader/take-over.ts';
 import type { Member } from '../member.ts';
 import { desiredOrdinals } from '../ordinals.ts';
@@ -26,7 +26,7 @@ function isDatabase({ kind, spec }: AnySet): boolean {
 /** Moves the leader to the end, and otherwise keeps the order. */
 export function leaderLast(set: AnySet, pods: readonly Pod[]): readonly Pod[] {
   if (!set.spec?.leader || pods.length < 2) return pods;
-  const isLeader = (pod: Pod) => leads(set, pod);
+  const isLeader = (pod: Pod) => isLeaderPod(set, pod);
   return [...pods.filter((pod) => !isLeader(pod)), ...pods.filter(isLeader)];
 }
 
@@ -48,7 +48,7 @@ export function removalOrder(snapshot: Snapshot, condemned: readonly Pod[]): Rem
   const onTheWay = condemned.find((pod) => isLeaving(set, pod) || leftMs(snapshot, pod) > 0);
   // Unready pods may be removed without waiting for their turn. An unready leader does wait,
   // because another member may be taking over from it.
-  const isCounted = (pod: Pod) => isRunningReady(pod) || leads(set, pod);
+  const isCounted = (pod: Pod) => isRunningReady(pod) || isLeaderPod(set, pod);
   const counted = staying.filter((pod) => isCounted(pod) && !isLeaving(set, pod));
   const later = onTheWay ? counted : counted.slice(1);
   return {

@@ -15,7 +15,14 @@ import { buildPod, matchesOverridesAndVolumes } from '../new-pod.ts';
 import { desiredOrdinals, isRemoved } from '../ordinals.ts';
 import { historyOf, revisionNamed } from '../rollout/history.ts';
 import { isBroken, isFlapping, problemOf } from '../rollout/pod-health.ts';
-import type { Action, Snapshot, Stage, Step, Task, Wait } from '../snapshot.ts';
+import type {
+  Action,
+  Snapshot,
+  PlanStage,
+  PlanContribution,
+  MemberTask,
+  Wait,
+} from '../snapshot.ts';
 import { waitForSelf, podObject } from '../waits/waits.ts';
 import { isLeaving } from './hooks.ts';
 import { leaveFailure, withLeavingMark } from './leave.ts';
@@ -82,13 +89,13 @@ export const leaveWait = (set: AnySet, ordinal: number): Wait => ({
 export function planRestartsToLeave(
   snapshot: Snapshot,
   members: readonly Member[],
-  planned: readonly Stage[],
-): Step {
-  const tasks: Task[] = [];
+  planned: readonly PlanStage[],
+): PlanContribution {
+  const tasks: MemberTask[] = [];
   const waits: Wait[] = [];
   for (const { ordinal, pod, obstacle } of pendingLeaves(snapshot)) {
     if (!pod || isTerminating(pod)) waits.push(leaveWait(snapshot.set, ordinal));
-    const isDeleted = (task: Task) =>
+    const isDeleted = (task: MemberTask) =>
       task.ordinal === ordinal && task.actions.some(({ type }) => type === 'delete-pod');
     if (obstacle !== undefined || planned.some((stage) => stage.tasks.some(isDeleted))) continue;
     const revision = workingRevision(snapshot, members);

@@ -19,14 +19,21 @@ import { formatTime } from '../../../../core/base/pure/time.ts';
 import { CHANGED_OUTSIDE_HOME } from '../divided/outside-changes.ts';
 import { rivalLeadersDueMs } from '../leader/leader-record.ts';
 import { podNameOf } from '../identity.ts';
-import { OTHER_BUDGET, type BudgetReport } from '../membership/other-budgets.ts';
+import { OTHER_BUDGET_CONDITION, type BudgetReport } from '../membership/other-budgets.ts';
 import { desiredOrdinals, isRemoved, listedOrdinals } from '../ordinals.ts';
 
 export const SYNC_FAILED = 'SyncFailed';
 
 export const UNKNOWN_FIELDS = 'UnknownFields';
 
-const SUMMARY = ['Ready', 'Reconciling', 'Stalled', SYNC_FAILED, UNKNOWN_FIELDS, OTHER_BUDGET];
+const SUMMARY = [
+  'Ready',
+  'Reconciling',
+  'Stalled',
+  SYNC_FAILED,
+  UNKNOWN_FIELDS,
+  OTHER_BUDGET_CONDITION,
+];
 
 /** Reasons of `Progressing` that do not resolve by themselves. */
 const STALLED = [
@@ -84,8 +91,12 @@ export function withReadiness(
   }
   if (budgets) {
     summary = budgets.report
-      ? setCondition(summary, { type: OTHER_BUDGET, status: 'True', ...budgets.report }, now)
-      : removeCondition(summary, OTHER_BUDGET);
+      ? setCondition(
+          summary,
+          { type: OTHER_BUDGET_CONDITION, status: 'True', ...budgets.report },
+          now,
+        )
+      : removeCondition(summary, OTHER_BUDGET_CONDITION);
   }
   const others = (status.conditions ?? []).filter(({ type }) => !SUMMARY.includes(type));
   return { ...status, conditions: [...others, ...summary] };

@@ -2,14 +2,14 @@
 import { describe, expect, it } from 'vitest';
 import type { AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
 import { revisionOf } from '../identity.ts';
-import { buildOrdinalSet, createdPods, decide } from '../testing/rules-test-kit.ts';
+import { buildOrdinalSet, createdPods, planForPods } from '../testing/rules-test-kit.ts';
 import {
   actionTexts,
   buildControllerRevision,
   buildMember,
-  NEW,
+  NEW_REVISION,
   NOW_MS,
-  OLD,
+  OLD_REVISION,
 } from '../testing/set-builder.ts';
 
 const ago = (seconds: number) => new Date(NOW_MS - seconds * 1000).toISOString();
@@ -26,7 +26,7 @@ const CONTAINERS = {
  */
 function lastActions(spec: Partial<AnySetSpec>, ...moments: string[]): string[] {
   let set = buildOrdinalSet({ podManagementPolicy: 'Parallel', ...spec });
-  const known = [OLD, NEW, buildControllerRevision('web-middle', 3)];
+  const known = [OLD_REVISION, NEW_REVISION, buildControllerRevision('web-middle', 3)];
   const plans = moments.map((moment) => {
     const pods = moment.split(', ').flatMap((words, ordinal) => {
       const [revision, state] = words.split(' ') as [string, keyof typeof CONTAINERS];
@@ -40,8 +40,8 @@ function lastActions(spec: Partial<AnySetSpec>, ...moments: string[]): string[] 
       const container = { name: 'c', image: '', imageID: '', ready, ...CONTAINERS[state] };
       return { ...pod, status: { ...pod.status, containerStatuses: [container] } };
     });
-    const decided = decide(set, pods, {
-      revisions: { current: OLD, update: NEW, known, collisionCount: 0 },
+    const decided = planForPods(set, pods, {
+      revisions: { current: OLD_REVISION, update: NEW_REVISION, known, collisionCount: 0 },
     });
     set = { ...set, status: decided.status };
     return decided;

@@ -3,7 +3,7 @@
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { internedNameOf } from '../cache/pod-facts.ts';
-import { RESIZING } from '../identity.ts';
+import { RESIZING_ANNOTATION } from '../identity.ts';
 import type { Member } from '../member.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { historyOf } from './history.ts';
@@ -35,7 +35,7 @@ export function hasFailedMember(snapshot: Snapshot, members: readonly Member[]):
   if (startingMembers(snapshot, members).length > 0) return false;
   return members.some(({ pod, ordinal, revisionName, unavailable, isDeleting }) => {
     if (!pod) return historyOf(snapshot).updated.has(ordinal);
-    if (pod.metadata.annotations?.[RESIZING] !== undefined) return true;
+    if (pod.metadata.annotations?.[RESIZING_ANNOTATION] !== undefined) return true;
     return revisionName === update && unavailable && !isDeleting && !isOnLostNode(pod);
   });
 }

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { AnyRollingUpdate, AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
 import { revisionOf } from '../identity.ts';
-import { createdPods, decide, members } from '../testing/rules-test-kit.ts';
+import { createdPods, planForPods, members } from '../testing/rules-test-kit.ts';
 import { actionTexts, buildSet, waitTexts } from '../testing/set-builder.ts';
 
 const GENERATION = 4;
@@ -38,7 +38,9 @@ const updated = { currentRevision: 'new', ...because('Complete') };
 
 /** What the set `b`, all of whose members are old, does beside `others`. */
 function turnOf(b: AnySet, ...others: AnySet[]) {
-  const decided = decide(b, members(b, ['ready', 'ready', 'ready'], 'web-old'), { group: others });
+  const decided = planForPods(b, members(b, ['ready', 'ready', 'ready'], 'web-old'), {
+    group: others,
+  });
   const [first = ''] = waitTexts(decided);
   const reason = decided.status.conditions?.[0]?.reason;
   return { does: actionTexts(decided), waits: first.replace(/^.*GroupTurn: /, ''), reason };
@@ -81,7 +83,7 @@ describe('OS-319: sets of one rollout group', () => {
   it('replace their own broken members while they wait, and the progress deadline applies to those', () => {
     const b = zone('b');
     const broken = members(b, ['ready', 'ready', 'unready'], 'web-old');
-    const decided = decide(b, broken, { group: [zone('a')] });
+    const decided = planForPods(b, broken, { group: [zone('a')] });
     expect(actionTexts(decided)).toEqual(['delete b-2 (update)']);
     expect(decided.status.conditions?.[0]?.reason).toBe('Updating');
   });
@@ -92,20 +94,20 @@ describe('OS-319: sets of one rollout group', () => {
     const b = zone('b');
     const pods = members(b, ['ready', 'ready', 'ready'], 'web-old');
     const broken = members(b, ['ready', 'ready', 'unready'], 'web-old');
-    const worked = { ...b, status: decide(b, pods, { group }).status };
+    const worked = { ...b, status: planForPods(b, pods, { group }).status };
 
     it('keep the revision of a member that has worked', () => {
-      expect(actionTexts(decide(worked, broken, { group }))).toEqual([]);
-      const recreated = createdPods(decide(worked, pods.slice(0, 2), { group }));
+      expect(actionTexts(planForPods(worked, broken, { group }))).toEqual([]);
+      const recreated = createdPods(planForPods(worked, pods.slice(0, 2), { group }));
       expect(recreated.map(revisionOf)).toEqual(['web-old']);
     });
 
     it('repair a member that has been broken all along', () => {
-      expect(actionTexts(decide(b, broken, { group }))).toEqual(['delete b-2 (update)']);
+      expect(actionTexts(planForPods(b, broken, { group }))).toEqual(['delete b-2 (update)']);
     });
 
     it('repair a member that had worked once the other set is available again', () => {
-      const decided = decide(worked, broken, { group: [zone('a', { rollout })] });
+      const decided = planForPods(worked, broken, { group: [zone('a', { rollout })] });
       expect(actionTexts(decided)).toEqual(['delete b-2 (update)']);
     });
   });

@@ -17,7 +17,7 @@ export interface PendingWork {
   readonly message: string;
 }
 
-export const REPLACING: PendingWork = {
+export const MEMBER_REPLACEMENT_WORK: PendingWork = {
   reason: 'Replacing',
   message: 'a member is being replaced with one that has empty volumes',
 };
@@ -34,7 +34,7 @@ export function pendingWork(
 ): PendingWork | undefined {
   const podBehind = (gate: GateName) =>
     waits.find((wait) => wait.gate === gate)?.object.replace('Pod/', 'pod ');
-  if (podBehind('MemberReplaced')) return REPLACING;
+  if (podBehind('MemberReplaced')) return MEMBER_REPLACEMENT_WORK;
   const held = podBehind('ReplacementHeld');
   if (held) {
     return { reason: 'Replacing', message: `the replacement of ${held} waits for other members` };

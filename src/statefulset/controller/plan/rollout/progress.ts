@@ -12,7 +12,7 @@ import { internedNameOf } from '../cache/pod-facts.ts';
 import type { Member } from '../member.ts';
 import { joinedMembers } from '../membership/join.ts';
 import { stillLeavingMessage } from '../membership/leave.ts';
-import { OTHER_BUDGET } from '../membership/other-budgets.ts';
+import { OTHER_BUDGET_CONDITION } from '../membership/other-budgets.ts';
 import { noSpareMemberMessage } from '../membership/quorum.ts';
 import { pendingLeaves, pendingLeaveMessage } from '../membership/restart-to-leave.ts';
 import { listedOrdinals } from '../ordinals.ts';
@@ -22,7 +22,7 @@ import { SYNC_FAILED, UNKNOWN_FIELDS } from './conditions.ts';
 import { hasFailedMember, isStarting } from './failed-revision.ts';
 import { problemOf } from './pod-health.ts';
 import { groupSetToWaitFor } from './group.ts';
-import { REPLACING, type PendingWork } from './pending-work.ts';
+import { MEMBER_REPLACEMENT_WORK, type PendingWork } from './pending-work.ts';
 import { isInUpdateRange } from './reach.ts';
 import { isResizable } from './resize.ts';
 import type { Verification } from './verify.ts';
@@ -96,7 +96,8 @@ export function reportProgress(
   // progress deadline applies.
   const before = isUpdated ? reasonForThisSpec(set) : undefined;
   if (isOver || before === 'Complete' || before === 'Replacing') {
-    const work = pending ?? (!isOver && before === 'Replacing' ? REPLACING : undefined);
+    const work =
+      pending ?? (!isOver && before === 'Replacing' ? MEMBER_REPLACEMENT_WORK : undefined);
     return reported(work?.reason ?? 'Complete', work?.message);
   }
   const left = members.filter(
@@ -236,7 +237,7 @@ export function newFailures(set: AnySet, status: AnySetStatus): AnySetCondition[
   return (status.conditions ?? []).filter(({ type, status: state, reason, message }) => {
     if (type === SYNC_FAILED) return !before(type);
     if (type === UNKNOWN_FIELDS) return message !== before(type)?.message;
-    if (type === OTHER_BUDGET)
+    if (type === OTHER_BUDGET_CONDITION)
       return reason !== 'ProtectsQuorum' && reason !== before(type)?.reason;
     if (type !== 'Progressing' || state !== 'False' || reason === SYNC_FAILED) return false;
     if (reason === 'InvalidSpec') return message !== before(type)?.message;

@@ -7,7 +7,7 @@ import type { FoundMembers } from '../find-members.ts';
 import { ordinalOf, revisionOf } from '../identity.ts';
 import { startedMembersOf } from '../membership/started-members.ts';
 import { desiredOrdinals } from '../ordinals.ts';
-import type { Snapshot, Stage, Task } from '../snapshot.ts';
+import type { Snapshot, PlanStage, MemberTask } from '../snapshot.ts';
 import { startingMembers } from './failed-revision.ts';
 import { historyOf, lastRevisionOf } from './history.ts';
 import { isBroken, isFlapping } from './pod-health.ts';
@@ -19,7 +19,7 @@ import { isUpdated } from './down-members.ts';
 export function rolloutRecord(
   snapshot: Snapshot,
   { members, condemned, downMembers }: FoundMembers,
-  stages: readonly Stage[],
+  stages: readonly PlanStage[],
 ): AnySetStatus['rollout'] {
   if (!downMembers) return undefined;
   const { set } = snapshot;
@@ -67,4 +67,4 @@ export function rolloutRecord(
   };
 }
 
-const changesPod = ({ actions }: Task) => actions.some(({ type }) => type !== 'run-hook');
+const changesPod = ({ actions }: MemberTask) => actions.some(({ type }) => type !== 'run-hook');

@@ -10,7 +10,7 @@ import { formatTime } from '../../../../core/base/pure/time.ts';
 import type { FoundMembers } from '../find-members.ts';
 import { ordinalOf, revisionOf } from '../identity.ts';
 import { desiredOrdinals } from '../ordinals.ts';
-import type { Plan, Snapshot, Task, Wait } from '../snapshot.ts';
+import type { Plan, Snapshot, MemberTask, Wait } from '../snapshot.ts';
 import { countStatus } from '../status.ts';
 import {
   waitForSelf,
@@ -45,7 +45,7 @@ export function planRecreate(snapshot: Snapshot, found: FoundMembers): Plan | un
   };
 }
 
-function deletion(pod: Pod): Task {
+function deletion(pod: Pod): MemberTask {
   const action = { type: 'delete-pod', name: nameOf(pod), uid: uidOf(pod), why: 'update' } as const;
   return { ordinal: ordinalOf(pod), actions: [action] };
 }

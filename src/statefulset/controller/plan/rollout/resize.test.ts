@@ -2,10 +2,10 @@
 import { describe, expect, it } from 'vitest';
 import type { Container, Pod } from '../../../../core/api/generated/types.ts';
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
-import { RESIZING } from '../identity.ts';
+import { RESIZING_ANNOTATION } from '../identity.ts';
 import { resizeRefusedAnnotation } from './resize.ts';
 import { buildRevision } from '../revisions.ts';
-import { actionsOf, decide } from '../testing/rules-test-kit.ts';
+import { actionsOf, planForPods } from '../testing/rules-test-kit.ts';
 import { actionTexts, buildMember, buildSet, waitTexts } from '../testing/set-builder.ts';
 import type { Plan } from '../snapshot.ts';
 
@@ -53,14 +53,14 @@ function decideOn(
     return ordinal === 2 ? change(whole) : whole;
   });
   const revisions = { current: old, update, known: [old, update], collisionCount: 0 };
-  return decide(set, pods, { revisions });
+  return planForPods(set, pods, { revisions });
 }
 
 const textsOn = (...parts: Parameters<typeof decideOn>) => actionTexts(decideOn(...parts));
 
 const marked = (pod: Pod, mark = 'web-new'): Pod => ({
   ...pod,
-  metadata: { ...pod.metadata, annotations: { [RESIZING]: mark } },
+  metadata: { ...pod.metadata, annotations: { [RESIZING_ANNOTATION]: mark } },
 });
 const given = (pod: Pod, resources: Resources, generation = 2): Pod => ({
   ...marked(pod),
@@ -120,7 +120,9 @@ describe('OS-316: while a member is being resized', () => {
     const revisions = { current: old, update: old, known: [old], collisionCount: 0 };
     const status = { ...pod.status, observedGeneration: 1 };
     const one = { ...set, spec: { ...(set.spec as AnySetSpec), replicas: 1 } };
-    expect(actionTexts(decide(one, [{ ...pod, status }], { revisions }))).toEqual(['resize web-0']);
+    expect(actionTexts(planForPods(one, [{ ...pod, status }], { revisions }))).toEqual([
+      'resize web-0',
+    ]);
   });
 });
 
@@ -177,7 +179,7 @@ it('OS-317: a member is replaced when the kubelet cannot apply its new resources
       ];
       return {
         ...pod,
-        metadata: { ...pod.metadata, annotations: { [RESIZING]: 'web-new' } },
+        metadata: { ...pod.metadata, annotations: { [RESIZING_ANNOTATION]: 'web-new' } },
         spec: { containers: [{ name: 'c', image: 'app', resources: GIVEN }] },
         status: { ...pod.status, conditions },
       };

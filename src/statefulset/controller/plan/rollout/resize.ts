@@ -4,7 +4,7 @@ import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { memberTemplate } from '../../../../core/api/ordinal/overrides.ts';
 import { needsMigration } from '../claims.ts';
-import { RESIZING, revisionOf } from '../identity.ts';
+import { RESIZING_ANNOTATION, revisionOf } from '../identity.ts';
 import type { Member } from '../member.ts';
 import { matchesOverridesAndVolumes } from '../new-pod.ts';
 import { templateAtRevision } from '../revisions.ts';
@@ -44,7 +44,7 @@ export function isResizable(snapshot: Snapshot, pod: Pod, ordinal: number): bool
 
 /** Whether the member's resize is already in progress. */
 export function isBeingResized(snapshot: Snapshot, { pod, ordinal }: Member): boolean {
-  if (pod?.metadata.annotations?.[RESIZING] === undefined) return false;
+  if (pod?.metadata.annotations?.[RESIZING_ANNOTATION] === undefined) return false;
   return isResizable(snapshot, pod, ordinal);
 }
 
@@ -55,7 +55,10 @@ function resizedPod(snapshot: Snapshot, pod: Pod, ordinal: number): Pod | undefi
   if (policy !== 'InPlaceIfPossible' || !matchesOverridesAndVolumes(set, pod, ordinal))
     return undefined;
   const { metadata, status } = pod;
-  if (metadata.annotations?.[RESIZING] === resizeRefusedAnnotation(nameOf(revisions.update)))
+  if (
+    metadata.annotations?.[RESIZING_ANNOTATION] ===
+    resizeRefusedAnnotation(nameOf(revisions.update))
+  )
     return undefined;
   // Completion can be detected only if the kubelet reports `observedGeneration`.
   if (status?.observedGeneration === undefined || needsMigration(snapshot, ordinal))

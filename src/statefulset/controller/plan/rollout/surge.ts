@@ -6,13 +6,13 @@ import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts
 import { parseRanges, type Range } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { isAvailableSince } from '../../../../core/workload/plan/pod-state.ts';
 import { memoizedPair } from '../cache/memoize.ts';
-import { factsOfAll, internedNameOf, specKeyOf } from '../cache/pod-facts.ts';
+import { podSummariesOf, internedNameOf, specKeyOf } from '../cache/pod-facts.ts';
 import { ordinalOf } from '../identity.ts';
 import { revisionIn } from '../member.ts';
 import { isLeaving } from '../membership/hooks.ts';
 import { noSpareMemberMessage } from '../membership/quorum.ts';
 import { desiredOrdinals, ordinalStart, ordinalsWithOffline } from '../ordinals.ts';
-import type { Action, Snapshot, Stage } from '../snapshot.ts';
+import type { Action, Snapshot, PlanStage } from '../snapshot.ts';
 import { maxUnavailableOf } from '../update.ts';
 import { groupSetToWaitFor } from './group.ts';
 import { isInUpdateRange } from './reach.ts';
@@ -58,7 +58,7 @@ const EXTRA = 'apps.ordinal.dev/extra';
 export const isSurgeMember = ({ metadata }: Pod) => metadata.annotations?.[EXTRA] !== undefined;
 
 /** Annotates the new pods that are beyond the replicas of `asked`. */
-export function markSurgeMembers(asked: AnySet, stages: readonly Stage[]): Stage[] {
+export function markSurgeMembers(asked: AnySet, stages: readonly PlanStage[]): PlanStage[] {
   const { indexOf } = desiredOrdinals(asked);
   const marked = (action: Action): Action => {
     if (action.type !== 'create-pod' || indexOf(ordinalOf(action.pod)) >= 0) return action;
@@ -89,7 +89,7 @@ function extraMembers(snapshot: Snapshot, most: number): number {
   const update = internedNameOf(revisions.update);
   const availability = { minReadySeconds: set.spec?.minReadySeconds ?? 0, nowMs };
   let [isBegun, isScaledDown, extra, done] = [false, true, 0, 0];
-  for (const facts of factsOfAll(pods)) {
+  for (const facts of podSummariesOf(pods)) {
     const { ordinal, pod } = facts;
     if (indexOf(ordinal) < 0) {
       const isStaying = !facts.isTerminating && !isLeaving(set, pod);
@@ -114,7 +114,7 @@ function extraMembers(snapshot: Snapshot, most: number): number {
  * Returns the snapshot with these ordinals added to the set, even if they are not adjacent to its
  * current ordinals.
  */
-export function withOrdinals(snapshot: Snapshot, ordinals: readonly number[]): Snapshot {
+export function withAddedOrdinals(snapshot: Snapshot, ordinals: readonly number[]): Snapshot {
   const { set } = snapshot;
   const added = ordinals.filter((ordinal) => desiredOrdinals(set).indexOf(ordinal) < 0);
   if (added.length === 0) return snapshot;

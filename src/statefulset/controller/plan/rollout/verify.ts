@@ -15,7 +15,7 @@ import { revisionOf } from '../identity.ts';
 import type { Member } from '../member.ts';
 import { runHook } from '../membership/hooks.ts';
 import { joinCall } from '../membership/join.ts';
-import type { Snapshot, Stage } from '../snapshot.ts';
+import type { Snapshot, PlanStage } from '../snapshot.ts';
 
 /**
  * The annotation on a pod that names the revision for which the hook succeeded. It names the
@@ -71,7 +71,7 @@ export function verifyFailureOf(pod: Pod): string | undefined {
   return `hooks.verify failed in ${nameOf(pod)}: ${failure.slice(prefixOf(pod).length)}`;
 }
 
-export function planVerify(snapshot: Snapshot, { due }: Verification): Stage {
+export function planVerify(snapshot: Snapshot, { due }: Verification): PlanStage {
   const hook = hookOf(snapshot);
   const tasks = due.flatMap(({ pod, ordinal }) => {
     if (!hook || !pod || joinCall(snapshot, pod)) return [];
@@ -91,7 +91,7 @@ export function planVerify(snapshot: Snapshot, { due }: Verification): Stage {
 export function withUnverifiedMembers(
   status: AnySetStatus,
   snapshot: Snapshot,
-  { pending, stages }: Pick<Verification, 'pending'> & { stages: readonly Stage[] },
+  { pending, stages }: Pick<Verification, 'pending'> & { stages: readonly PlanStage[] },
 ): AnySetStatus {
   if (!hookOf(snapshot)) return status;
   const taken = stages

@@ -18,14 +18,14 @@ import {
   claimTemplate,
   createdClaims,
   createdPods,
-  decide,
+  planForPods,
   members,
   ownerPod,
   ownerSet,
   OPTIONS_137,
   parallel,
   storedClaim,
-  texts,
+  plannedActionTexts,
   updatedPods,
 } from '../testing/rules-test-kit.ts';
 import { actionTexts, buildMember, buildSet } from '../testing/set-builder.ts';
@@ -75,7 +75,7 @@ describe('claims of a new pod', () => {
     const foreign = storedClaim('data-web-0', { labels: { other: 'x' } });
     foreign.spec = { accessModes: ['ReadOnlyMany'], storageClassName: 'slow' };
     foreign.status = { phase: 'Lost' };
-    const decided = decide(one, [], { claim: claimsIn([foreign]) });
+    const decided = planForPods(one, [], { claim: claimsIn([foreign]) });
     expect(createdPods(decided).map(nameOf)).toEqual(['web-0']);
     expect(createdClaims(decided)).toEqual([]);
     expect(claimOwners(decided)).toEqual({});
@@ -90,7 +90,7 @@ describe('claims of a new pod', () => {
     const names = claimNames(named('a-b', 'data'), 0);
     expect(names).toEqual(claimNames(named('b', 'data-a'), 0));
     const claim = claimsIn([storedClaim(names[0] ?? '')]);
-    expect(createdClaims(decide(named('b', 'data-a'), [], { claim }))).toEqual([]);
+    expect(createdClaims(planForPods(named('b', 'data-a'), [], { claim }))).toEqual([]);
   });
 });
 
@@ -98,7 +98,7 @@ describe('claims of a pod that exists', () => {
   const one = buildSetWithClaims({ replicas: 1 });
 
   it('SS-212, SS-309: missing PVCs of a pending pod are created', () => {
-    const decided = decide(one, members(one, ['pending']));
+    const decided = planForPods(one, members(one, ['pending']));
     expect(actionTexts(decided)).toEqual(['repair-claims web-0']);
     expect(createdClaims(decided)).toEqual(['data-web-0']);
   });
@@ -110,19 +110,19 @@ describe('claims of a pod that exists', () => {
       persistentVolumeClaimRetentionPolicy: policy,
     });
     const claim = claimsIn([storedClaim('data-web-0')]);
-    const decided = decide(deleting, members(deleting, ['pending']), { claim });
+    const decided = planForPods(deleting, members(deleting, ['pending']), { claim });
     expect(claimOwners(decided)).toEqual({ 'data-web-0': ['StatefulSet web'] });
   });
 
   it('SS-213: missing PVCs of a running pod are not created while its volumes match', () => {
-    expect(texts(one, members(one, ['ready']))).toEqual([]);
-    expect(texts(one, members(one, ['unready']))).toEqual([]);
+    expect(plannedActionTexts(one, members(one, ['ready']))).toEqual([]);
+    expect(plannedActionTexts(one, members(one, ['unready']))).toEqual([]);
   });
 
   it('SS-213, SS-215: a pod that lacks its PVC volumes is updated to have them, and its PVCs are created', () => {
     const pods = members(one, ['ready']);
     Object.assign(pods[0]?.spec ?? {}, { volumes: [{ name: 'tmp', emptyDir: {} }] });
-    const decided = decide(one, pods);
+    const decided = planForPods(one, pods);
     expect(createdClaims(decided)).toEqual(['data-web-0']);
     expect(updatedPods(decided)[0]?.spec?.volumes).toEqual([
       { name: 'data', persistentVolumeClaim: { claimName: 'data-web-0' } },
@@ -149,7 +149,7 @@ describe('claims of a pod that exists', () => {
     });
     const claim = claimsIn([0, 1, 2, 3].map((ordinal) => storedClaim(`data-web-${ordinal}`)));
     const pods = members(set, ['failed', 'ready', 'ready', 'failed'], 'web-old');
-    const deletions = actionsOf(decide(set, pods, { claim })).filter(({ type }) =>
+    const deletions = actionsOf(planForPods(set, pods, { claim })).filter(({ type }) =>
       type.startsWith('delete-'),
     );
     expect(deletions.map(({ type }) => type)).toEqual(deletions.map(() => 'delete-pod'));
@@ -172,7 +172,7 @@ describe('owners of claims', () => {
   it('SS-256: the PVCs of all condemned pods get their owners before the first pod is deleted', () => {
     const set = setWithPolicy('Delete', 'Retain');
     const claim = claimsIn([storedClaim('data-web-1'), storedClaim('data-web-2')]);
-    const decided = decide(set, members(set, ['ready', 'ready', 'ready']), { claim });
+    const decided = planForPods(set, members(set, ['ready', 'ready', 'ready']), { claim });
     expect(actionTexts(decided)).toEqual([
       'update-claims web-2',
       'update-claims web-1',
@@ -197,7 +197,9 @@ describe('owners of claims', () => {
         ownerReferences: [ownerPod('web-1', 'uid-1')],
       });
       const claim = claimsIn([settled, condemned]);
-      expect(claimOwners(decide(set, members(set, ['ready', state]), { claim }))).toEqual(owners);
+      expect(claimOwners(planForPods(set, members(set, ['ready', state]), { claim }))).toEqual(
+        owners,
+      );
     },
   );
 
@@ -206,9 +208,9 @@ describe('owners of claims', () => {
       storedClaim('data-web-0', { ownerReferences: [ownerPod('web-0', 'earlier')] }),
     ]);
     const ordered = setWithPolicy('Delete', 'Retain', { replicas: 2 });
-    expect(texts(ordered, [], { claim })).toEqual([]);
+    expect(plannedActionTexts(ordered, [], { claim })).toEqual([]);
     const burst = setWithPolicy('Delete', 'Retain', { ...parallel, replicas: 2 });
-    expect(texts(burst, [], { claim })).toEqual(['create web-1']);
+    expect(plannedActionTexts(burst, [], { claim })).toEqual(['create web-1']);
   });
 
   it('SS-258, SS-456: a pod that a stale PVC blocks is not deleted for an update', () => {
@@ -221,7 +223,7 @@ describe('owners of claims', () => {
     // Without a block both come back at the old revision (SS-422).
     set.status = { replicas: 0, currentReplicas: 2 };
     const expected = ['create web-1', 'delete web-1 (update)'];
-    expect(texts(set, [], { claim, options: OPTIONS_137 })).toEqual(expected);
+    expect(plannedActionTexts(set, [], { claim, options: OPTIONS_137 })).toEqual(expected);
   });
 
   it('SS-262: PVC owners are corrected at creation, and for pods up to the first unhealthy one', () => {
@@ -231,7 +233,7 @@ describe('owners of claims', () => {
     const ordered = setWithPolicy('Retain', 'Delete', spec);
     const states = ['ready', 'unready', 'ready'] as const;
     const updated = (set: StatefulSet) =>
-      Object.keys(claimOwners(decide(set, members(set, states), { claim })));
+      Object.keys(claimOwners(planForPods(set, members(set, states), { claim })));
     expect(updated(ordered)).toEqual(['data-web-0']);
     expect(updated(setWithPolicy('Retain', 'Delete', { ...parallel, ...spec }))).toEqual([
       'data-web-0',
@@ -245,7 +247,7 @@ describe('owners of claims', () => {
     const set = setWithPolicy('Delete', 'Delete');
     const settled = storedClaim('data-web-0', { ownerReferences: [ownerSet(set)] });
     const claim = claimsIn([settled, storedClaim('data-web-1')]);
-    expect(texts(set, members(set, ['ready']), { claim })).toEqual([]);
+    expect(plannedActionTexts(set, members(set, ['ready']), { claim })).toEqual([]);
   });
 
   it('SS-264: a PVC that an earlier pod of the same name owns counts as matching the policy', () => {
@@ -260,7 +262,7 @@ describe('owners of claims', () => {
     const earlier = { ...ownerSet(set), uid: 'earlier' };
     const ownerReferences = [earlier, ownerPod('web-0', 'uid-0')];
     const claim = claimsIn([storedClaim('data-web-0', { ownerReferences })]);
-    expect(texts(set, members(set, ['ready']), { claim })).toEqual([]);
+    expect(plannedActionTexts(set, members(set, ['ready']), { claim })).toEqual([]);
   });
 
   it('SS-267: a foreign owner that is not a controller causes no write', () => {
@@ -269,7 +271,7 @@ describe('owners of claims', () => {
     const claim = claimsIn([
       storedClaim('data-web-0', { ownerReferences: [friend, ownerSet(set)] }),
     ]);
-    expect(texts(set, members(set, ['ready']), { claim })).toEqual([]);
+    expect(plannedActionTexts(set, members(set, ['ready']), { claim })).toEqual([]);
   });
 
   it('SS-265: without a Delete policy other controllers do not matter', () => {
@@ -285,7 +287,9 @@ describe('owners of claims', () => {
     const set = setWithPolicy('Retain', 'Delete');
     const other = { ...ownerPod('x', 'x'), kind: 'Thing' };
     const shared = storedClaim('data-web-0', { ownerReferences: [other, ownerSet(set)] });
-    const [action] = actionsOf(decide(set, members(set, ['ready']), { claim: claimsIn([shared]) }));
+    const [action] = actionsOf(
+      planForPods(set, members(set, ['ready']), { claim: claimsIn([shared]) }),
+    );
     expect(action).toMatchObject({ claims: { conflicting: ['data-web-0'] } });
   });
 
@@ -334,7 +338,7 @@ describe('owners of claims', () => {
         storedClaim('data-web-0', { ownerReferences: [ownerSet(set)] }),
         storedClaim('data-web-1', { ownerReferences: [ownerPod('web-1', 'uid-1')] }),
       ]);
-      const decided = decide(set, members(set, ['ready', 'ready']), { claim });
+      const decided = planForPods(set, members(set, ['ready', 'ready']), { claim });
       expect(claimOwners(decided)).toEqual({ 'data-web-0': [], 'data-web-1': [] });
     },
   );
@@ -342,13 +346,13 @@ describe('owners of claims', () => {
   it("SS-271: without a retention policy, the set's owner reference is removed from a PVC", () => {
     const set = buildSetWithClaims({ replicas: 1 });
     const owned = storedClaim('data-web-0', { ownerReferences: [ownerSet(set)] });
-    const decided = decide(set, members(set, ['ready']), { claim: claimsIn([owned]) });
+    const decided = planForPods(set, members(set, ['ready']), { claim: claimsIn([owned]) });
     expect(claimOwners(decided)).toEqual({ 'data-web-0': [] });
   });
 
   it('SS-272, SS-314: claims that are not there are skipped', () => {
     const set = setWithPolicy('Delete', 'Delete');
-    const decided = decide(set, members(set, ['ready', 'ready']));
+    const decided = planForPods(set, members(set, ['ready', 'ready']));
     expect(actionTexts(decided)).toEqual(['delete web-1 (condemned)']);
   });
 
@@ -358,7 +362,7 @@ describe('owners of claims', () => {
       storedClaim('data-web-0', { ownerReferences: [ownerSet(set)] }),
       storedClaim('data-web-1', { ownerReferences: [ownerPod('web-1', 'uid-1')] }),
     ]);
-    const decided = decide(set, members(set, ['ready', 'ready']), { claim });
+    const decided = planForPods(set, members(set, ['ready', 'ready']), { claim });
     expect(claimOwners(decided)).toEqual({ 'data-web-0': [], 'data-web-1': [] });
   });
 });

@@ -7,12 +7,12 @@ import { buildPod } from '../new-pod.ts';
 import {
   buildSetWithClaims,
   createdPods,
-  decide,
+  planForPods,
   members,
   parallel,
   updatedPods,
 } from '../testing/rules-test-kit.ts';
-import { buildMember, buildSet, NEW, OLD } from '../testing/set-builder.ts';
+import { buildMember, buildSet, NEW_REVISION, OLD_REVISION } from '../testing/set-builder.ts';
 
 const POD_NAME = 'statefulset.kubernetes.io/pod-name';
 const POD_INDEX = 'apps.kubernetes.io/pod-index';
@@ -20,13 +20,13 @@ const POD_INDEX = 'apps.kubernetes.io/pod-index';
 /** A revision with this template, and the pod 0 built from it. */
 function podFrom(template: object, spec: Partial<StatefulSet['spec']> = {}) {
   const data = { spec: { template: { $patch: 'replace', ...template } } };
-  return buildPod(buildSet(spec), 0, { ...NEW, data });
+  return buildPod(buildSet(spec), 0, { ...NEW_REVISION, data });
 }
 
 describe('a new pod', () => {
   it('SS-101, SS-102, SS-103, SS-104: has the name, namespace and labels for its ordinal', () => {
     const set = buildSet({ ...parallel, replicas: 3, ordinals: { start: 9 } });
-    const created = createdPods(decide(set, [])).map(({ metadata }) => metadata);
+    const created = createdPods(planForPods(set, [])).map(({ metadata }) => metadata);
     expect(created.map(({ name }) => name)).toEqual(['web-9', 'web-10', 'web-11']);
     expect(created.map(({ namespace }) => namespace)).toEqual(['shop', 'shop', 'shop']);
     expect(created.map(({ labels }) => labels?.[POD_NAME])).toEqual(['web-9', 'web-10', 'web-11']);
@@ -67,7 +67,7 @@ describe('a new pod', () => {
     const generated = (name: string) => {
       const set = buildSet();
       set.metadata.name = name;
-      return buildPod(set, 0, NEW).metadata.generateName;
+      return buildPod(set, 0, NEW_REVISION).metadata.generateName;
     };
     expect(generated('web')).toBe('web-');
     expect(generated('a'.repeat(253))).toBe('a'.repeat(253));
@@ -146,7 +146,7 @@ describe('identity', () => {
     delete pod?.metadata.labels?.[POD_NAME];
     delete pod?.metadata.labels?.[POD_INDEX];
     Object.assign(pod?.spec ?? {}, { hostname: 'old', subdomain: 'old' });
-    const [updated, ...more] = updatedPods(decide(buildSet({ replicas: 1 }), pods));
+    const [updated, ...more] = updatedPods(planForPods(buildSet({ replicas: 1 }), pods));
     expect(more).toEqual([]);
     expect(updated?.metadata).toMatchObject({
       name: 'web-0',
@@ -163,7 +163,7 @@ describe('identity', () => {
     const volumes = [{ name: 'token', emptyDir: {} }, ...(pods[0]?.spec?.volumes ?? [])];
     Object.assign(pods[0]?.spec ?? {}, { volumes });
     delete pods[0]?.metadata.labels?.[POD_NAME];
-    const [updated] = updatedPods(decide(set, pods));
+    const [updated] = updatedPods(planForPods(set, pods));
     expect(updated?.spec?.volumes).toEqual(volumes);
     expect(volumes).toHaveLength(2);
   });
@@ -172,13 +172,13 @@ describe('identity', () => {
     const one = buildSet({ replicas: 1 });
     const pods = members(one, ['ready']);
     delete pods[0]?.metadata.labels?.[POD_INDEX];
-    expect(decide(one, pods).stages).toEqual([]);
-    const [rebuilt] = createdPods(decide(one, []));
+    expect(planForPods(one, pods).stages).toEqual([]);
+    const [rebuilt] = createdPods(planForPods(one, []));
     expect(rebuilt?.metadata.labels).toHaveProperty([POD_INDEX], '0');
   });
 
   it('SS-403: a pod of an old revision is never updated in place', () => {
-    const pods = members(set, ['ready', 'ready', 'ready'], nameOf(OLD));
-    expect(updatedPods(decide(set, pods))).toEqual([]);
+    const pods = members(set, ['ready', 'ready', 'ready'], nameOf(OLD_REVISION));
+    expect(updatedPods(planForPods(set, pods))).toEqual([]);
   });
 });

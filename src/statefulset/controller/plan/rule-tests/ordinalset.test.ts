@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { OwnerReference, Pod } from '../../../../core/api/generated/types.ts';
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
-import { HOOK_DONE, HOOK_DONE_AT, LEAVING } from '../membership/hooks.ts';
+import { HOOK_DONE, HOOK_DONE_AT, LEAVING_ANNOTATION } from '../membership/hooks.ts';
 import { desiredOrdinals } from '../ordinals.ts';
 import {
   actionsOf,
@@ -11,14 +11,20 @@ import {
   claimsIn,
   claimTemplate,
   createdPods,
-  decide,
+  planForPods,
   members,
   ownerPod,
   parallel,
   storedClaim,
-  texts,
+  plannedActionTexts,
 } from '../testing/rules-test-kit.ts';
-import { buildMember, DEFAULT_OPTIONS, NEW, NOW_MS, waitTexts } from '../testing/set-builder.ts';
+import {
+  buildMember,
+  DEFAULT_OPTIONS,
+  NEW_REVISION,
+  NOW_MS,
+  waitTexts,
+} from '../testing/set-builder.ts';
 
 describe('members', () => {
   const ordinalsOf = (spec: Partial<AnySetSpec>) => {
@@ -31,9 +37,9 @@ describe('members', () => {
     expect(ordinalsOf({ ordinals })).toEqual([0, 2, 3]);
     const set = buildOrdinalSet({ ordinals });
     const pods = members(set, ['ready', 'ready', 'ready']);
-    expect(texts(set, pods)).toEqual(['create web-3']);
+    expect(plannedActionTexts(set, pods)).toEqual(['create web-3']);
     const all = [...pods, buildMember(set, 3)];
-    expect(texts(set, all)).toEqual(['delete web-1 (condemned)']);
+    expect(plannedActionTexts(set, all)).toEqual(['delete web-1 (condemned)']);
   });
 
   it('OS-202: an offline member has no pod, and no other member replaces it', () => {
@@ -42,7 +48,7 @@ describe('members', () => {
       2, 6, 7,
     ]);
     const set = buildOrdinalSet({ ordinals: { offline: [1] } });
-    expect(texts(set, members(set, ['ready', 'ready', 'ready']))).toEqual([
+    expect(plannedActionTexts(set, members(set, ['ready', 'ready', 'ready']))).toEqual([
       'delete web-1 (condemned)',
     ]);
   });
@@ -60,7 +66,9 @@ describe('members', () => {
       const spec = { persistentVolumeClaimRetentionPolicy, volumeClaimTemplates, ordinals };
       const set = buildOrdinalSet({ ...parallel, ...spec });
       const pods = [0, 1, 2, 3].map((ordinal) => buildMember(set, ordinal));
-      return actionsOf(decide(set, pods.slice(0, ordinals?.removed ? 4 : 3), { claim: claims }))
+      return actionsOf(
+        planForPods(set, pods.slice(0, ordinals?.removed ? 4 : 3), { claim: claims }),
+      )
         .filter((action) => action.type === 'update-claims')
         .map((action) => action.claims.podName);
     };
@@ -81,7 +89,7 @@ describe('overrides', () => {
 
   it('OS-204: an override gives some members their own labels, node selector, containers and PVCs', () => {
     const spec = { ...parallel, volumeClaimTemplates: [claimTemplate('data')] };
-    const decided = decide(buildOrdinalSet({ ...spec, ...overridden }), []);
+    const decided = planForPods(buildOrdinalSet({ ...spec, ...overridden }), []);
     const [first, second] = createdPods(decided);
     expect(first?.spec?.nodeSelector).toBeUndefined();
     expect(second?.metadata.labels).toMatchObject({ app: 'web', zone: 'b' });
@@ -101,12 +109,12 @@ describe('overrides', () => {
     const plain = buildOrdinalSet(parallel);
     const set = buildOrdinalSet({ ...parallel, ...overridden });
     set.metadata = { ...set.metadata, generation: 2 };
-    const pods = createdPods(decide(plain, [])).map((pod, ordinal) => ({
+    const pods = createdPods(planForPods(plain, [])).map((pod, ordinal) => ({
       ...buildMember(plain, ordinal),
       metadata: { ...buildMember(plain, ordinal).metadata, annotations: pod.metadata.annotations },
     }));
-    expect(texts(plain, pods)).toEqual([]);
-    expect(texts(set, pods)).toEqual(['delete web-2 (update)']);
+    expect(plannedActionTexts(plain, pods)).toEqual([]);
+    expect(plannedActionTexts(set, pods)).toEqual(['delete web-2 (update)']);
   });
 });
 
@@ -116,10 +124,10 @@ describe('updates', () => {
 
   it('OS-301: a paused set updates nothing, and a lost pod comes back as it was', () => {
     const set = buildOrdinalSet({ paused: true });
-    const decided = decide(set, old(set, ['ready', 'ready', 'ready']));
+    const decided = planForPods(set, old(set, ['ready', 'ready', 'ready']));
     expect(actionsOf(decided)).toEqual([]);
     expect(waitTexts(decided)).toContain('Pod/web-0…2 Paused: OrdinalSet/web spec.paused = false');
-    const [lost] = createdPods(decide(set, old(set, ['ready', 'ready'])));
+    const [lost] = createdPods(planForPods(set, old(set, ['ready', 'ready'])));
     expect(lost?.metadata.labels?.['controller-revision-hash']).toBe('web-old');
   });
 
@@ -128,27 +136,27 @@ describe('updates', () => {
     (podManagementPolicy) => {
       const set = buildOrdinalSet({ podManagementPolicy });
       const pods = old(set, ['ready', 'unready', 'ready']);
-      expect(texts(set, pods)[0]).toBe('delete web-1 (update)');
-      expect(texts({ ...set, apiVersion: 'apps/v1', kind: 'StatefulSet' }, pods)[0]).not.toBe(
-        'delete web-1 (update)',
-      );
+      expect(plannedActionTexts(set, pods)[0]).toBe('delete web-1 (update)');
+      expect(
+        plannedActionTexts({ ...set, apiVersion: 'apps/v1', kind: 'StatefulSet' }, pods)[0],
+      ).not.toBe('delete web-1 (update)');
     },
   );
 
   it('OS-302: a broken member is not replaced early if it is updated, terminating, partitioned or paused', () => {
     const set = buildOrdinalSet();
-    expect(texts(set, members(set, ['ready', 'unready', 'ready']))).toEqual([]);
+    expect(plannedActionTexts(set, members(set, ['ready', 'unready', 'ready']))).toEqual([]);
     const kept = buildOrdinalSet({
       updateStrategy: { type: 'RollingUpdate', rollingUpdate: { partition: 2 } },
     });
-    expect(texts(kept, old(kept, ['ready', 'unready', 'ready']))).toEqual([]);
+    expect(plannedActionTexts(kept, old(kept, ['ready', 'unready', 'ready']))).toEqual([]);
     const paused = buildOrdinalSet({ paused: true });
-    expect(texts(paused, old(paused, ['ready', 'unready', 'ready']))).toEqual([]);
+    expect(plannedActionTexts(paused, old(paused, ['ready', 'unready', 'ready']))).toEqual([]);
   });
 
   it('OS-303: the condition Progressing reports whether the update runs, is held or is complete', () => {
     const progress = (set: AnySet, pods: readonly Pod[]) => {
-      const { conditions, updatedAvailableReplicas } = decide(set, pods).status;
+      const { conditions, updatedAvailableReplicas } = planForPods(set, pods).status;
       return [conditions?.[0]?.reason, updatedAvailableReplicas];
     };
     const set = buildOrdinalSet();
@@ -157,12 +165,12 @@ describe('updates', () => {
     const mixed = [first, second, updated].filter((pod) => pod !== undefined);
     expect(progress(set, mixed)).toEqual(['Updating', 1]);
     expect(progress(buildOrdinalSet({ paused: true }), mixed)).toEqual(['Held', 1]);
-    const same = { revisions: { current: NEW, update: NEW, collisionCount: 0 } };
-    const { status } = decide(set, members(set, ['ready', 'ready', 'ready']), same);
+    const same = { revisions: { current: NEW_REVISION, update: NEW_REVISION, collisionCount: 0 } };
+    const { status } = planForPods(set, members(set, ['ready', 'ready', 'ready']), same);
     expect(status.conditions?.[0]).toMatchObject({ status: 'True', reason: 'Complete' });
     expect(status.selector).toBe('app=web');
     const reasonOf = (of: AnySet, pods: readonly Pod[]) =>
-      decide(of, pods, same).status.conditions?.[0]?.reason;
+      planForPods(of, pods, same).status.conditions?.[0]?.reason;
     expect(reasonOf(set, [])).toBe('Updating');
     const complete = { ...set, status: { ...status, observedGeneration: 1 } };
     expect(reasonOf(complete, members(set, ['ready', 'ready', 'unready']))).toBe('Complete');
@@ -182,10 +190,10 @@ describe('updates', () => {
       ],
     };
     const pods = [...old(set, ['ready', 'ready']), buildMember(set, 2, { state: 'unready' })];
-    const waiting = decide(set, pods);
+    const waiting = planForPods(set, pods);
     expect(waiting.dueAtMs).toBe(NOW_MS + 1000);
     expect(waiting.status.conditions?.[0]?.reason).toBe('Updating');
-    const failed = decide(set, pods, { nowMs: NOW_MS + 1000 });
+    const failed = planForPods(set, pods, { nowMs: NOW_MS + 1000 });
     expect(failed.status.conditions?.[0]?.reason).toBe('ProgressDeadlineExceeded');
     expect(failed.status.failedRevision).toBeUndefined();
   });
@@ -200,9 +208,15 @@ describe('the leader', () => {
         if (ordinal === 2) pod.metadata.labels = { ...pod.metadata.labels, role: 'primary' };
         return pod;
       });
-    expect(texts(set, led(['web-old', 'web-old', 'web-old']))).toEqual(['delete web-1 (update)']);
-    expect(texts(set, led(['web-old', 'web-new', 'web-old']))).toEqual(['delete web-0 (update)']);
-    expect(texts(set, led(['web-new', 'web-new', 'web-old']))).toEqual(['delete web-2 (update)']);
+    expect(plannedActionTexts(set, led(['web-old', 'web-old', 'web-old']))).toEqual([
+      'delete web-1 (update)',
+    ]);
+    expect(plannedActionTexts(set, led(['web-old', 'web-new', 'web-old']))).toEqual([
+      'delete web-0 (update)',
+    ]);
+    expect(plannedActionTexts(set, led(['web-new', 'web-new', 'web-old']))).toEqual([
+      'delete web-2 (update)',
+    ]);
   });
 });
 
@@ -217,11 +231,11 @@ describe('hooks', () => {
   it('OS-307: a member that is removed runs the leave hook before its pod is deleted', () => {
     const set = buildOrdinalSet({ hooks, replicas: 2 });
     const [first, second, third] = members(set, ['ready', 'ready', 'unready']) as [Pod, Pod, Pod];
-    expect(texts(set, [first, second, third])).toEqual(['hook leave in web-2']);
-    const done = marked(third, { [LEAVING]: 'true', [HOOK_DONE]: 'leave' });
-    expect(texts(set, [first, second, done])).toEqual(['delete web-2 (condemned)']);
+    expect(plannedActionTexts(set, [first, second, third])).toEqual(['hook leave in web-2']);
+    const done = marked(third, { [LEAVING_ANNOTATION]: 'true', [HOOK_DONE]: 'leave' });
+    expect(plannedActionTexts(set, [first, second, done])).toEqual(['delete web-2 (condemned)']);
     const ended = buildMember(set, 2, { state: 'failed' });
-    expect(texts(set, [first, second, ended])).toEqual(['delete web-2 (condemned)']);
+    expect(plannedActionTexts(set, [first, second, ended])).toEqual(['delete web-2 (condemned)']);
   });
 
   it('OS-203, OS-307: an offline member is not asked to leave, and keeps its PVCs', () => {
@@ -233,26 +247,28 @@ describe('hooks', () => {
       const ordinals = { offline: [1] };
       const set = buildOrdinalSet({ hooks, ...policy, ...management, replicas: 3, ordinals });
       const pods = members(set, ['ready', 'ready', 'ready']);
-      expect(texts(set, pods, { claim })).toEqual(['delete web-1 (condemned)']);
+      expect(plannedActionTexts(set, pods, { claim })).toEqual(['delete web-1 (condemned)']);
       const spec = { ...management, ordinals: { removed: [1] } };
       const removed = buildOrdinalSet({ hooks, ...policy, ...spec, replicas: 3 });
       const all = [...pods, buildMember(set, 3)];
-      expect(texts(removed, all, { claim })).toContain('hook leave in web-1');
+      expect(plannedActionTexts(removed, all, { claim })).toContain('hook leave in web-1');
     }
   });
 
   it('OS-313, OS-314: a new member joins once, before the next one is made', () => {
     const set = buildOrdinalSet({ hooks: { join: { command: ['join'] } } });
     const [first, second] = members(set, ['ready', 'unready']) as [Pod, Pod];
-    expect(texts(set, [first])).toEqual(['hook join in web-0']);
+    expect(plannedActionTexts(set, [first])).toEqual(['hook join in web-0']);
     const joined = marked(first, { [HOOK_DONE]: 'join' });
-    expect(texts(set, [joined])).toEqual(['create web-1']);
-    expect(decide(set, [joined]).status.members).toBe('0');
+    expect(plannedActionTexts(set, [joined])).toEqual(['create web-1']);
+    expect(planForPods(set, [joined]).status.members).toBe('0');
     const known = { ...set, status: { replicas: 2, members: '0-1' } };
-    expect(texts(known, [first, second])).toEqual([]);
-    expect(texts(known, [first])).toEqual(['create web-1']);
-    expect(texts(set, [joined, second])).toEqual(['hook join in web-1']);
-    expect(texts(set, [joined, buildMember(set, 1, { state: 'pending' })])).toEqual([]);
+    expect(plannedActionTexts(known, [first, second])).toEqual([]);
+    expect(plannedActionTexts(known, [first])).toEqual(['create web-1']);
+    expect(plannedActionTexts(set, [joined, second])).toEqual(['hook join in web-1']);
+    expect(plannedActionTexts(set, [joined, buildMember(set, 1, { state: 'pending' })])).toEqual(
+      [],
+    );
   });
 
   it('OS-314: a member that has left is no longer recorded as joined, but a restarting or offline member is', () => {
@@ -261,11 +277,11 @@ describe('hooks', () => {
     const set = buildOrdinalSet({ hooks: hooksOfAll, replicas: 3, ordinals });
     set.status = { replicas: 4, members: '0-3' };
     const [first, , third, fourth] = members(set, ['ready', 'ready', 'ready', 'ready']);
-    expect(decide(set, [first, third] as Pod[]).status.members).toBe('0-2');
-    const leaving = marked(fourth as Pod, { [LEAVING]: 'true' });
-    expect(decide(set, [first, leaving] as Pod[]).status.members).toBe('0-2');
+    expect(planForPods(set, [first, third] as Pod[]).status.members).toBe('0-2');
+    const leaving = marked(fourth as Pod, { [LEAVING_ANNOTATION]: 'true' });
+    expect(planForPods(set, [first, leaving] as Pod[]).status.members).toBe('0-2');
     const back = { ...set, spec: { ...(set.spec as AnySetSpec), replicas: 4 } };
-    expect(decide(back, [first, leaving] as Pod[]).status.members).toBe('0-2');
+    expect(planForPods(back, [first, leaving] as Pod[]).status.members).toBe('0-2');
   });
 
   const primary = (pod: Pod) => marked({ ...pod, metadata: labelled(pod) }, {});
@@ -284,13 +300,13 @@ describe('hooks', () => {
       (management) => {
         const set = buildOrdinalSet({ hooks, leader, replicas: 3, ...management });
         const pods = led(set, 4, five) as [Pod, Pod, Pod, Pod, Pod];
-        expect(texts(set, pods)).toEqual(['hook leave in web-3']);
+        expect(plannedActionTexts(set, pods)).toEqual(['hook leave in web-3']);
         const going = pods.with(3, buildMember(set, 3, { state: 'terminating' }));
-        expect(texts(set, going)).toEqual([]);
+        expect(plannedActionTexts(set, going)).toEqual([]);
         const alone = pods.toSpliced(3, 1);
-        expect(texts(set, alone)).toEqual(['hook hand-over 1 in web-4']);
+        expect(plannedActionTexts(set, alone)).toEqual(['hook hand-over 1 in web-4']);
         const done = marked(pods[4], { [HOOK_DONE]: 'hand-over 1' });
-        expect(texts(set, alone.with(3, done))).toEqual(['hook leave in web-4']);
+        expect(plannedActionTexts(set, alone.with(3, done))).toEqual(['hook leave in web-4']);
       },
     );
 
@@ -298,19 +314,23 @@ describe('hooks', () => {
       const ordinals = { offline: [2] };
       const resting = buildOrdinalSet({ hooks, leader, replicas: 3, ordinals });
       const pods = led(resting, 2, ['ready', 'ready', 'ready']);
-      expect(texts(resting, pods)).toEqual(['hook hand-over 1 in web-2']);
+      expect(plannedActionTexts(resting, pods)).toEqual(['hook hand-over 1 in web-2']);
       const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1 } };
       const surged = buildOrdinalSet({ hooks, leader, replicas: 3, updateStrategy });
-      expect(texts(surged, led(surged, 3, five.slice(1)))).toEqual(['hook hand-over 1 in web-3']);
+      expect(plannedActionTexts(surged, led(surged, 3, five.slice(1)))).toEqual([
+        'hook hand-over 1 in web-3',
+      ]);
     });
 
     it('does not hand over if no member remains, and waits until a remaining one is ready', () => {
       const none = buildOrdinalSet({ hooks: { handOver: hooks.handOver }, leader, replicas: 0 });
-      expect(texts(none, led(none, 0, ['ready']))).toEqual(['delete web-0 (condemned)']);
+      expect(plannedActionTexts(none, led(none, 0, ['ready']))).toEqual([
+        'delete web-0 (condemned)',
+      ]);
       const set = buildOrdinalSet({ hooks, leader, replicas: 1, ...parallel });
       const pods = led(set, 1, ['unready', 'ready']);
-      expect(texts(set, pods)).toEqual([]);
-      expect(waitTexts(decide(set, pods))).toContain(
+      expect(plannedActionTexts(set, pods)).toEqual([]);
+      expect(waitTexts(planForPods(set, pods))).toContain(
         'Pod/web-1 HeirMissing: Pod/web-0 status.conditions[Ready].status = True',
       );
     });
@@ -318,8 +338,8 @@ describe('hooks', () => {
     it('waits while all remaining members are offline', () => {
       const set = buildOrdinalSet({ hooks, leader, replicas: 1, ordinals: { offline: [0] } });
       const pods = led(set, 1, ['terminating', 'ready']).slice(1);
-      expect(texts(set, pods)).toEqual([]);
-      expect(waitTexts(decide(set, pods))[0]).toContain('HeirMissing: Pod/web-0 ');
+      expect(plannedActionTexts(set, pods)).toEqual([]);
+      expect(waitTexts(planForPods(set, pods))[0]).toContain('HeirMissing: Pod/web-0 ');
     });
 
     it('keeps its pod and its PVCs even if it is broken, because it may have the only full copy', () => {
@@ -334,17 +354,17 @@ describe('hooks', () => {
         ]),
       });
       const lost = led(set, 1, ['unready', 'unready']);
-      expect(texts(set, lost, owned([]))).toEqual([]);
-      const back = decide(set, lost, owned([ownerPod('web-1', 'uid-1')]));
+      expect(plannedActionTexts(set, lost, owned([]))).toEqual([]);
+      const back = planForPods(set, lost, owned([ownerPod('web-1', 'uid-1')]));
       expect(claimOwners(back)).toEqual({ 'data-web-1': [] });
       const [first, second] = led(set, 1, ['ready', 'unready']) as [Pod, Pod];
-      const decided = decide(set, [first, second], owned([]));
+      const decided = planForPods(set, [first, second], owned([]));
       expect(actionsOf(decided)).toEqual([]);
       expect(decided.waits.map(({ gate }) => gate)).toContain('LeaderBroken');
       expect(decided.status.conditions).toMatchObject([
         { reason: 'Held', message: expect.stringMatching(/^the removal of web-1 is blocked: /) },
       ]);
-      expect(texts(set, [primary(first), second], owned([]))).toEqual([
+      expect(plannedActionTexts(set, [primary(first), second], owned([]))).toEqual([
         'update-claims web-1',
         'delete web-1 (condemned)',
       ]);
@@ -353,27 +373,27 @@ describe('hooks', () => {
     it('is not deleted together with the member that is about to take over, even if it is broken', () => {
       const set = buildOrdinalSet({ leader, replicas: 1, ...parallel });
       const pods = led(set, 2, ['ready', 'ready', 'unready']) as [Pod, Pod, Pod];
-      expect(texts(set, pods)).toEqual([]);
+      expect(plannedActionTexts(set, pods)).toEqual([]);
       const after = [pods[0], primary(pods[1]), pods[2]];
-      expect(texts(set, after)).toEqual(['delete web-2 (condemned)']);
+      expect(plannedActionTexts(set, after)).toEqual(['delete web-2 (condemned)']);
       const gone = after.slice(0, 2);
-      expect(texts(set, gone)).toEqual(['delete web-1 (condemned)']);
+      expect(plannedActionTexts(set, gone)).toEqual(['delete web-1 (condemned)']);
     });
 
     it('hands over also if it became the leader while it was leaving', () => {
       const set = buildOrdinalSet({ hooks, leader, replicas: 1 });
       const [first, second] = led(set, 1, ['ready', 'ready']) as [Pod, Pod];
-      const leaving = marked(second, { [LEAVING]: 'true' });
-      expect(texts(set, [first, leaving])).toEqual(['hook hand-over 1 in web-1']);
-      const done = marked(second, { [LEAVING]: 'true', [HOOK_DONE]: 'hand-over 1' });
-      expect(texts(set, [first, done])).toEqual(['hook leave in web-1']);
+      const leaving = marked(second, { [LEAVING_ANNOTATION]: 'true' });
+      expect(plannedActionTexts(set, [first, leaving])).toEqual(['hook hand-over 1 in web-1']);
+      const done = marked(second, { [LEAVING_ANNOTATION]: 'true', [HOOK_DONE]: 'hand-over 1' });
+      expect(plannedActionTexts(set, [first, done])).toEqual(['hook leave in web-1']);
     });
 
     it('loses its hand-over mark if it has to wait and no longer leads', () => {
       const set = buildOrdinalSet({ hooks, leader, replicas: 2 });
       const [first, second, third] = led(set, 0, ['ready', 'unready', 'ready']) as [Pod, Pod, Pod];
       const waiting = marked(third, { [HOOK_DONE]: 'hand-over 1' });
-      const actions = actionsOf(decide(set, [first, second, waiting]));
+      const actions = actionsOf(planForPods(set, [first, second, waiting]));
       expect(actions).toMatchObject([{ type: 'update-pod', pod: { metadata: { name: 'web-2' } } }]);
       expect(JSON.stringify(actions)).not.toContain(HOOK_DONE);
     });
@@ -383,9 +403,9 @@ describe('hooks', () => {
       const pods = led(set, 2, ['ready', 'ready', 'ready']) as [Pod, Pod, Pod];
       const deletionTimestamp = new Date(NOW_MS).toISOString();
       const ending = { ...pods[2], metadata: { ...pods[2].metadata, deletionTimestamp } };
-      expect(texts(set, pods.with(2, ending))).toEqual([]);
+      expect(plannedActionTexts(set, pods.with(2, ending))).toEqual([]);
       const after = (forMs: number) =>
-        decide(set, pods.slice(0, 2), { lostLeader: { name: 'web-2', forMs } });
+        planForPods(set, pods.slice(0, 2), { lostLeader: { name: 'web-2', forMs } });
       expect(after(29_000)).toMatchObject({ stages: [], dueAtMs: NOW_MS + 1000 });
       expect(actionsOf(after(30_000))).toMatchObject([{ type: 'delete-pod', name: 'web-1' }]);
     });
@@ -393,9 +413,9 @@ describe('hooks', () => {
     it('hands over to a member that is about to go offline, if it is itself wanted again', () => {
       const set = buildOrdinalSet({ hooks, leader, replicas: 2, ordinals: { offline: [0] } });
       const [first, second] = led(set, 1, ['ready', 'ready']) as [Pod, Pod];
-      const leaving = marked(second, { [LEAVING]: 'true' });
-      expect(texts(set, [first, leaving])).toEqual(['hook hand-over 1 in web-1']);
-      expect(decide(set, [leaving]).status.conditions).toMatchObject([{ reason: 'Held' }]);
+      const leaving = marked(second, { [LEAVING_ANNOTATION]: 'true' });
+      expect(plannedActionTexts(set, [first, leaving])).toEqual(['hook hand-over 1 in web-1']);
+      expect(planForPods(set, [leaving]).status.conditions).toMatchObject([{ reason: 'Held' }]);
     });
 
     it('hands over a second time if it leads again before its pod is deleted', () => {
@@ -404,15 +424,21 @@ describe('hooks', () => {
       const doneAt = (ms: number) => new Date(ms).toISOString();
       const done = (ms: number) =>
         marked(second, { [HOOK_DONE]: 'hand-over 1', [HOOK_DONE_AT]: doneAt(ms) });
-      expect(texts(set, [first, done(NOW_MS - 1000)])).toEqual(['hook leave in web-1']);
-      expect(texts(set, [first, done(NOW_MS - 90_000)])).toEqual(['hook hand-over 1 in web-1']);
+      expect(plannedActionTexts(set, [first, done(NOW_MS - 1000)])).toEqual([
+        'hook leave in web-1',
+      ]);
+      expect(plannedActionTexts(set, [first, done(NOW_MS - 90_000)])).toEqual([
+        'hook hand-over 1 in web-1',
+      ]);
       const left = marked(second, {
         [HOOK_DONE]: 'leave',
         [HOOK_DONE_AT]: doneAt(NOW_MS - 90_000),
       });
-      expect(texts(set, [first, left])).toEqual(['hook hand-over 1 in web-1']);
+      expect(plannedActionTexts(set, [first, left])).toEqual(['hook hand-over 1 in web-1']);
       const beforeClockWasPutBack = done(NOW_MS + 3_600_000);
-      expect(texts(set, [first, beforeClockWasPutBack])).toEqual(['hook hand-over 1 in web-1']);
+      expect(plannedActionTexts(set, [first, beforeClockWasPutBack])).toEqual([
+        'hook hand-over 1 in web-1',
+      ]);
     });
   });
 
@@ -423,13 +449,13 @@ describe('hooks', () => {
     const options = { ...DEFAULT_OPTIONS, maxUnavailable: true };
     const [first, second, third] = members(set, ['ready', 'ready', 'ready'], 'web-old');
     const pods = [primary(first as Pod), second, third] as Pod[];
-    expect(texts(set, pods, { options })).toEqual([
+    expect(plannedActionTexts(set, pods, { options })).toEqual([
       'delete web-2 (update)',
       'delete web-1 (update)',
     ]);
     const late = [pods[0], buildMember(set, 1, { state: 'unready' }), buildMember(set, 2)] as Pod[];
-    expect(texts(set, late, { options })).toEqual([]);
-    expect(texts(set, late.with(1, buildMember(set, 1)), { options })).toEqual([
+    expect(plannedActionTexts(set, late, { options })).toEqual([]);
+    expect(plannedActionTexts(set, late.with(1, buildMember(set, 1)), { options })).toEqual([
       'delete web-0 (update)',
     ]);
   });
@@ -437,11 +463,11 @@ describe('hooks', () => {
   it('OS-309: the leader hands over before it is updated; others are not asked', () => {
     const set = buildOrdinalSet({ hooks, leader, replicas: 2 });
     const [pod, other] = [buildMember(set, 0, { revision: 'web-old' }), buildMember(set, 1)];
-    expect(texts(set, [pod, other])).toEqual(['delete web-0 (update)']);
-    expect(texts(set, [primary(pod), other])).toEqual(['hook hand-over 1 in web-0']);
+    expect(plannedActionTexts(set, [pod, other])).toEqual(['delete web-0 (update)']);
+    expect(plannedActionTexts(set, [primary(pod), other])).toEqual(['hook hand-over 1 in web-0']);
     const done = marked(primary(pod), { [HOOK_DONE]: 'hand-over 1' });
-    expect(texts(set, [done, other])).toEqual(['delete web-0 (update)']);
+    expect(plannedActionTexts(set, [done, other])).toEqual(['delete web-0 (update)']);
     const alone = buildOrdinalSet({ hooks, leader, replicas: 1 });
-    expect(texts(alone, [primary(pod)])).toEqual(['delete web-0 (update)']);
+    expect(plannedActionTexts(alone, [primary(pod)])).toEqual(['delete web-0 (update)']);
   });
 });

@@ -8,14 +8,20 @@ import {
   claimsIn,
   createdClaims,
   createdPods,
-  decide,
+  planForPods,
   members,
   parallel,
   storedClaim,
-  texts,
+  plannedActionTexts,
 } from '../testing/rules-test-kit.ts';
 import { finishStatus } from '../status.ts';
-import { buildMember, buildSet, DEFAULT_OPTIONS, OLD, NEW } from '../testing/set-builder.ts';
+import {
+  buildMember,
+  buildSet,
+  DEFAULT_OPTIONS,
+  OLD_REVISION,
+  NEW_REVISION,
+} from '../testing/set-builder.ts';
 
 const rollingWith = (rollingUpdate?: object): Partial<StatefulSet['spec']> => ({
   updateStrategy: { type: 'RollingUpdate', ...(rollingUpdate ? { rollingUpdate } : {}) },
@@ -30,10 +36,12 @@ describe('rollouts', () => {
       ...members(set, ['ready', 'ready'], 'web-old'),
       buildMember(set, 2, { state: 'unready' }),
     ];
-    expect(texts(set, pods)).toEqual([]);
-    const reverted = { revisions: { current: OLD, update: OLD, collisionCount: 0 } };
-    expect(texts(set, pods, reverted)).toEqual([]);
-    const [pod] = createdPods(decide(set, pods.slice(0, 2), reverted));
+    expect(plannedActionTexts(set, pods)).toEqual([]);
+    const reverted = {
+      revisions: { current: OLD_REVISION, update: OLD_REVISION, collisionCount: 0 },
+    };
+    expect(plannedActionTexts(set, pods, reverted)).toEqual([]);
+    const [pod] = createdPods(planForPods(set, pods.slice(0, 2), reverted));
     expect(pod?.metadata.labels?.[REVISION]).toBe('web-old');
   });
 
@@ -41,7 +49,7 @@ describe('rollouts', () => {
     const revisionsOf = (spec: Partial<StatefulSet['spec']>) => {
       const set = buildSet({ ...parallel, ...spec });
       set.status = { replicas: 3, currentReplicas: 2 };
-      return createdPods(decide(set, [])).map(({ metadata }) => metadata.labels?.[REVISION]);
+      return createdPods(planForPods(set, [])).map(({ metadata }) => metadata.labels?.[REVISION]);
     };
     expect(revisionsOf(rollingWith({ partition: 0 }))).toEqual(['web-new', 'web-new', 'web-new']);
     expect(revisionsOf(rollingWith())).toEqual(['web-old', 'web-old', 'web-new']);
@@ -50,18 +58,18 @@ describe('rollouts', () => {
   it('SS-1003: with ordinals 5 to 7, partition 1 keeps pod 5 at the old revision', () => {
     const set = buildSet({ ...rollingWith({ partition: 1 }), ordinals: { start: 5 } });
     const pods = members(set, ['ready', 'ready', 'ready'], 'web-old');
-    expect(texts(set, pods)).toEqual(['delete web-7 (update)']);
+    expect(plannedActionTexts(set, pods)).toEqual(['delete web-7 (update)']);
     const last = [...pods.slice(0, 2), buildMember(set, 7)];
-    expect(texts(set, last)).toEqual(['delete web-6 (update)']);
+    expect(plannedActionTexts(set, last)).toEqual(['delete web-6 (update)']);
     const rest = [...pods.slice(0, 1), buildMember(set, 6), buildMember(set, 7)];
-    expect(texts(set, rest)).toEqual([]);
+    expect(plannedActionTexts(set, rest)).toEqual([]);
   });
 
   it('SS-1010: ready pods complete a rollout before they are available', () => {
     const set = buildSet({ minReadySeconds: 60 });
     set.status = { replicas: 3, currentRevision: 'web-old', updateRevision: 'web-new' };
     const pods = members(set, [{ readySeconds: 5 }, { readySeconds: 5 }, { readySeconds: 5 }]);
-    const { status } = decide(set, pods);
+    const { status } = planForPods(set, pods);
     expect(status).toMatchObject({ readyReplicas: 3, availableReplicas: 0, updatedReplicas: 3 });
     const finished = finishStatus(set, status, { updateDeletions: 0, options: DEFAULT_OPTIONS });
     expect(finished.currentRevision).toBe('web-new');
@@ -72,25 +80,27 @@ describe('rollouts', () => {
     const pods = members(set, ['ready', 'ready', 'ready']);
     const sidecar = { name: 'injected', image: 'proxy:7' };
     for (const pod of pods) pod.spec = { ...pod.spec, containers: [sidecar], hostNetwork: true };
-    expect(texts(set, pods)).toEqual([]);
+    expect(plannedActionTexts(set, pods)).toEqual([]);
   });
 
   it('SS-1013: a pod without a revision label counts as outdated, and is replaced', () => {
     const set = buildSet();
     const pods = members(set, ['ready', 'ready', 'ready']);
     for (const pod of pods) delete pod.metadata.labels?.[REVISION];
-    expect(texts(set, pods)).toEqual(['delete web-2 (update)']);
-    expect(decide(set, pods).status.updatedReplicas).toBe(0);
+    expect(plannedActionTexts(set, pods)).toEqual(['delete web-2 (update)']);
+    expect(planForPods(set, pods).status.updatedReplicas).toBe(0);
   });
 
   it('SS-1014: a revision label that was written by hand is believed', () => {
     const set = buildSet();
     const pods = members(set, ['ready', 'ready', 'ready'], 'web-old');
     for (const pod of pods) Object.assign(pod.metadata.labels ?? {}, { [REVISION]: 'web-new' });
-    expect(texts(set, pods)).toEqual([]);
-    expect(decide(set, pods).status.updatedReplicas).toBe(3);
-    const reverted = { revisions: { current: NEW, update: OLD, collisionCount: 0 } };
-    expect(texts(set, pods, reverted)).toEqual(['delete web-2 (update)']);
+    expect(plannedActionTexts(set, pods)).toEqual([]);
+    expect(planForPods(set, pods).status.updatedReplicas).toBe(3);
+    const reverted = {
+      revisions: { current: NEW_REVISION, update: OLD_REVISION, collisionCount: 0 },
+    };
+    expect(plannedActionTexts(set, pods, reverted)).toEqual(['delete web-2 (update)']);
   });
 });
 
@@ -98,11 +108,13 @@ describe('scaling', () => {
   it('SS-1004: of two unhealthy condemned pods, neither is deleted', () => {
     const set = buildSet({ replicas: 1 });
     const stuck = members(set, ['ready', 'unready', 'unready']);
-    expect(texts(set, stuck)).toEqual([]);
-    expect(texts(set, members(set, ['ready', 'unready', 'ready']))).toEqual([
+    expect(plannedActionTexts(set, stuck)).toEqual([]);
+    expect(plannedActionTexts(set, members(set, ['ready', 'unready', 'ready']))).toEqual([
       'delete web-2 (condemned)',
     ]);
-    expect(texts(set, members(set, ['ready', 'unready']))).toEqual(['delete web-1 (condemned)']);
+    expect(plannedActionTexts(set, members(set, ['ready', 'unready']))).toEqual([
+      'delete web-1 (condemned)',
+    ]);
   });
 
   it('SS-1005: with whenScaled: Delete, a pod is not recreated until its old PVC is gone', () => {
@@ -115,19 +127,19 @@ describe('scaling', () => {
     const doomed = claimWithPolicy(smaller, storedClaim('data-web-1'), condemned);
     const kept = storedClaim('data-web-0');
     const pods = members(set, ['ready']);
-    const waiting = decide(set, pods, { claim: claimsIn([kept, doomed]) });
+    const waiting = planForPods(set, pods, { claim: claimsIn([kept, doomed]) });
     expect(createdPods(waiting)).toEqual([]);
     expect(waiting.waits.map(({ object }) => object)).toContain('Pod/web-1');
-    const free = decide(set, pods, { claim: claimsIn([kept]) });
+    const free = planForPods(set, pods, { claim: claimsIn([kept]) });
     expect(createdPods(free)).toHaveLength(1);
     expect(createdClaims(free)).toContain('data-web-1');
   });
 
   it('SS-1011: terminating pods count in replicas and, while ready, in readyReplicas', () => {
     const set = buildSet();
-    const { status } = decide(set, members(set, ['ready', 'terminating', 'terminating']));
+    const { status } = planForPods(set, members(set, ['ready', 'terminating', 'terminating']));
     expect(status).toMatchObject({ replicas: 3, readyReplicas: 3 });
-    const gone = decide(set, members(set, ['ready'])).status;
+    const gone = planForPods(set, members(set, ['ready'])).status;
     expect(gone).toMatchObject({ replicas: 1, readyReplicas: 1 });
   });
 });

@@ -19,7 +19,7 @@ import {
   revisionsToTruncate,
   setAtRevision,
 } from '../revisions.ts';
-import { createdPods, decide, parallel } from '../testing/rules-test-kit.ts';
+import { createdPods, planForPods, parallel } from '../testing/rules-test-kit.ts';
 import { buildSet } from '../testing/set-builder.ts';
 
 function withImage(image: string, spec: Partial<StatefulSet['spec']> = {}): StatefulSet {
@@ -170,7 +170,7 @@ describe('a revision applied', () => {
     const update = stored(set, 2);
     const current = currentRevisionOf(set, [update], update);
     expect(current).toBe(update);
-    const decided = decide(set, [], { revisions: { current, update, collisionCount: 0 } });
+    const decided = planForPods(set, [], { revisions: { current, update, collisionCount: 0 } });
     const labels = createdPods(decided).map(
       ({ metadata }) => metadata.labels?.['controller-revision-hash'],
     );

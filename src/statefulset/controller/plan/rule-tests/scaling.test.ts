@@ -7,10 +7,10 @@ import {
   actionsOf,
   buildSetWithClaims,
   createdPods,
-  decide,
+  planForPods,
   members,
   parallel,
-  texts,
+  plannedActionTexts,
 } from '../testing/rules-test-kit.ts';
 import { buildMember, buildSet, buildSnapshot, type PodCondition } from '../testing/set-builder.ts';
 
@@ -21,7 +21,7 @@ function reaction(
   spec: Partial<StatefulSet['spec']> = {},
 ): string[] {
   const set = buildSet({ replicas, ...spec });
-  return texts(set, members(set, states));
+  return plannedActionTexts(set, members(set, states));
 }
 
 describe('slots', () => {
@@ -31,12 +31,12 @@ describe('slots', () => {
     expect(reaction(3, ['ready', 'pending'])).toEqual([]);
     expect(reaction(1, ['pending', 'ready', 'ready'])).toEqual([]);
     const set = buildSet({ replicas: 2 });
-    expect(texts(set, members(set, ['pending', 'ready'], 'web-old'))).toEqual([]);
+    expect(plannedActionTexts(set, members(set, ['pending', 'ready'], 'web-old'))).toEqual([]);
   });
 
   it('SS-304: Parallel handles all pods in one slow-start stage, and none blocks the others', () => {
     const set = buildSet({ ...parallel, replicas: 4 });
-    const { stages } = decide(set, members(set, ['pending', 'failed', 'terminating']));
+    const { stages } = planForPods(set, members(set, ['pending', 'failed', 'terminating']));
     expect(stages.map(({ step, order }) => [step, order])).toEqual([['replicas', 'slow-start']]);
     expect(reaction(4, ['pending', 'failed', 'terminating'], parallel)).toEqual([
       'delete web-1 (terminal)',
@@ -48,17 +48,17 @@ describe('slots', () => {
     const set = buildSet({ replicas: 2, minReadySeconds: 30 });
     const pods = members(set, [{ readySeconds: 29 }]);
     const { nowMs } = buildSnapshot(set, pods);
-    expect(texts(set, pods, { nowMs: nowMs + 999 })).toEqual([]);
-    expect(texts(set, pods, { nowMs: nowMs + 1000 })).toEqual(['create web-1']);
-    expect(decide(set, pods, { nowMs: nowMs + 999 }).status.availableReplicas).toBe(0);
-    expect(decide(set, pods, { nowMs: nowMs + 1000 }).status.availableReplicas).toBe(1);
+    expect(plannedActionTexts(set, pods, { nowMs: nowMs + 999 })).toEqual([]);
+    expect(plannedActionTexts(set, pods, { nowMs: nowMs + 1000 })).toEqual(['create web-1']);
+    expect(planForPods(set, pods, { nowMs: nowMs + 999 }).status.availableReplicas).toBe(0);
+    expect(planForPods(set, pods, { nowMs: nowMs + 1000 }).status.availableReplicas).toBe(1);
   });
 
   it('SS-306: a failed pod that is already terminating is not deleted again', () => {
     const set = buildSet({ replicas: 2 });
     const [pod] = members(set, ['failed']) as [Pod];
     pod.metadata.deletionTimestamp = '2026-01-01T00:00:00Z';
-    expect(texts(set, [pod])).toEqual([]);
+    expect(plannedActionTexts(set, [pod])).toEqual([]);
   });
 
   it('SS-310, SS-339: ordered work waits for a terminating pod, however long', () => {
@@ -66,10 +66,10 @@ describe('slots', () => {
     const [pod] = members(set, ['terminating']) as [Pod];
     pod.metadata.deletionTimestamp = '2025-01-01T00:00:00Z';
     pod.metadata.finalizers = ['example.com/hold'];
-    expect(texts(set, [pod])).toEqual([]);
+    expect(plannedActionTexts(set, [pod])).toEqual([]);
     const shrinking = buildSet({ replicas: 0 });
     const above = buildMember(shrinking, 1, { state: 'terminating' });
-    expect(texts(shrinking, [buildMember(shrinking, 0), above])).toEqual([]);
+    expect(plannedActionTexts(shrinking, [buildMember(shrinking, 0), above])).toEqual([]);
   });
 
   it('SS-311, SS-322: ordered creation waits for a lower pod to be ready again', () => {
@@ -92,7 +92,7 @@ describe('slots', () => {
     for (const { metadata } of pods) {
       delete metadata.labels?.['statefulset.kubernetes.io/pod-name'];
     }
-    expect(texts(set, pods)).toEqual(['update web-0', 'update web-1', 'create web-2']);
+    expect(plannedActionTexts(set, pods)).toEqual(['update web-0', 'update web-1', 'create web-2']);
   });
 
   it('SS-315: Parallel waits neither for readiness, nor for termination, nor for availability', () => {
@@ -108,8 +108,8 @@ describe('slots', () => {
     const set = buildSet({ replicas: 2 });
     const unknown = buildMember(set, 0);
     unknown.status = { ...unknown.status, phase: 'Unknown' };
-    expect(texts(set, [unknown])).toEqual([]);
-    expect(decide(set, [unknown]).status).toMatchObject({ replicas: 1, readyReplicas: 0 });
+    expect(plannedActionTexts(set, [unknown])).toEqual([]);
+    expect(planForPods(set, [unknown]).status).toMatchObject({ replicas: 1, readyReplicas: 0 });
     const crashing = buildMember(set, 0);
     crashing.status = {
       ...crashing.status,
@@ -124,7 +124,7 @@ describe('slots', () => {
         },
       ],
     };
-    expect(texts(set, [crashing])).toEqual(['create web-1']);
+    expect(plannedActionTexts(set, [crashing])).toEqual(['create web-1']);
   });
 });
 
@@ -134,7 +134,7 @@ describe('scale-down', () => {
     expect(reaction(3, ['ready', 'ready'])).toEqual(['create web-2']);
     const set = buildSet({ ...parallel, replicas: 2 });
     const pods = [buildMember(set, 1, { state: 'unready' }), buildMember(set, 2)];
-    const { stages } = decide(set, pods);
+    const { stages } = planForPods(set, pods);
     expect(stages.map(({ step }) => step)).toEqual(['replicas', 'condemned']);
   });
 
@@ -143,7 +143,7 @@ describe('scale-down', () => {
     const pods = [0, 1, 3, 5].map((ordinal) => buildMember(set, ordinal));
     const { condemned } = findMembers(buildSnapshot(set, pods));
     expect(condemned.map(nameOf)).toEqual(['web-5', 'web-1', 'web-0']);
-    expect(texts(set, pods)).toEqual(['delete web-5 (condemned)']);
+    expect(plannedActionTexts(set, pods)).toEqual(['delete web-5 (condemned)']);
   });
 
   it('SS-331: looks for the first unavailable pod among the members before the condemned pods', () => {
@@ -186,7 +186,10 @@ describe('scale-down', () => {
   it('SS-340: comes before updates under OrderedReady, and together with them under Parallel', () => {
     const mixed = (spec: Partial<StatefulSet['spec']>, count: number) => {
       const set = buildSet({ replicas: 2, ...spec });
-      return texts(set, members(set, Array<PodCondition>(count).fill('ready'), 'web-old'));
+      return plannedActionTexts(
+        set,
+        members(set, Array<PodCondition>(count).fill('ready'), 'web-old'),
+      );
     };
     expect(mixed({}, 3)).toEqual(['delete web-2 (condemned)']);
     expect(mixed({}, 2)).toEqual(['delete web-1 (update)']);
@@ -200,7 +203,7 @@ describe('scale-down', () => {
       buildMember(set, 1, { revision: 'web-old' }),
       buildMember(set, 2),
     ];
-    const deletions = actionsOf(decide(set, pods));
+    const deletions = actionsOf(planForPods(set, pods));
     expect(deletions).toEqual([
       { type: 'delete-pod', name: 'web-0', uid: 'uid-0', why: 'terminal' },
       { type: 'delete-pod', name: 'web-2', uid: 'uid-2', why: 'condemned' },
@@ -211,7 +214,7 @@ describe('scale-down', () => {
   it('SS-341: a set with zero replicas and no pods plans nothing', () => {
     expect(reaction(0, [])).toEqual([]);
     expect(reaction(0, [], parallel)).toEqual([]);
-    expect(decide(buildSet({ replicas: 0 }), []).status).toMatchObject({ replicas: 0 });
+    expect(planForPods(buildSet({ replicas: 0 }), []).status).toMatchObject({ replicas: 0 });
   });
 });
 
@@ -223,7 +226,7 @@ describe('start ordinal', () => {
 
   it('SS-761: the first pod has the ordinal in ordinals.start, which defaults to 0', () => {
     const created = (spec: Partial<StatefulSet['spec']>) =>
-      createdPods(decide(buildSet({ ...parallel, replicas: 2, ...spec }), [])).map(nameOf);
+      createdPods(planForPods(buildSet({ ...parallel, replicas: 2, ...spec }), [])).map(nameOf);
     expect(created({ ordinals: { start: 7 } })).toEqual(['web-7', 'web-8']);
     expect(created({ ordinals: {} })).toEqual(['web-0', 'web-1']);
     expect(created({})).toEqual(['web-0', 'web-1']);
@@ -231,29 +234,31 @@ describe('start ordinal', () => {
 
   it('SS-762, SS-763: raising it from 0 to 4 creates the new pods one by one, and then deletes the old ones', () => {
     const set = at(4, 2);
-    const step = (ordinals: readonly number[]) => texts(set, pods(set, ordinals));
+    const step = (ordinals: readonly number[]) => plannedActionTexts(set, pods(set, ordinals));
     expect(step([0, 1])).toEqual(['create web-4']);
     expect(step([0, 1, 4])).toEqual(['create web-5']);
     expect(step([0, 1, 4, 5])).toEqual(['delete web-1 (condemned)']);
     expect(step([0, 4, 5])).toEqual(['delete web-0 (condemned)']);
     const unready = [...pods(set, [0, 1]), buildMember(set, 4, { state: 'unready' })];
-    expect(texts(set, unready)).toEqual([]);
+    expect(plannedActionTexts(set, unready)).toEqual([]);
   });
 
   it('SS-763, SS-764: lowering it creates the lower pods first, and then deletes the higher ones', () => {
     const lower = at(2, 2);
-    expect(texts(lower, pods(lower, [3, 4]))).toEqual(['create web-2']);
-    expect(texts(lower, pods(lower, [2, 3, 4]))).toEqual(['delete web-4 (condemned)']);
-    expect(texts(lower, pods(lower, [2, 3]))).toEqual([]);
+    expect(plannedActionTexts(lower, pods(lower, [3, 4]))).toEqual(['create web-2']);
+    expect(plannedActionTexts(lower, pods(lower, [2, 3, 4]))).toEqual(['delete web-4 (condemned)']);
+    expect(plannedActionTexts(lower, pods(lower, [2, 3]))).toEqual([]);
     const removed = at(undefined, 2);
-    expect(texts(removed, pods(removed, [3, 4]))).toEqual(['create web-0']);
-    expect(texts(removed, pods(removed, [0, 1, 3, 4]))).toEqual(['delete web-4 (condemned)']);
+    expect(plannedActionTexts(removed, pods(removed, [3, 4]))).toEqual(['create web-0']);
+    expect(plannedActionTexts(removed, pods(removed, [0, 1, 3, 4]))).toEqual([
+      'delete web-4 (condemned)',
+    ]);
   });
 
   it('SS-765: a set with one replica has only the pod with the start ordinal', () => {
     const set = at(5, 1);
-    expect(texts(set, pods(set, [5, 6]))).toEqual(['delete web-6 (condemned)']);
-    expect(texts(set, pods(set, [5]))).toEqual([]);
+    expect(plannedActionTexts(set, pods(set, [5, 6]))).toEqual(['delete web-6 (condemned)']);
+    expect(plannedActionTexts(set, pods(set, [5]))).toEqual([]);
   });
 
   it('SS-766: PVC names contain the ordinal, and PVCs below the start ordinal count as scaled down', () => {
@@ -263,13 +268,13 @@ describe('start ordinal', () => {
       ordinals: { start: 5 },
       persistentVolumeClaimRetentionPolicy,
     });
-    const created = actionsOf(decide(set, []));
+    const created = actionsOf(planForPods(set, []));
     expect(created).toMatchObject([{ claims: { create: [{ metadata: { name: 'data-web-5' } }] } }]);
     const claim = (name: string) =>
       name === 'data-web-0'
         ? { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name } }
         : undefined;
-    const moved = decide(set, pods(set, [0, 5]), { claim });
+    const moved = planForPods(set, pods(set, [0, 5]), { claim });
     expect(actionsOf(moved)[0]).toMatchObject({
       type: 'update-claims',
       claims: { update: [{ metadata: { ownerReferences: [{ kind: 'Pod', name: 'web-0' }] } }] },
@@ -280,7 +285,7 @@ describe('start ordinal', () => {
     const revisionsOf = (updateStrategy: object, currentReplicas = 0) => {
       const set = buildSet({ ...parallel, replicas: 3, ordinals: { start: 5 }, updateStrategy });
       set.status = { replicas: 3, currentReplicas };
-      return createdPods(decide(set, [])).map(
+      return createdPods(planForPods(set, [])).map(
         ({ metadata }) => metadata.labels?.['controller-revision-hash'],
       );
     };

@@ -1,14 +1,14 @@
 // Proofs of section 8 of the rules that need no server: what is counted, and when it is written.
 import { describe, expect, it } from 'vitest';
 import type { StatefulSet, StatefulSetStatus } from '../../../../core/api/generated/types.ts';
-import { decide, members, OPTIONS_137 } from '../testing/rules-test-kit.ts';
+import { planForPods, members, OPTIONS_137 } from '../testing/rules-test-kit.ts';
 import { finishStatus, statusDiffers } from '../status.ts';
 import {
   buildMember,
   buildSet,
   buildSnapshot,
   DEFAULT_OPTIONS,
-  OLD,
+  OLD_REVISION,
 } from '../testing/set-builder.ts';
 
 describe('counts', () => {
@@ -16,8 +16,8 @@ describe('counts', () => {
     const set = buildSet();
     set.metadata.generation = 7;
     const { update } = buildSnapshot(set, []).revisions;
-    const revisions = { current: OLD, update, collisionCount: 2 };
-    expect(decide(set, [], { revisions }).status).toEqual({
+    const revisions = { current: OLD_REVISION, update, collisionCount: 2 };
+    expect(planForPods(set, [], { revisions }).status).toEqual({
       observedGeneration: 7,
       replicas: 0,
       readyReplicas: 0,
@@ -28,7 +28,7 @@ describe('counts', () => {
       updateRevision: 'web-new',
       collisionCount: 2,
     });
-    expect(decide(set, []).status).toHaveProperty('collisionCount', 0);
+    expect(planForPods(set, []).status).toHaveProperty('collisionCount', 0);
   });
 
   it('SS-542, SS-543: terminating and condemned pods count, those without a phase do not', () => {
@@ -36,14 +36,14 @@ describe('counts', () => {
     const unborn = buildMember(set, 4);
     unborn.status = {};
     const pods = [...members(set, ['ready', 'terminating', 'terminating', 'failed']), unborn];
-    expect(decide(set, pods).status).toMatchObject({ replicas: 4, readyReplicas: 3 });
+    expect(planForPods(set, pods).status).toMatchObject({ replicas: 4, readyReplicas: 3 });
   });
 
   it('SS-544: availableReplicas counts pods that have been ready for minReadySeconds', () => {
     const states = [{ readySeconds: 30 }, { readySeconds: 29 }, 'unready'] as const;
     const counted = (minReadySeconds: number) => {
       const set = buildSet({ minReadySeconds });
-      return decide(set, members(set, states)).status;
+      return planForPods(set, members(set, states)).status;
     };
     expect(counted(30)).toMatchObject({ readyReplicas: 2, availableReplicas: 1 });
     expect(counted(0)).toMatchObject({ readyReplicas: 2, availableReplicas: 2 });
@@ -52,7 +52,7 @@ describe('counts', () => {
   it('SS-544: without minReadySeconds a pod is available at once', () => {
     const { minReadySeconds: _, ...spec } = buildSet().spec ?? {};
     const set = { ...buildSet(), spec } as StatefulSet;
-    const { status } = decide(set, members(set, [{ readySeconds: 0 }]));
+    const { status } = planForPods(set, members(set, [{ readySeconds: 0 }]));
     expect(status).toMatchObject({ readyReplicas: 1, availableReplicas: 1 });
   });
 
@@ -62,10 +62,10 @@ describe('counts', () => {
       ...members(set, ['ready', 'unready', 'terminating'], 'web-old'),
       buildMember(set, 3, { revision: 'web-new' }),
     ];
-    expect(decide(set, pods).status).toMatchObject({ currentReplicas: 2, updatedReplicas: 1 });
+    expect(planForPods(set, pods).status).toMatchObject({ currentReplicas: 2, updatedReplicas: 1 });
     const { update } = buildSnapshot(set, []).revisions;
     const revisions = { current: update, update, collisionCount: 0 };
-    expect(decide(set, pods, { revisions }).status).toMatchObject({
+    expect(planForPods(set, pods, { revisions }).status).toMatchObject({
       currentReplicas: 1,
       updatedReplicas: 1,
     });
@@ -73,7 +73,7 @@ describe('counts', () => {
 
   it('SS-546: pods deleted for the update are subtracted from currentReplicas, even below zero', () => {
     const set = buildSet();
-    const { status } = decide(set, members(set, ['ready', 'ready', 'ready'], 'web-third'));
+    const { status } = planForPods(set, members(set, ['ready', 'ready', 'ready'], 'web-third'));
     expect(status.currentReplicas).toBe(0);
     const options = DEFAULT_OPTIONS;
     expect(finishStatus(set, status, { updateDeletions: 1, options }).currentReplicas).toBe(-1);
@@ -81,9 +81,9 @@ describe('counts', () => {
 
   it('SS-547: the counts do not yet reflect pods that this sync creates or scales down', () => {
     const growing = buildSet({ replicas: 2 });
-    expect(decide(growing, members(growing, ['ready'])).status.replicas).toBe(1);
+    expect(planForPods(growing, members(growing, ['ready'])).status.replicas).toBe(1);
     const shrinking = buildSet({ replicas: 1 });
-    const decided = decide(shrinking, members(shrinking, ['ready', 'ready']));
+    const decided = planForPods(shrinking, members(shrinking, ['ready', 'ready']));
     expect(decided.stages).toHaveLength(1);
     expect(decided.status).toMatchObject({ replicas: 2, readyReplicas: 2 });
   });
@@ -92,7 +92,7 @@ describe('counts', () => {
     const set = buildSet({ replicas: 1 });
     set.status = { replicas: 1, conditions: [{ type: 'Theirs', status: 'True' }] };
     for (const options of [DEFAULT_OPTIONS, OPTIONS_137]) {
-      const { status } = decide(set, members(set, ['ready']), { options });
+      const { status } = planForPods(set, members(set, ['ready']), { options });
       const written = finishStatus(set, status, { updateDeletions: 0, options });
       expect(written.conditions ?? []).toEqual([]);
     }
@@ -101,7 +101,10 @@ describe('counts', () => {
   it('SS-555, SS-606: a set that is being deleted is still counted, and left alone', () => {
     const set = buildSet();
     set.metadata.deletionTimestamp = '2026-01-01T00:00:00Z';
-    const decided = decide(set, members(set, ['ready', 'failed', 'ready', 'ready'], 'web-old'));
+    const decided = planForPods(
+      set,
+      members(set, ['ready', 'failed', 'ready', 'ready'], 'web-old'),
+    );
     expect(decided.stages).toEqual([]);
     expect(decided.status).toMatchObject({ replicas: 4, readyReplicas: 3, currentReplicas: 4 });
   });

@@ -6,11 +6,11 @@ import type { EngineOptions } from '../snapshot.ts';
 import { finishStatus } from '../status.ts';
 import {
   createdPods,
-  decide,
+  planForPods,
   members,
   OPTIONS_137,
   parallel,
-  texts,
+  plannedActionTexts,
 } from '../testing/rules-test-kit.ts';
 import {
   buildMember,
@@ -32,7 +32,7 @@ const rolling = (rollingUpdate?: object): Partial<StatefulSet['spec']> => ({
 function revisionsOf(spec: Partial<StatefulSet['spec']>, currentReplicas = 0): string[] {
   const set = buildSet({ ...parallel, replicas: 3, ...spec });
   set.status = { replicas: 0, currentReplicas };
-  return createdPods(decide(set, [])).map(
+  return createdPods(planForPods(set, [])).map(
     ({ metadata }) => metadata.labels?.['controller-revision-hash'] ?? '',
   );
 }
@@ -48,7 +48,7 @@ function deletedFor(
     const revision = updated.includes(ordinal) ? 'web-new' : 'web-old';
     return buildMember(set, ordinal, { state, revision });
   });
-  return texts(set, pods, { options });
+  return plannedActionTexts(set, pods, { options });
 }
 
 describe('revision of a new pod', () => {
@@ -68,7 +68,7 @@ describe('revision of a new pod', () => {
       const options = { ...OPTIONS_137, recreate: true };
       const set = buildSet({ ...parallel, replicas: 2, updateStrategy: { type } });
       set.status = { replicas: 0, currentReplicas: 2 };
-      const labels = createdPods(decide(set, [], { options })).map(
+      const labels = createdPods(planForPods(set, [], { options })).map(
         ({ metadata }) => metadata.labels?.['controller-revision-hash'],
       );
       expect(labels).toEqual(['web-new', 'web-new']);
@@ -80,7 +80,7 @@ describe('revision of a new pod', () => {
       const set = buildSet({ replicas: 3, ...rolling({ partition }) });
       const pods = members(set, ['ready', 'ready', 'ready'], 'web-old');
       const left = pods.filter(({ metadata }) => metadata.name !== `web-${ordinal}`);
-      return createdPods(decide(set, left))[0]?.metadata.labels?.['controller-revision-hash'];
+      return createdPods(planForPods(set, left))[0]?.metadata.labels?.['controller-revision-hash'];
     };
     expect(lost(0, 0)).toBe('web-new');
     expect(lost(2, 1)).toBe('web-old');
@@ -128,8 +128,8 @@ describe('rolling update, one by one', () => {
 
   it('SS-474: minReadySeconds holds creation under OnDelete too', () => {
     const set = buildSet({ minReadySeconds: 30, updateStrategy: { type: 'OnDelete' } });
-    expect(texts(set, members(set, [{ readySeconds: 29 }]))).toEqual([]);
-    expect(texts(set, members(set, [{ readySeconds: 30 }]))).toEqual(['create web-1']);
+    expect(plannedActionTexts(set, members(set, [{ readySeconds: 29 }]))).toEqual([]);
+    expect(plannedActionTexts(set, members(set, [{ readySeconds: 30 }]))).toEqual(['create web-1']);
   });
 
   it('SS-471: OnDelete ignores the partition, so a pod is recreated at the update revision', () => {
@@ -268,7 +268,7 @@ describe('maxUnavailable', () => {
   it('SS-461: does not limit a scale-down or the replacement of terminal pods', () => {
     const set = buildSet({ replicas: 3, ...limited(1) });
     const pods = members(set, ['failed', 'failed', 'unready', 'ready', 'ready']);
-    expect(texts(set, pods, { options: GATE_136 })).toEqual([
+    expect(plannedActionTexts(set, pods, { options: GATE_136 })).toEqual([
       'delete web-0 (terminal)',
       'delete web-1 (terminal)',
       'delete web-4 (condemned)',
@@ -315,7 +315,7 @@ describe('completion', () => {
   it('SS-483: terminating and condemned pods keep a rollout from completing', () => {
     const set = buildSet({ replicas: 2 });
     const pods = members(set, ['ready', 'ready', 'terminating']);
-    const { status } = decide(set, pods);
+    const { status } = planForPods(set, pods);
     expect(status).toMatchObject({ replicas: 3, updatedReplicas: 2 });
     const options = DEFAULT_OPTIONS;
     const result = finishStatus(set, status, { updateDeletions: 0, options });
@@ -328,7 +328,7 @@ describe('completion', () => {
       buildMember(set, 0, { revision: 'web-old' }),
       buildMember(set, 1, { revision: 'web-new' }),
     ];
-    const decided = decide(set, pods);
+    const decided = planForPods(set, pods);
     expect(decided.stages).toEqual([]);
     const { status } = decided;
     const options = OPTIONS_137;
@@ -353,15 +353,15 @@ describe('stuck rollouts', () => {
     const set = buildSet({ replicas: 3 });
     const broken = buildMember(set, 2, { state: 'unready', revision: 'web-broken' });
     const good = members(set, ['ready', 'ready']);
-    expect(texts(set, [...good, broken])).toEqual([]);
-    const [created] = createdPods(decide(set, good));
+    expect(plannedActionTexts(set, [...good, broken])).toEqual([]);
+    const [created] = createdPods(planForPods(set, good));
     expect(created?.metadata.labels).toMatchObject({ 'controller-revision-hash': 'web-new' });
   });
 
   it('SS-493: a broken pod that is deleted before the template is fixed is recreated at the broken revision', () => {
     const set = buildSet({ replicas: 3 });
     const update = { ...buildSnapshot(set, []).revisions.update };
-    const [created] = createdPods(decide(set, members(set, ['ready', 'ready'], 'web-old')));
+    const [created] = createdPods(planForPods(set, members(set, ['ready', 'ready'], 'web-old')));
     expect(created?.metadata.labels).toMatchObject({
       'controller-revision-hash': update.metadata.name,
     });

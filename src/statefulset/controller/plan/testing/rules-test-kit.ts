@@ -8,7 +8,7 @@ import type {
 } from '../../../../core/api/generated/types.ts';
 import { deepFreeze, nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
-import { setReference } from '../identity.ts';
+import { ownerReferenceToSet } from '../identity.ts';
 import { plan } from '../plan.ts';
 import {
   actionTexts,
@@ -30,7 +30,7 @@ export const OPTIONS_137: EngineOptions = {
 };
 
 /** The plan for a set and its pods; nothing of what is passed in may be changed. */
-export function decide(
+export function planForPods(
   set: StatefulSet,
   pods: readonly Pod[],
   parts: Partial<Snapshot> = {},
@@ -39,12 +39,12 @@ export function decide(
 }
 
 /** The actions of `decide` as texts. */
-export function texts(
+export function plannedActionTexts(
   set: StatefulSet,
   pods: readonly Pod[],
   parts: Partial<Snapshot> = {},
 ): string[] {
-  return actionTexts(decide(set, pods, parts));
+  return actionTexts(planForPods(set, pods, parts));
 }
 
 /** Builds one pod for each state, starting at the set's first ordinal. */
@@ -122,7 +122,7 @@ export function claimsIn(claims: readonly PersistentVolumeClaim[]): Snapshot['cl
   return (name) => claims.find((claim) => nameOf(claim) === name);
 }
 
-export const ownerSet = (set: StatefulSet): OwnerReference => setReference(set);
+export const ownerSet = (set: StatefulSet): OwnerReference => ownerReferenceToSet(set);
 
 export const ownerPod = (name: string, uid: string): OwnerReference => ({
   apiVersion: 'v1',

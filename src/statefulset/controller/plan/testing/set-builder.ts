@@ -40,8 +40,8 @@ export function buildControllerRevision(name: string, revision: number): Control
   };
 }
 
-export const OLD = buildControllerRevision('web-old', 1);
-export const NEW = buildControllerRevision('web-new', 2);
+export const OLD_REVISION = buildControllerRevision('web-old', 1);
+export const NEW_REVISION = buildControllerRevision('web-new', 2);
 
 export type PodCondition =
   | 'ready'
@@ -99,7 +99,7 @@ export function buildSnapshot(
   return {
     set,
     pods,
-    revisions: { current: OLD, update: NEW, collisionCount: 0 },
+    revisions: { current: OLD_REVISION, update: NEW_REVISION, collisionCount: 0 },
     claim: () => undefined,
     nowMs: NOW_MS,
     options: DEFAULT_OPTIONS,

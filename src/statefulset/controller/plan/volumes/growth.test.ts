@@ -5,7 +5,7 @@ import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts
 import {
   claimsIn,
   claimTemplate,
-  decide,
+  planForPods,
   members,
   parallel,
   storedClaim,
@@ -14,7 +14,7 @@ import {
   actionTexts,
   buildMember,
   buildSet,
-  NEW,
+  NEW_REVISION,
   NOW_MS,
   type PodCondition,
 } from '../testing/set-builder.ts';
@@ -58,8 +58,13 @@ function grown(
   { claims, ...parts }: Partial<Snapshot> & { claims: readonly PersistentVolumeClaim[] },
 ) {
   const heldGrowth = claims.filter(({ status }) => status?.conditions);
-  const revisions = { current: NEW, update: NEW, collisionCount: 0 };
-  const decided = decide(set, pods, { claim: claimsIn(claims), heldGrowth, revisions, ...parts });
+  const revisions = { current: NEW_REVISION, update: NEW_REVISION, collisionCount: 0 };
+  const decided = planForPods(set, pods, {
+    claim: claimsIn(claims),
+    heldGrowth,
+    revisions,
+    ...parts,
+  });
   const reason = decided.status.conditions?.[0]?.reason;
   return { actions: actionTexts(decided), reason, dueAtMs: decided.dueAtMs };
 }

@@ -6,13 +6,13 @@ import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { claimName } from '../claims.ts';
 import type { Member } from '../member.ts';
 import { isInUpdateRange } from '../rollout/reach.ts';
-import type { Action, Snapshot, Task, Wait } from '../snapshot.ts';
+import type { Action, Snapshot, MemberTask, Wait } from '../snapshot.ts';
 import { claimObject, targetOf } from '../waits/waits.ts';
 import { capacityOf, isLess, withRequestedSize, sizeOf } from './claim-size.ts';
 import { awaitsRestart, isGrowthHeld, nextRestartMs } from './held-growth.ts';
 
-export interface Growth {
-  readonly tasks: Task[];
+export interface ExpansionPlan {
+  readonly tasks: MemberTask[];
   /** One wait for each PVC whose capacity is below its request. */
   readonly waits: Wait[];
   /** False if the expansion waits only for pods that the update does not reach. */
@@ -21,7 +21,7 @@ export interface Growth {
   readonly dueAtMs?: number | undefined;
 }
 
-const NONE: Growth = { tasks: [], waits: [], isUnderWay: false };
+const NONE: ExpansionPlan = { tasks: [], waits: [], isUnderWay: false };
 
 /**
  * In an ordered set, an expansion starts when the previous one is done or only needs its pod to
@@ -31,10 +31,10 @@ export function planGrowth(
   snapshot: Snapshot,
   members: readonly Member[],
   isOrdered: boolean,
-): Growth {
+): ExpansionPlan {
   const { set } = snapshot;
   if (set.kind !== 'OrdinalSet' || !set.spec?.volumeClaimTemplates?.length) return NONE;
-  const growth: Pick<Growth, 'tasks' | 'waits'> = { tasks: [], waits: [] };
+  const growth: Pick<ExpansionPlan, 'tasks' | 'waits'> = { tasks: [], waits: [] };
   let [isUnderWay, isHeldUp, dueAtMs] = [false, false, Infinity];
   for (const member of members) {
     const { ordinal, podName, pod } = member;

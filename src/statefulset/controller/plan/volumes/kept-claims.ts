@@ -6,13 +6,13 @@ import type { FoundMembers } from '../find-members.ts';
 import { ordinalOf } from '../identity.ts';
 import { mayHoldOnlyCopy } from '../leader/take-over.ts';
 import { retentionPolicy } from '../retention.ts';
-import type { Snapshot, Task } from '../snapshot.ts';
+import type { Snapshot, MemberTask } from '../snapshot.ts';
 
 /**
  * OS-324: removes the pod's ownership of PVCs that are needed again. This comes first, because the
  * pod may disappear while the set waits for another member.
  */
-export function planClaimDisowning(snapshot: Snapshot, { members }: FoundMembers): Task[] {
+export function planClaimDisowning(snapshot: Snapshot, { members }: FoundMembers): MemberTask[] {
   const { set, pods } = snapshot;
   if (set.kind !== 'OrdinalSet' || retentionPolicy(set).whenScaled !== 'Delete') return [];
   return pods.flatMap((pod) => {

@@ -2,16 +2,16 @@
 import { expect, it } from 'vitest';
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
-import { OLD_VOLUME } from '../claims.ts';
-import { COPIED, MIGRATION_SET_ANNOTATION, UNCHECKED_ANNOTATION } from './migration.ts';
+import { OLD_VOLUME_ANNOTATION } from '../claims.ts';
+import { COPIED_ANNOTATION, MIGRATION_SET_ANNOTATION, UNCHECKED_ANNOTATION } from './migration.ts';
 import {
   actionsOf,
   claimsIn,
   claimTemplate,
-  decide,
+  planForPods,
   members,
   storedClaim,
-  texts,
+  plannedActionTexts,
 } from '../testing/rules-test-kit.ts';
 import { buildMember, buildSet, buildSnapshot, NOW_MS, waitTexts } from '../testing/set-builder.ts';
 
@@ -42,7 +42,7 @@ function bound(
 
 const slow = [0, 1, 2].map((ordinal) => bound(`data-web-${ordinal}`));
 const moved = [bound('data-web-0'), bound('data-web-1'), bound('data-web-2', { of: 'fast' })];
-const copied = { [COPIED]: 'of-data-web-2 of-next Delete' };
+const copied = { [COPIED_ANNOTATION]: 'of-data-web-2 of-next Delete' };
 const next = (annotations: Annotations = {}, of = 'fast') =>
   bound('data-web-2-next', {
     of,
@@ -54,13 +54,13 @@ const set = fastSet();
 const all = members(set, ['ready', 'ready', 'ready']);
 const withoutLast = all.slice(0, 2);
 const planned = (pods: typeof all, claims: readonly PersistentVolumeClaim[], of = set) =>
-  texts(of, pods, { claim: claimsIn(claims) });
+  plannedActionTexts(of, pods, { claim: claimsIn(claims) });
 
 it('OS-404: members whose claims have another class are updated one by one', () => {
   expect(planned(all, slow)).toEqual(['reserve data-web-2']);
   expect(planned(all, [...slow, next()])).toEqual(['delete web-2 (update)']);
   expect(planned(all, moved)).toEqual(['reserve data-web-1']);
-  const { status } = decide(set, all, { claim: claimsIn(moved) });
+  const { status } = planForPods(set, all, { claim: claimsIn(moved) });
   expect(status).toMatchObject({ updatedReplicas: 1 });
   expect(status.conditions).toMatchObject([{ reason: 'Updating' }]);
 });
@@ -78,7 +78,7 @@ it('OS-404: a member migrates only with volumeMigration, and not if the set is p
 it('OS-404: the member comes back when its data are copied and its claim has the new volume', () => {
   const claims = [...slow, next()];
   expect(planned(withoutLast, claims)).toEqual(['copy data-web-2']);
-  expect(waitTexts(decide(set, withoutLast, { claim: claimsIn(claims) }))[0]).toBe(
+  expect(waitTexts(planForPods(set, withoutLast, { claim: claimsIn(claims) }))[0]).toBe(
     'Pod/web-2 VolumeMigrates: Pod/data-web-2-next status.phase = Succeeded',
   );
   expect(planned(withoutLast, [...slow, next(copied)])).toEqual(['hand-over data-web-2']);
@@ -93,7 +93,7 @@ it('OS-404: the new volume is as large as the old one, including earlier expansi
   const resources = { requests: { storage: '5Gi' } };
   grown.spec = { ...grown.spec, resources };
   const claims = [...moved.slice(0, 2), grown];
-  const reserved = actionsOf(decide(set, all, { claim: claimsIn(claims) })).find(
+  const reserved = actionsOf(planForPods(set, all, { claim: claimsIn(claims) })).find(
     (action) => action.type === 'migrate-claim',
   );
   expect(reserved?.migration.claim.spec).toMatchObject({ storageClassName: 'fast', resources });
@@ -106,7 +106,9 @@ it('OS-404: the new volume is as large as the old one, including earlier expansi
 it('OS-405: a member keeps running until a trial of the helper pod has succeeded', () => {
   const claims = [...slow, next({ [UNCHECKED_ANNOTATION]: 'true' })];
   expect(planned(all, claims)).toEqual(['check data-web-2']);
-  expect(waitTexts(decide(set, all, { claim: claimsIn(claims) }))[0]).toContain('VolumeMigrates');
+  expect(waitTexts(planForPods(set, all, { claim: claimsIn(claims) }))[0]).toContain(
+    'VolumeMigrates',
+  );
   expect(planned(withoutLast, claims)).toEqual(['create web-2']);
 });
 
@@ -116,7 +118,9 @@ it("OS-404: the helper pod gets the member's overrides and its other volumes", (
   const two = fastSet({ volumeClaimTemplates, overrides: [{ ordinals: [2], template }] } as object);
   const claim = claimsIn([...slow, bound('wal-web-2'), next()]);
   const pods = members(two, ['ready', 'ready']);
-  const copy = actionsOf(decide(two, pods, { claim })).find(({ type }) => type === 'migrate-claim');
+  const copy = actionsOf(planForPods(two, pods, { claim })).find(
+    ({ type }) => type === 'migrate-claim',
+  );
   expect(copy).toMatchObject({ migration: { member: { template }, otherClaims: ['wal-web-2'] } });
 });
 
@@ -127,26 +131,26 @@ it('OS-405: a member that is lost before its migration starts is recreated with 
 });
 
 it('OS-406: the old volume is released when the member is ready, before the next one migrates', () => {
-  const annotations = { [OLD_VOLUME]: 'of-old Delete' };
+  const annotations = { [OLD_VOLUME_ANNOTATION]: 'of-old Delete' };
   const claims = [...slow.slice(0, 2), bound('data-web-2', { of: 'fast', annotations })];
   expect(planned([...withoutLast, buildMember(set, 2, { state: 'unready' })], claims)).toEqual([]);
   expect(planned(all, claims)[0]).toBe('finish data-web-2');
 });
 
 it('OS-406: the old volume is released only after the member has been ready for 30 seconds', () => {
-  const annotations = { [OLD_VOLUME]: 'of-old' };
+  const annotations = { [OLD_VOLUME_ANNOTATION]: 'of-old' };
   const claims = ['0', '1', '2'].map((ordinal) =>
     bound(`data-web-${ordinal}`, { of: 'fast', annotations: ordinal === '2' ? annotations : {} }),
   );
   const readyFor = (readySeconds: number) => members(set, ['ready', 'ready', { readySeconds }]);
   expect(planned(readyFor(29), claims)).toEqual([]);
-  expect(decide(set, readyFor(29), { claim: claimsIn(claims) }).dueAtMs).toBe(NOW_MS + 1000);
+  expect(planForPods(set, readyFor(29), { claim: claimsIn(claims) }).dueAtMs).toBe(NOW_MS + 1000);
   expect(planned(readyFor(30), claims)).toEqual(['finish data-web-2']);
 });
 
 it('OS-303: a set is not complete while a member waits to migrate back', () => {
   const reasonWith = (of: string) => {
-    const last = bound('data-web-2', { of, annotations: { [OLD_VOLUME]: 'of-old' } });
+    const last = bound('data-web-2', { of, annotations: { [OLD_VOLUME_ANNOTATION]: 'of-old' } });
     const claims = [...['0', '1'].map((one) => bound(`data-web-${one}`, { of: 'fast' })), last];
     const pods = members(set, ['ready', 'ready', { readySeconds: 5 }]);
     const { revisions } = buildSnapshot(set, pods);
@@ -154,7 +158,7 @@ it('OS-303: a set is not complete while a member waits to migrate back', () => {
       claim: claimsIn(claims),
       revisions: { ...revisions, current: revisions.update },
     };
-    return decide(set, pods, parts).status.conditions?.[0]?.reason;
+    return planForPods(set, pods, parts).status.conditions?.[0]?.reason;
   };
   expect(['fast', 'slow'].map(reasonWith)).toEqual(['Complete', 'Updating']);
 });
@@ -176,7 +180,9 @@ it('OS-407: a finished copy is abandoned if the member has run on the old volume
 it('OS-407: the copy is abandoned if its member is scaled away or taken offline meanwhile', () => {
   const gone = fastSet({ replicas: 2 });
   const left = (copies: ReturnType<typeof next>[], claims = [...slow, ...copies], of = gone) =>
-    texts(of, withoutLast, { claim: claimsIn(claims), copies }).filter((one) => / .*-2$/.test(one));
+    plannedActionTexts(of, withoutLast, { claim: claimsIn(claims), copies }).filter((one) =>
+      / .*-2$/.test(one),
+    );
   expect(left([next()])).toEqual(['abandon data-web-2']);
   expect(left([next(copied)])).toEqual(['abandon data-web-2']);
   const atRest = fastSet({ ordinals: { offline: [2] } });

@@ -8,17 +8,23 @@ import { classOf } from '../../../../core/api/storage/match-volume.ts';
 import { DEFAULT_HELPER_IMAGE } from '../../../../core/volume-copy/plan/helper-pod.ts';
 import { memberOf } from '../../../../core/volume-copy/plan/member.ts';
 import { deletedWith, UNEXAMINED } from '../../../../core/volume-guard/plan/reason.ts';
-import { buildClaims, claimName, claimNames, needsClass, OLD_VOLUME } from '../claims.ts';
-import { parsePodName, podNameOf, setReference } from '../identity.ts';
+import {
+  buildClaims,
+  claimName,
+  claimNames,
+  needsStorageClassChange,
+  OLD_VOLUME_ANNOTATION,
+} from '../claims.ts';
+import { parsePodName, podNameOf, ownerReferenceToSet } from '../identity.ts';
 import type { Member, MemberDecision } from '../member.ts';
 import { desiredOrdinals } from '../ordinals.ts';
-import type { ClaimMigration, Snapshot, Stage, Task, Wait } from '../snapshot.ts';
+import type { ClaimMigration, Snapshot, PlanStage, MemberTask, Wait } from '../snapshot.ts';
 import { podObject, targetOf } from '../waits/waits.ts';
 import { isLess, sizeOf, withAtLeastSizeOf } from './claim-size.ts';
 import { isStable } from './stable-members.ts';
 
 /** On the new claim, when all data is in it: the names of the old volume and the new one. */
-export const COPIED = 'apps.ordinal.dev/copied';
+export const COPIED_ANNOTATION = 'apps.ordinal.dev/copied';
 
 /**
  * On the new claim, until a trial run has shown that the helper pod can start and read the data.
@@ -40,7 +46,7 @@ export interface CopiedVolumes {
 }
 
 export function copiedVolumes(next: PersistentVolumeClaim): CopiedVolumes | undefined {
-  const [from, to] = next.metadata.annotations?.[COPIED]?.split(' ') ?? [];
+  const [from, to] = next.metadata.annotations?.[COPIED_ANNOTATION]?.split(' ') ?? [];
   return from && to ? { from, to } : undefined;
 }
 
@@ -49,7 +55,7 @@ const isNextOf = (set: AnySet, { metadata }: PersistentVolumeClaim) =>
 
 /** Builds the temporary `-next` PVC for the desired PVC `wanted`. */
 export function migrationClaim(set: AnySet, wanted: PersistentVolumeClaim): PersistentVolumeClaim {
-  const { controller: _none, blockOwnerDeletion: _neither, ...owner } = setReference(set);
+  const { controller: _none, blockOwnerDeletion: _neither, ...owner } = ownerReferenceToSet(set);
   const metadata = {
     namespace: namespaceOf(wanted),
     name: migrationClaimName(nameOf(wanted)),
@@ -84,7 +90,7 @@ function stepOf(
   const { pod } = member;
   const name = nameOf(wanted);
   const [old, next] = [claim(name), nextOf(snapshot, name)];
-  const isAsked = needsClass(set, old, wanted);
+  const isAsked = needsStorageClassChange(set, old, wanted);
   if (!next) return hasOldVolume(old) && isStable(snapshot, member) ? 'finish' : undefined;
   const copied = copiedVolumes(next);
   if (!copied) {
@@ -98,7 +104,7 @@ function stepOf(
 }
 
 const hasOldVolume = (claim: PersistentVolumeClaim | undefined) =>
-  !!claim?.metadata.annotations?.[OLD_VOLUME];
+  !!claim?.metadata.annotations?.[OLD_VOLUME_ANNOTATION];
 
 /** OS-406: true until the member has proven to work with its new volumes. */
 export const keepsOldVolume = ({ set, claim }: Snapshot, { ordinal }: Member) =>
@@ -153,25 +159,25 @@ function migrationWait(podName: string, { claim }: ClaimMigration): Wait {
   return { object: podObject(podName), gate: 'VolumeMigrates', waitsFor, sinceMs: undefined };
 }
 
-export interface Reservations {
-  readonly tasks: Task[];
+export interface VolumeReservationPlan {
+  readonly tasks: MemberTask[];
   readonly waits: Wait[];
   /** The update tasks that need no more preparation. */
-  readonly updates: Task[];
+  readonly updates: MemberTask[];
 }
 
 /**
  * OS-405: a member is taken down only after its new PVCs exist and a trial run of the helper pod
  * has succeeded.
  */
-export function planReservations(snapshot: Snapshot, updates: Task[]): Reservations {
+export function planReservations(snapshot: Snapshot, updates: MemberTask[]): VolumeReservationPlan {
   const { set, claim } = snapshot;
   if (!set.spec?.volumeMigration) return { tasks: [], waits: [], updates };
-  const planned: Reservations = { tasks: [], waits: [], updates: [] };
+  const planned: VolumeReservationPlan = { tasks: [], waits: [], updates: [] };
   for (const update of updates) {
     const { ordinal } = update;
     const migrations = enlargedClaims(snapshot, ordinal).flatMap((wanted) => {
-      if (!needsClass(set, claim(nameOf(wanted)), wanted)) return [];
+      if (!needsStorageClassChange(set, claim(nameOf(wanted)), wanted)) return [];
       const next = nextOf(snapshot, nameOf(wanted));
       if (next && !isUnchecked(next)) return [];
       return migration(snapshot, ordinal, { step: next ? 'check' : 'reserve', claim: wanted });
@@ -189,7 +195,7 @@ const actionOf = (one: ClaimMigration) => ({ type: 'migrate-claim' as const, mig
  * OS-407: finishes or abandons the migration of `-next` PVCs whose member or claim template was
  * removed in the middle of it.
  */
-export function planOrphanedCopies(snapshot: Snapshot): Stage {
+export function planOrphanedCopies(snapshot: Snapshot): PlanStage {
   const { set, claim, copies = [] } = snapshot;
   const tasks = copies.flatMap((next) => {
     const name = nameOf(next).slice(0, -migrationClaimName('').length);
@@ -208,7 +214,7 @@ export function planOrphanedCopies(snapshot: Snapshot): Stage {
 /** When a set has to be looked at again because of migrations; absent: there are none. */
 export function nextMigrationPollMs(
   { set, nowMs }: Snapshot,
-  stages: readonly Stage[],
+  stages: readonly PlanStage[],
 ): number | undefined {
   if (set.kind !== 'OrdinalSet') return undefined;
   const actions = stages.flatMap(({ tasks }) => tasks).flatMap((task) => task.actions);

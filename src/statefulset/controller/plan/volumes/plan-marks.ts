@@ -8,21 +8,21 @@ import { selectorMatchesAll } from '../cache/pod-facts.ts';
 import { withRestoredLabels } from '../membership/lost-labels.ts';
 import { buildClaims } from '../claims.ts';
 import { ordinalOf, OVERRIDE_ANNOTATION, parsePodName, podNameOf } from '../identity.ts';
-import type { ClaimChanges, Snapshot, Stage, Task } from '../snapshot.ts';
+import type { ClaimChanges, Snapshot, PlanStage, MemberTask } from '../snapshot.ts';
 import { mayBeFromTemplate } from './unbound-claims.ts';
 
 /**
  * Plans the annotation updates. `stages` is the rest of the plan, and members that it writes to are
  * annotated in a later sync.
  */
-export function planClaimAnnotations(snapshot: Snapshot, stages: readonly Stage[]): Stage {
+export function planClaimAnnotations(snapshot: Snapshot, stages: readonly PlanStage[]): PlanStage {
   const { set, pods, unmarkedClaims = [] } = snapshot;
   const tasks = [
     ...unmarkedClaims.flatMap((claim) => markClaim(snapshot, claim)),
     ...(selectorMatchesAll(set, pods) ? [] : pods.flatMap((pod) => relabel(snapshot, pod))),
     ...(set.spec?.overrides ? pods.flatMap((pod) => markPod(snapshot, pod)) : []),
   ];
-  const isBusy = ({ ordinal }: Task) =>
+  const isBusy = ({ ordinal }: MemberTask) =>
     stages.some((stage) => stage.tasks.some((task) => task.ordinal === ordinal && writes(task)));
   return { step: 'marks', order: 'serial', tasks: tasks.filter((task) => !isBusy(task)) };
 }
@@ -31,13 +31,13 @@ export function planClaimAnnotations(snapshot: Snapshot, stages: readonly Stage[
  * True if the task does more than run a hook. Annotations do not wait for hooks, which may run for
  * hours.
  */
-const writes = ({ actions }: Task) => actions.some(({ type }) => type !== 'run-hook');
+const writes = ({ actions }: MemberTask) => actions.some(({ type }) => type !== 'run-hook');
 
 function noClaimChanges(podName: string): ClaimChanges {
   return { podName, create: [], update: [], terminating: [], conflicting: [] };
 }
 
-function markClaim({ set }: Snapshot, claim: PersistentVolumeClaim): Task[] {
+function markClaim({ set }: Snapshot, claim: PersistentVolumeClaim): MemberTask[] {
   const { ordinal } = parsePodName(nameOf(claim));
   const wanted = buildClaims(set, ordinal).find((one) => nameOf(one) === nameOf(claim));
   if (!wanted || isTerminating(claim)) return [];
@@ -50,14 +50,14 @@ function markClaim({ set }: Snapshot, claim: PersistentVolumeClaim): Task[] {
   return [{ ordinal, actions: [{ type: 'update-claims', claims }] }];
 }
 
-function relabel(snapshot: Snapshot, pod: Pod): Task[] {
+function relabel(snapshot: Snapshot, pod: Pod): MemberTask[] {
   const repaired = withRestoredLabels(snapshot, pod);
   if (!repaired) return [];
   const claims = noClaimChanges(nameOf(pod));
   return [{ ordinal: ordinalOf(pod), actions: [{ type: 'update-pod', pod: repaired, claims }] }];
 }
 
-function markPod({ set }: Snapshot, pod: Pod): Task[] {
+function markPod({ set }: Snapshot, pod: Pod): MemberTask[] {
   const [ordinal, mark] = [ordinalOf(pod), pod.metadata.annotations?.[OVERRIDE_ANNOTATION]];
   if (mark === undefined || isTerminating(pod)) return [];
   const wanted = overrideMark(set, ordinal);

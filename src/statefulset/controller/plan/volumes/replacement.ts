@@ -31,7 +31,7 @@ const follows = ({ metadata }: PersistentVolumeClaim) =>
 
 const isAskedFor = (claim: PersistentVolumeClaim) => isToBeReplaced(claim) && !follows(claim);
 
-export type Replacement =
+export type VolumeReplacementStep =
   | { readonly step: 'held' }
   | { readonly step: 'prepare' | 'delete'; readonly actions: readonly Action[] };
 
@@ -88,7 +88,7 @@ export function replacementOf(
   snapshot: Snapshot,
   member: Member,
   members: readonly Member[],
-): Replacement | undefined {
+): VolumeReplacementStep | undefined {
   const { kind, spec } = snapshot.set;
   if (kind !== 'OrdinalSet' || spec?.clusters || !isDue(snapshot, member)) return undefined;
   const { pod, podName } = member;
@@ -114,7 +114,10 @@ export function replacementOf(
   return { step: 'delete', actions };
 }
 
-function annotating(podName: string, update: readonly PersistentVolumeClaim[]): Replacement {
+function annotating(
+  podName: string,
+  update: readonly PersistentVolumeClaim[],
+): VolumeReplacementStep {
   const claims = { podName, update, create: [], terminating: [], conflicting: [] };
   return { step: 'prepare', actions: [{ type: 'update-claims', claims }] };
 }

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
-import { OLD } from '../testing/set-builder.ts';
+import { OLD_REVISION } from '../testing/set-builder.ts';
 import {
   buildOrdinalSet,
   claimOwners,
@@ -11,12 +11,12 @@ import {
   claimTemplate,
   createdClaims,
   createdPods,
-  decide,
+  planForPods,
   members,
   ownerPod,
   parallel,
   storedClaim,
-  texts,
+  plannedActionTexts,
 } from '../testing/rules-test-kit.ts';
 
 describe('claims', () => {
@@ -30,7 +30,7 @@ describe('claims', () => {
       storedClaim('data-web-1'),
       storedClaim('data-web-2', { ownerReferences: [ownerPod('web-2', 'uid-2')] }),
     ]);
-    const decided = decide(set, members(set, ['unready', 'ready', 'ready']), { claim });
+    const decided = planForPods(set, members(set, ['unready', 'ready', 'ready']), { claim });
     expect(claimOwners(decided)).toEqual({ 'data-web-2': [] });
   });
 
@@ -45,7 +45,9 @@ describe('claims', () => {
   });
   const grown = (spec: Partial<AnySetSpec>, claims: readonly PersistentVolumeClaim[]) => {
     const set = buildOrdinalSet({ volumeClaimTemplates: [template('2Gi')], ...spec });
-    return texts(set, members(set, ['ready', 'ready', 'ready']), { claim: claimsIn(claims) });
+    return plannedActionTexts(set, members(set, ['ready', 'ready', 'ready']), {
+      claim: claimsIn(claims),
+    });
   };
   const small = [0, 1, 2].map((ordinal) => claimOf(`data-web-${ordinal}`, '1Gi'));
 
@@ -68,17 +70,21 @@ describe('claims', () => {
     const data = buildOrdinalSet({ volumeClaimTemplates: [claimTemplate('data')] });
     const none = buildOrdinalSet();
     const claim = claimsIn([0, 1, 2].map((ordinal) => storedClaim(`data-web-${ordinal}`)));
-    expect(texts(data, members(none, ['ready', 'ready', 'ready']))).toEqual([
+    expect(plannedActionTexts(data, members(none, ['ready', 'ready', 'ready']))).toEqual([
       'delete web-2 (update)',
     ]);
-    expect(texts(none, members(data, ['ready', 'ready', 'ready']), { claim })).toEqual([
-      'delete web-2 (update)',
-    ]);
-    const decided = decide(data, members(none, ['ready', 'ready']));
+    expect(plannedActionTexts(none, members(data, ['ready', 'ready', 'ready']), { claim })).toEqual(
+      ['delete web-2 (update)'],
+    );
+    const decided = planForPods(data, members(none, ['ready', 'ready']));
     expect(createdPods(decided).map(nameOf)).toEqual(['web-2']);
     expect(createdClaims(decided)).toEqual(['data-web-2']);
-    const same = { revisions: { current: OLD, update: OLD, collisionCount: 0 } };
-    const { status } = decide(data, members(none, ['ready', 'ready', 'ready'], 'web-old'), same);
+    const same = { revisions: { current: OLD_REVISION, update: OLD_REVISION, collisionCount: 0 } };
+    const { status } = planForPods(
+      data,
+      members(none, ['ready', 'ready', 'ready'], 'web-old'),
+      same,
+    );
     expect(status.updatedReplicas).toBe(0);
   });
 });

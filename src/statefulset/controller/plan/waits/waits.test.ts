@@ -10,7 +10,7 @@ import { GATES } from './gates.ts';
 import { plan } from '../plan.ts';
 import {
   DEFAULT_OPTIONS,
-  NEW,
+  NEW_REVISION,
   NOW_MS,
   buildMember,
   buildSet,
@@ -20,7 +20,7 @@ import {
 } from '../testing/set-builder.ts';
 import type { Snapshot } from '../snapshot.ts';
 
-const STEADY = { revisions: { current: NEW, update: NEW, collisionCount: 0 } };
+const STEADY = { revisions: { current: NEW_REVISION, update: NEW_REVISION, collisionCount: 0 } };
 const READY = 'status.conditions[Ready].status = True';
 
 function decide(set: StatefulSet, pods: readonly Pod[], parts: Partial<Snapshot> = STEADY) {

@@ -12,7 +12,7 @@ import {
 } from '../../../../core/workload/plan/pod-state.ts';
 import { ordinalOf } from '../identity.ts';
 import type { Member } from '../member.ts';
-import type { Snapshot, Task, Wait, WaitTarget } from '../snapshot.ts';
+import type { Snapshot, MemberTask, Wait, WaitTarget } from '../snapshot.ts';
 import { GATES, type GateName } from './gates.ts';
 
 /** The cause of a wait, without the waiting object. */
@@ -83,7 +83,7 @@ const HOOK_GATES: Readonly<Record<string, GateName>> = {
 };
 
 /** Members whose hook has to succeed. */
-export function hookWaits(tasks: readonly Task[]): Wait[] {
+export function hookWaits(tasks: readonly MemberTask[]): Wait[] {
   return tasks
     .flatMap(({ actions }) => actions)
     .flatMap((action) => {

@@ -11,7 +11,7 @@ import {
 import { revisionData } from '../../../../statefulset/controller/plan/revisions.ts';
 import {
   buildSet,
-  NEW,
+  NEW_REVISION,
   NOW_MS,
 } from '../../../../statefulset/controller/plan/testing/set-builder.ts';
 import { buildNode } from '../../../../cluster/controllers/scheduler/plan/cluster.fixture.ts';
@@ -45,7 +45,7 @@ const killed = {
 function forecast(live: StatefulSet, spec: Partial<StatefulSetSpec>, parts: Partial<Facts> = {}) {
   const wanted = { ...live, spec: { ...live.spec, ...spec } } as StatefulSet;
   const metadata = { name: 'web-new', labels: { app: 'web' } };
-  const revisions = [{ ...NEW, metadata, data: revisionData(live) }];
+  const revisions = [{ ...NEW_REVISION, metadata, data: revisionData(live) }];
   const facts = buildFacts({ pods: readyPods(live), events: [killed], revisions, ...parts });
   return writeForecast(forecastSet(deepFreeze({ live, wanted }), deepFreeze(facts)), writeStep);
 }
@@ -216,7 +216,11 @@ describe('immutable fields', () => {
       const wanted = { ...web, spec: { ...web.spec, serviceName: 'other' } } as StatefulSet;
       const given = [{ how: '', commands: [kubectl('delete', web, cascade)] }];
       const revisions = [
-        { ...NEW, metadata: { name: 'web-new', labels: { app: 'web' } }, data: revisionData(web) },
+        {
+          ...NEW_REVISION,
+          metadata: { name: 'web-new', labels: { app: 'web' } },
+          data: revisionData(web),
+        },
       ];
       const facts = buildFacts({ pods: readyPods(web), revisions });
       expect(forecastSet({ live: web, wanted, given }, facts)).toMatchObject({

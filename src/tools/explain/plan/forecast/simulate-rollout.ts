@@ -11,7 +11,7 @@ import { ordinalOf, REVISION_LABEL } from '../../../../statefulset/controller/pl
 import { claimNames } from '../../../../statefulset/controller/plan/claims.ts';
 import { HOOK_DONE } from '../../../../statefulset/controller/plan/membership/hooks.ts';
 import { leaveFailure } from '../../../../statefulset/controller/plan/membership/leave.ts';
-import { factsOfAll } from '../../../../statefulset/controller/plan/cache/pod-facts.ts';
+import { podSummariesOf } from '../../../../statefulset/controller/plan/cache/pod-facts.ts';
 import {
   withoutUncheckedMark,
   migrationClaim,
@@ -436,7 +436,7 @@ class World {
     };
     const { indexOf } = desiredOrdinals(this.#set);
     let count = 0;
-    for (const member of factsOfAll(this.#list())) {
+    for (const member of podSummariesOf(this.#list())) {
       const isInRange = indexOf(member.ordinal) >= 0 || isSurgeMember(member.pod);
       if (isInRange && !member.isTerminating && isAvailableSince(member, availability)) count++;
     }

@@ -15,10 +15,10 @@ import {
 } from '../../../../statefulset/controller/plan/divided/division.ts';
 import {
   annotatedFences,
-  FENCED,
+  FENCED_CLUSTERS_ANNOTATION,
   isMarkedFenced,
 } from '../../../../statefulset/controller/plan/divided/fence-marks.ts';
-import { NAMES_MISSING } from '../../../../statefulset/controller/plan/divided/member-names.ts';
+import { MEMBER_NAMES_MISSING_CONDITION } from '../../../../statefulset/controller/plan/divided/member-names.ts';
 import { contextsOf } from '../../../../statefulset/controller/plan/divided/observation.ts';
 import { podNameOf } from '../../../../statefulset/controller/plan/identity.ts';
 import { objectArguments } from '../command.ts';
@@ -110,16 +110,19 @@ export function notesOnClusters(set: AnySet): string[] {
   );
   return [
     ...unknown.map(
-      (name) => `The annotation ${FENCED} names ${name}, which is not a cluster of this set.`,
+      (name) =>
+        `The annotation ${FENCED_CLUSTERS_ANNOTATION} names ${name}, which is not a cluster of this set.`,
     ),
     ...notesOnOldVolumes(set, failoverOf, 'After a fence, '),
     ...notesOnOldVolumes(set, returnOf, 'When the fence is lifted, '),
     ...back.map(({ context }) => {
       const others = annotated.filter((name) => name !== context).join();
-      const change = others ? ['--overwrite', `${FENCED}=${others}`] : [`${FENCED}-`];
+      const change = others
+        ? ['--overwrite', `${FENCED_CLUSTERS_ANNOTATION}=${others}`]
+        : [`${FENCED_CLUSTERS_ANNOTATION}-`];
       const words = ['annotate', ...objectArguments(set), '--context', division.home, ...change];
       return `${context} is reachable again. To lift its fence, run: kubectl ${words.map(shellWord).join(' ')}`;
     }),
-    ...[findCondition(conditions, NAMES_MISSING)?.message ?? []].flat(),
+    ...[findCondition(conditions, MEMBER_NAMES_MISSING_CONDITION)?.message ?? []].flat(),
   ];
 }

@@ -8,7 +8,7 @@ import { parseOrdinals, rangeWith } from '../../../../core/api/ordinal/ordinal-r
 import { clusterByOrdinal } from '../../../../statefulset/controller/plan/divided/division.ts';
 import {
   annotatedFences,
-  FENCED,
+  FENCED_CLUSTERS_ANNOTATION,
 } from '../../../../statefulset/controller/plan/divided/fence-marks.ts';
 import {
   CHANGE_DISCARDED,
@@ -156,7 +156,7 @@ function explainLost(set: AnySet, report: ClusterReport, since: string | undefin
   const { division, cluster } = set.status ?? {};
   const isHome = context === division?.home;
   const isHere = !division || isHome || cluster === division?.home;
-  const fence = `${FENCED}=${[...new Set([...annotatedFences(set), context])].join()}`;
+  const fence = `${FENCED_CLUSTERS_ANNOTATION}=${[...new Set([...annotatedFences(set), context])].join()}`;
   const word = 'Only after you have made sure that no member is running there, mark it as fenced';
   return makeReason(isHome ? 'HomeLost' : 'ClusterLost', {
     message: `${context}${isHome ? ', the home cluster,' : ''} is unreachable: ${message}`,

@@ -11,7 +11,7 @@ import {
   parsePodName,
   revisionOf,
 } from '../../../../statefulset/controller/plan/identity.ts';
-import { leads } from '../../../../statefulset/controller/plan/leader/leader-record.ts';
+import { isLeaderPod } from '../../../../statefulset/controller/plan/leader/leader-record.ts';
 import { noSpareMemberMessage } from '../../../../statefulset/controller/plan/membership/quorum.ts';
 import { desiredOrdinals } from '../../../../statefulset/controller/plan/ordinals.ts';
 import { verifyFailureOf } from '../../../../statefulset/controller/plan/rollout/verify.ts';
@@ -256,7 +256,7 @@ function tellOrdinal(
         opens: `wait for ${name}`,
       };
     case 'LeaderBroken':
-      if (!pods.some((pod) => leads(set, pod))) {
+      if (!pods.some((pod) => isLeaderPod(set, pod))) {
         return {
           message:
             `the set has had no leader since ${name}, and this ` +

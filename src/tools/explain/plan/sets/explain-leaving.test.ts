@@ -8,7 +8,10 @@ import type {
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
 import { withDefaults } from '../../../../core/api/ordinal/ordinalset-defaults.ts';
 import { buildNode } from '../../../../cluster/controllers/scheduler/plan/cluster.fixture.ts';
-import { LEAVE_FAILED, LEAVING } from '../../../../statefulset/controller/plan/membership/hooks.ts';
+import {
+  LEAVE_FAILED,
+  LEAVING_ANNOTATION,
+} from '../../../../statefulset/controller/plan/membership/hooks.ts';
 import {
   buildOrdinalSet,
   claimTemplate,
@@ -28,7 +31,10 @@ const LEAVES = {
   volumeClaimTemplates: [claimTemplate('data')],
   persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' },
 };
-const FAILED = { [LEAVING]: 'true', [LEAVE_FAILED]: '2026-01-01T00:00:00Z exit code 1: no room' };
+const FAILED = {
+  [LEAVING_ANNOTATION]: 'true',
+  [LEAVE_FAILED]: '2026-01-01T00:00:00Z exit code 1: no room',
+};
 const CANCEL = 'kubectl annotate pod/web-2 -n shop apps.ordinal.dev/cancel-leave=true';
 
 function factsWith(set: StatefulSet, annotations: Record<string, string>) {
@@ -62,7 +68,7 @@ it("OS-308: plan reports that restoring replicas does not cancel a member's leav
   const { rollout } = forecast(FAILED);
   expect(rollout).toMatchObject({ reachesEnd: false, steps: [] });
   expect(rollout.stuck[0]?.commands[0]?.args).toContain('apps.ordinal.dev/cancel-leave=true');
-  const running = forecast({ [LEAVING]: 'true' });
+  const running = forecast({ [LEAVING_ANNOTATION]: 'true' });
   expect(running.rollout.newClaims).toEqual(['data-web-2']);
   expect(running.notes.join()).toMatch(
     /web-2: it is still leaving.*data-web-2 is deleted.*cancel-leave=true/,

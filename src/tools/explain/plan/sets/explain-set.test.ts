@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { deepFreeze } from '../../../../core/api/meta/object.ts';
 import { withDefaults } from '../../../../core/api/ordinal/ordinalset-defaults.ts';
-import { LEAVING } from '../../../../statefulset/controller/plan/membership/hooks.ts';
+import { LEAVING_ANNOTATION } from '../../../../statefulset/controller/plan/membership/hooks.ts';
 import { buildSet, NOW_MS } from '../../../../statefulset/controller/plan/testing/set-builder.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import { explainSet } from './explain-set.ts';
@@ -232,7 +232,8 @@ it('OS-307, OS-308: a member running its leave hook is reported as leaving, even
   const leaves = (replicas: number) => {
     const spec = { ...web.spec!, replicas, hooks };
     const pods = members('ready', 'ready', 'ready').map((pod, ordinal) => {
-      const annotations: Record<string, string> = ordinal === 2 ? { [LEAVING]: 'true' } : {};
+      const annotations: Record<string, string> =
+        ordinal === 2 ? { [LEAVING_ANNOTATION]: 'true' } : {};
       return { ...pod, metadata: { ...pod.metadata, annotations } };
     });
     const { members: told } = explainSet(
