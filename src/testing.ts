@@ -12,7 +12,7 @@ import type { Client } from './core/client/client.ts';
 import type { NamedClient } from './core/client/named-client.ts';
 import type { HttpConnection } from './core/client/connection/http-transport.ts';
 import { selectControllers } from './cluster/embedded/controller-names.ts';
-import type { Awaited } from './tools/explain/wait-for.ts';
+import type { AwaitedObject } from './tools/explain/wait-for.ts';
 import {
   NODE_MONITOR_PERIODS,
   type NodeMonitorPeriods,
@@ -200,7 +200,7 @@ export async function admit<T extends CustomObject<unknown, unknown>>(
  */
 export async function waitFor<T extends KubernetesObject>(
   { client }: Pick<ControlPlane, 'client'>,
-  awaited: Awaited<T>,
+  awaited: AwaitedObject<T>,
 ): Promise<T | undefined> {
   const { waitForObject } = await import('./tools/explain/wait-for.ts');
   const complaints = () => [...(complainers.get(client) ?? [])].flatMap((tell) => tell());

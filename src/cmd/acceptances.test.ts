@@ -3,7 +3,7 @@ import { parseYaml } from '../core/api/meta/parse-yaml.ts';
 import { lintObjects } from '../tools/lint/lint-objects.ts';
 import { set } from '../tools/lint/manifests.fixture.ts';
 import { writeFindings } from '../tools/lint/render/write-findings.ts';
-import { withEntries } from '../tools/lint/report/entries.ts';
+import { withAcceptEntries } from '../tools/lint/report/entries.ts';
 import { acceptancesOf } from './acceptances.ts';
 
 const read = (entry = '[]') => acceptancesOf(parseYaml(entry).value, '.ordinal.yaml').accepted;
@@ -12,7 +12,7 @@ const read = (entry = '[]') => acceptancesOf(parseYaml(entry).value, '.ordinal.y
 function printedEntry(images: readonly string[], entry?: string) {
   const [previous, current = []] = images.map((image) => [set('db', { container: { image } })]);
   const result = lintObjects({ previous, current }, read(entry));
-  const { findings } = withEntries(writeFindings(result, {}), '.ordinal.yaml');
+  const { findings } = withAcceptEntries(writeFindings(result, {}), '.ordinal.yaml');
   return findings.find(({ rule }) => rule === 'major-version')?.accept;
 }
 

@@ -1,9 +1,9 @@
 // Reads the `accept` list of the options file: the findings that the user has accepted, with
 // reasons.
 import { isJsonObject, type Json } from '../core/api/meta/object.ts';
-import { OWN_RULE_NAMES } from '../tools/audit/plan/finding.ts';
+import { AUDIT_ONLY_RULE_NAMES } from '../tools/audit/plan/finding.ts';
 import type { AuditAcceptance } from '../tools/audit/plan/judge-cluster.ts';
-import { ACCEPTABLE, type Accepted } from '../tools/check/plan/history.ts';
+import { ACCEPTABLE_RULES, type CheckAcceptance } from '../tools/check/plan/history.ts';
 import { inputError } from '../tools/lint/render/application-source.ts';
 import type { UnexaminedAcceptance } from '../tools/lint/plan/acceptance.ts';
 import { RULE_NAMES, type Acceptance } from '../tools/lint/plan/finding.ts';
@@ -12,7 +12,7 @@ export interface Acceptances {
   /** Findings about manifests. */
   readonly accepted: readonly Acceptance[];
   /** Findings that only `check` reports. */
-  readonly acceptedInCheck: readonly Accepted[];
+  readonly acceptedInCheck: readonly CheckAcceptance[];
   /** Findings about a cluster. */
   readonly acceptedInAudit: readonly AuditAcceptance[];
   /** The applications that need not be examined. */
@@ -23,7 +23,7 @@ export interface Acceptances {
 
 /** The rule name for an application that cannot be rendered, or a resource that cannot be read. */
 const NOT_EXAMINED = 'not-examined';
-const RULES = [...RULE_NAMES, ...ACCEPTABLE, ...OWN_RULE_NAMES, NOT_EXAMINED] as const;
+const RULES = [...RULE_NAMES, ...ACCEPTABLE_RULES, ...AUDIT_ONLY_RULE_NAMES, NOT_EXAMINED] as const;
 const TARGETS = ['object', 'namespace', 'application', 'resource', 'from', 'severity'] as const;
 
 type Entry = Partial<Record<(typeof TARGETS)[number], string>> & {
@@ -38,8 +38,8 @@ export function acceptancesOf(accept: Json, file: string): Acceptances {
   const gaps = about([NOT_EXAMINED]);
   return {
     accepted: about(RULE_NAMES),
-    acceptedInCheck: about(ACCEPTABLE),
-    acceptedInAudit: about([...RULE_NAMES, ...OWN_RULE_NAMES]).filter(
+    acceptedInCheck: about(ACCEPTABLE_RULES),
+    acceptedInAudit: about([...RULE_NAMES, ...AUDIT_ONLY_RULE_NAMES]).filter(
       ({ application }) => application === undefined,
     ),
     acceptedUnexamined: gaps.flatMap(({ application, from, reason }) =>

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { CheckedCluster, ClusterSource } from '../../src/tools/check/checked-cluster.ts';
 import { installerOf } from '../../src/tools/check/cluster/installers.ts';
-import { judge } from '../../src/tools/check/plan/judge.ts';
+import { judgeHistory } from '../../src/tools/check/plan/judge.ts';
 import { runCheck } from '../../src/tools/check/run-check.ts';
 import { loadKubeconfig } from '../../src/core/client/connection/kubeconfig.ts';
 import { openCluster } from '../../src/index.ts';
@@ -71,7 +71,7 @@ async function checkWithNodes(kubeconfig: string, bug: Bug, { chart, set }: Char
     environment: process.env,
     makeFolder: tmpdir,
   });
-  return { scenarios: histories.map((history) => judge(history, '')) };
+  return { scenarios: histories.map((history) => judgeHistory(history, '')) };
 }
 
 /** The cluster stays. Stopping it removes the application, and undoes what a scenario has left. */

@@ -1,13 +1,13 @@
 // Generates the reference page of the catalog from its entries.
 import { test } from 'vitest';
 import { CATALOG } from '../../src/tools/catalog/plan/catalog.ts';
-import type { Database, Versions } from '../../src/tools/catalog/plan/database.ts';
+import type { Database, VersionRules } from '../../src/tools/catalog/plan/database.ts';
 import {
   EPHEMERAL_RESOURCES,
   type EphemeralResource,
 } from '../../src/tools/catalog/plan/ephemeral-resources.ts';
 import {
-  REJECTS,
+  OPERATOR_REJECTS,
   type Condition,
   type Operator,
   type OperatorReaction,
@@ -45,7 +45,7 @@ const OPENS = {
   any: 'Any later series',
 };
 
-function opensText(versions: Versions | undefined): string {
+function opensText(versions: VersionRules | undefined): string {
   if (!versions) return 'Not examined';
   const { opens, series, digits, longerFrom, oldestOpened = {}, opensFilesOf = {} } = versions;
   const which =
@@ -107,9 +107,9 @@ function sectionOf(operator: Operator): string[] {
   const rows = [
     ...row('A later major version', operator.onUpgrade),
     ...(operator.oldestUpgradeTarget
-      ? row(`A later major version before ${operator.oldestUpgradeTarget}`, REJECTS)
+      ? row(`A later major version before ${operator.oldestUpgradeTarget}`, OPERATOR_REJECTS)
       : []),
-    ...row('A version that cannot open the files', operator.guardsVersion && REJECTS),
+    ...row('A version that cannot open the files', operator.guardsVersion && OPERATOR_REJECTS),
     ...row('An earlier version', operator.onDowngrade),
     ...operator.changes.flatMap((rule) =>
       row(`${CHANGES[rule.when]} ${rule.fields.map(code).join(', ')}`, rule),

@@ -1,7 +1,12 @@
 // Generates the reference on restoring operators from the catalog.
 import { test } from 'vitest';
-import { RECOVERIES } from '../../src/tools/catalog/plan/recoveries.ts';
-import type { Actions, Match, Path, Store } from '../../src/tools/catalog/plan/recovery.ts';
+import { OPERATOR_RECOVERIES } from '../../src/tools/catalog/plan/recoveries.ts';
+import type {
+  OneTimeActionKinds,
+  FieldMatch,
+  Path,
+  DatabaseKind,
+} from '../../src/tools/catalog/plan/recovery.ts';
 import { code, expectPage, table } from './markdown.ts';
 
 const INTRODUCTION = `A restore creates custom resources anew, and their operators would treat them
@@ -47,31 +52,31 @@ PVCs. Its pods come back even while it is paused, so \`--in-place\` refuses, and
 that stop and start them.`;
 
 const pathText = (path: Path) => code(path[0] === 'metadata' ? path.at(-1)! : path.join('.'));
-const matchText = ({ path, value }: Match) =>
+const matchText = ({ path, value }: FieldMatch) =>
   `${pathText(path)} ${value ? `matches ${code(value.source.slice(1, -1))}` : 'is set'}`;
 
-function actionsText({ kinds, if: only, unless }: Actions): string {
+function actionsText({ kinds, if: only, unless }: OneTimeActionKinds): string {
   const rule = only ? ` if ${matchText(only)}` : unless ? ` unless ${matchText(unless)}` : '';
   return kinds.join(', ') + rule;
 }
 
-function statusCells({ status = [], conditions = [], requests = [] }: Store): string[] {
+function statusCells({ status = [], conditions = [], requests = [] }: DatabaseKind): string[] {
   const kept = [...status.map(pathText), ...conditions.map((type) => `condition ${code(type)}`)];
   return [kept.join(', '), requests.map(pathText).join(', ')];
 }
 
-const healthCells = ({ health }: Store) =>
+const healthCells = ({ health }: DatabaseKind) =>
   health ? [health === 'Ready' ? 'The condition `Ready` is true' : matchText(health)] : [];
 
-const storeRows = (cellsOf: (store: Store) => string[]) =>
-  RECOVERIES.flatMap(({ name, stores = [] }) =>
+const storeRows = (cellsOf: (store: DatabaseKind) => string[]) =>
+  OPERATOR_RECOVERIES.flatMap(({ name, stores = [] }) =>
     stores
       .filter((store) => cellsOf(store).some(Boolean))
       .map((store) => [name, store.kind, ...cellsOf(store)]),
   );
 
 test('the reference on restoring operators is up to date', async () => {
-  const actionRows = RECOVERIES.flatMap(({ name, actions }) =>
+  const actionRows = OPERATOR_RECOVERIES.flatMap(({ name, actions }) =>
     actions ? [[name, actions.map(actionsText).join('; ')]] : [],
   );
   await expectPage('docs/reference/restoring-operators.md', [

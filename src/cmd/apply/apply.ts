@@ -10,7 +10,7 @@ import type { ManifestFile } from '../../core/user-files/read-manifests.ts';
 import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
 import { applyObjects } from '../../tools/apply/apply-objects.ts';
 import { lineOf } from '../../tools/apply/line-of.ts';
-import { inOrderOfApply, reviewApply, type Review } from '../../tools/apply/review.ts';
+import { inOrderOfApply, reviewApply, type ApplyReview } from '../../tools/apply/review.ts';
 import { readServer } from '../../tools/explain/read-facts.ts';
 import { stepWriter } from '../../tools/explain/write-step.ts';
 import { labelOf } from '../../tools/lint/plan/object-names.ts';
@@ -104,7 +104,7 @@ async function connect(options: ClusterOptions): Promise<OpenCluster> {
   return cluster;
 }
 
-function assertAccepted({ refused }: Review, placeOf: PlaceOf): void {
+function assertAccepted({ refused }: ApplyReview, placeOf: PlaceOf): void {
   if (refused.length === 0) return;
   for (const { manifest, reason, forecast } of refused) {
     const { immutable = [] } = forecast;

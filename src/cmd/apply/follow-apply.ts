@@ -5,12 +5,12 @@ import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import { systemRandom } from '../../core/base/random.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
-import type { Applied } from '../../tools/apply/apply-objects.ts';
+import type { AppliedObject } from '../../tools/apply/apply-objects.ts';
 import {
   awaitRollouts,
   hasRollout,
   isDatabase,
-  type Outcome,
+  type RolloutOutcome,
 } from '../../tools/apply/await-rollouts.ts';
 import { readMembers } from '../../tools/apply/read-members.ts';
 import { durationText, explanationText } from '../../tools/explain/explanation-text.ts';
@@ -33,7 +33,7 @@ const write = (text: string) => void process.stdout.write(text);
 
 /** Throws OrdinalError `ORD_ROLLOUT_FAILED` or `ORD_TIMEOUT`. */
 export async function followApply(
-  change: () => Promise<Applied[]>,
+  change: () => Promise<AppliedObject[]>,
   { cluster, manifests, writeStep, timeoutMs }: Following,
 ): Promise<void> {
   const { client } = cluster;
@@ -48,7 +48,7 @@ export async function followApply(
       return printEvents({ ...cluster, namespace }, own, signal);
     }),
   );
-  let outcomes: Outcome[];
+  let outcomes: RolloutOutcome[];
   try {
     const waiting = { client, clock: systemClock, signal, timeoutMs, writeStep };
     outcomes = await awaitRollouts(await change(), waiting);
@@ -85,7 +85,7 @@ async function printEvents(
   return { ended };
 }
 
-async function printOutcome({ client }: OpenCluster, { object, is, explanations }: Outcome) {
+async function printOutcome({ client }: OpenCluster, { object, is, explanations }: RolloutOutcome) {
   write(
     is === 'complete'
       ? `\n${labelOf(object)} in ${namespaceOf(object)} is ready\n`
@@ -100,8 +100,8 @@ async function printOutcome({ client }: OpenCluster, { object, is, explanations 
   if (rows.length > 0) write(textTable([['POD', 'DNS NAME', 'PVC'], ...rows]));
 }
 
-function assertFinished(outcomes: readonly Outcome[], timeoutMs: number): void {
-  const labelsOf = (wanted: Outcome['is']) =>
+function assertFinished(outcomes: readonly RolloutOutcome[], timeoutMs: number): void {
+  const labelsOf = (wanted: RolloutOutcome['is']) =>
     outcomes.flatMap(({ object, is }) => (is === wanted ? labelOf(object) : [])).join(', ');
   const [stuck, late] = [labelsOf('stuck'), labelsOf('late')];
   const action = 'all objects stay applied; see the explanation above';

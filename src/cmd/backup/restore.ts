@@ -4,7 +4,7 @@ import { countWithNoun } from '../../core/base/pure/text.ts';
 import { listOf } from '../../core/volume-copy/plan/tar-messages.ts';
 import { namespaceIn, scopeOf } from '../../tools/backup/format/backup-format.ts';
 import type {
-  PreviousOptions,
+  PreviousDataOptions,
   ReplacedData,
 } from '../../tools/backup/restore/in-place/previous-data.ts';
 import { previewRestore, type PlannedObject } from '../../tools/backup/restore/restore-preview.ts';
@@ -29,7 +29,7 @@ export interface RestoreCommandOptions
     Pick<RestoreOptions, 'newName' | 'newNamespace' | 'ordinal' | 'image' | 'ignorePlacement'>,
     Pick<RestoreOptions, 'inPlace' | 'allowFailed' | 'suspend' | 'storageClass'>,
     Pick<RestoreOptions, 'excludeNamespace' | 'excludeKind' | 'isolated' | 'mayReachOriginal'>,
-    PreviousOptions {
+    PreviousDataOptions {
   readonly abort?: boolean;
   readonly dryRun?: boolean;
 }

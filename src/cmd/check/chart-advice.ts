@@ -6,7 +6,10 @@ import {
   type WantedChange,
 } from '../../tools/catalog/plan/wanted-change.ts';
 import type { EvidenceGap } from '../../tools/check/plan/unverified.ts';
-import type { ApplicationSource, Tools } from '../../tools/lint/render/application-source.ts';
+import type {
+  ApplicationSource,
+  ProcessContext,
+} from '../../tools/lint/render/application-source.ts';
 import { findSettings } from '../../tools/lint/render/find-settings.ts';
 import { quoteForUserShell } from '../../core/shell/printed-commands.ts';
 import { showMilestone, showProgress } from './progress.ts';
@@ -18,7 +21,7 @@ import { showMilestone, showProgress } from './progress.ts';
 export async function chartSettingsFor(
   source: ApplicationSource,
   changes: readonly WantedChange[],
-  tools: Tools,
+  tools: ProcessContext,
 ): Promise<ChartSettings> {
   if (source.kind !== 'chart' || changes.length === 0 || tools.signal.aborted) return {};
   showProgress('looking for values of the chart that help');
@@ -28,7 +31,7 @@ export async function chartSettingsFor(
 export async function printEvidenceGaps(
   gaps: readonly EvidenceGap[],
   source: ApplicationSource,
-  tools: Tools,
+  tools: ProcessContext,
 ): Promise<void> {
   const settings = await chartSettingsFor(
     source,

@@ -16,14 +16,18 @@ import {
   withChartSettings,
   type CheckRecord,
 } from '../../tools/check/plan/check-report.ts';
-import { skippedHistory, type History, type Limits } from '../../tools/check/plan/history.ts';
-import { judge } from '../../tools/check/plan/judge.ts';
+import {
+  skippedHistory,
+  type History,
+  type CheckTolerances,
+} from '../../tools/check/plan/history.ts';
+import { judgeHistory } from '../../tools/check/plan/judge.ts';
 import { exitCodeOf, toSeconds, type RunName } from '../../tools/check/plan/report.ts';
 import type { HttpEntry } from '../../tools/check/plan/workloads/http-entries.ts';
-import type { Explored } from '../../tools/check/run/explore.ts';
+import type { ExploreResult } from '../../tools/check/run/explore.ts';
 import { runCheck, type CheckWork } from '../../tools/check/run-check.ts';
 import { secretRedactor } from '../../tools/check/run/run.ts';
-import type { ToolsWithFolder } from '../../tools/lint/render/application-source.ts';
+import type { ProcessContextWithFolder } from '../../tools/lint/render/application-source.ts';
 import { lintSources } from '../../tools/lint/render/lint-sources.ts';
 import { renderSource } from '../../tools/lint/render/render-source.ts';
 import { settingsInSecrets } from '../../tools/lint/render/report-secrets.ts';
@@ -31,7 +35,7 @@ import { isPlainWord } from '../../tools/lint/plan/without-secrets.ts';
 import {
   allSettings,
   refuseArguments,
-  type Sources,
+  type ApplicationSources,
 } from '../../tools/lint/render/resolve-sources.ts';
 import { secretTextsOf } from '../../tools/lint/render/secret-texts.ts';
 import { writeFindings } from '../../tools/lint/render/write-findings.ts';
@@ -63,9 +67,9 @@ import { readRecord, saveRecord, saveSchedule } from './saved-files.ts';
 interface Invocation {
   readonly command: Command;
   readonly flags: CheckFlags;
-  readonly tools: ToolsWithFolder;
+  readonly tools: ProcessContextWithFolder;
   readonly accepted: readonly Acceptance[];
-  readonly limits: Limits;
+  readonly limits: CheckTolerances;
   readonly http: readonly HttpEntry[];
   readonly secrets: Set<string>;
 }
@@ -109,7 +113,7 @@ export async function check(command: Command): Promise<number> {
  * Judges a saved history again. Limits on this command line replace those that it was recorded
  * with.
  */
-function judgeAgain(path: string, flags: CheckFlags, limits: Limits): number {
+function judgeAgain(path: string, flags: CheckFlags, limits: CheckTolerances): number {
   const record = readRecord(path);
   const given = Object.fromEntries(
     Object.entries(limits).filter(([, value]) => value !== undefined),
@@ -130,8 +134,8 @@ function judgeAgain(path: string, flags: CheckFlags, limits: Limits): number {
 
 const limitsOf = (
   { maxDowntime, maxLoss, notData }: CheckFlags,
-  accepted: Limits['accepted'],
-): Limits => ({
+  accepted: CheckTolerances['accepted'],
+): CheckTolerances => ({
   maxDowntimeMs: maxDowntime,
   maxLossMs: maxLoss,
   notData,
@@ -172,9 +176,9 @@ async function run(invocation: Invocation): Promise<number> {
   };
   const onHistory = (history: History) => {
     finished.push(history);
-    showResult(judge(history, ''));
+    showResult(judgeHistory(history, ''));
   };
-  let found: Explored | undefined;
+  let found: ExploreResult | undefined;
   const checking = runCheck(source, options, onHistory, (failure) => (found = failure));
   const outcome = await checking.catch(async (error: unknown) => {
     // A report is produced even after an error, so that CI does not show the report of an earlier
@@ -196,7 +200,7 @@ const namesOf = (work: CheckWork): readonly RunName[] =>
 
 async function optionsOf(
   { flags, tools, limits, secrets }: Invocation,
-  { current, previous }: Sources,
+  { current, previous }: ApplicationSources,
 ): Promise<Omit<CheckOptions, 'workload'>> {
   return {
     ...tools,
@@ -225,7 +229,7 @@ async function optionsOf(
 /** Prints the lint findings. They do not affect the verdict, which comes from the scenarios. */
 async function printFindings(
   { flags, tools, accepted, secrets }: Invocation,
-  sources: Sources,
+  sources: ApplicationSources,
 ): Promise<Pick<LintReport, 'findings' | 'applications'>> {
   // A lint error is only a warning: a chart may need a cluster to be rendered, and any real fault
   // is reported when it is installed.

@@ -2,8 +2,11 @@
 import { availableParallelism, freemem } from 'node:os';
 import type { ClusterSource } from '../../tools/check/checked-cluster.ts';
 import { throwAwayClusters } from '../../tools/check/cluster/throw-away-clusters.ts';
-import { inputError, type ToolsWithFolder } from '../../tools/lint/render/application-source.ts';
-import type { Sources } from '../../tools/lint/render/resolve-sources.ts';
+import {
+  inputError,
+  type ProcessContextWithFolder,
+} from '../../tools/lint/render/application-source.ts';
+import type { ApplicationSources } from '../../tools/lint/render/resolve-sources.ts';
 import { IS_LINUX } from '../../cluster/host/process/known-process.ts';
 import type { CheckFlags } from './check-flags.ts';
 import { userClusterSource } from './own-cluster.ts';
@@ -18,8 +21,8 @@ const SCENARIO_CLUSTERS_MAX = 4;
 
 export async function clusterSourceOf(
   flags: CheckFlags,
-  { current, previous }: Sources,
-  tools: ToolsWithFolder,
+  { current, previous }: ApplicationSources,
+  tools: ProcessContextWithFolder,
 ): Promise<ClusterSource> {
   const { context } = flags;
   if (context !== undefined)

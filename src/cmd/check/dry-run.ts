@@ -5,7 +5,7 @@ import { OrdinalError } from '../../core/base/errors.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
 import type { StoreSummary } from '../../tools/check/plan/report.ts';
 import { plannedStores } from '../../tools/check/plan/stores.ts';
-import { subjectOf } from '../../tools/check/plan/subject.ts';
+import { checkedApplicationOf } from '../../tools/check/plan/subject.ts';
 import {
   customResourceStores,
   httpProblemOf,
@@ -26,7 +26,7 @@ export function dryRunStores(
   const lasting = objects.filter((one) =>
     hookEventsOf(one).every((on) => on.endsWith('install') || on.endsWith('upgrade')),
   );
-  const subject = subjectOf(lasting);
+  const subject = checkedApplicationOf(lasting);
   const problem = choice.commands ? undefined : httpProblemOf(subject, choice);
   if (problem !== undefined) {
     const hasCustomResources = lasting.some(({ apiVersion }) => isCustomGroup(apiVersion));

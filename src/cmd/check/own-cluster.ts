@@ -19,7 +19,7 @@ import { poll } from '../../core/client/until-seen.ts';
 import {
   inputError,
   type ApplicationSource,
-  type ToolsWithFolder,
+  type ProcessContextWithFolder,
 } from '../../tools/lint/render/application-source.ts';
 import { renderSource } from '../../tools/lint/render/render-source.ts';
 import { readYamlMapping } from '../../core/user-files/user-file.ts';
@@ -33,7 +33,7 @@ const KUBECONFIG_MIB_MAX = 16;
 export async function userClusterSource(
   flags: CheckFlags & { readonly context: string },
   versions: readonly ApplicationSource[],
-  tools: ToolsWithFolder,
+  tools: ProcessContextWithFolder,
 ): Promise<ClusterSource> {
   const { context, kubeconfig } = flags;
   const other = (['setup', 'namespace', 'nodes', 'in', 'baseImage'] as const).find(
@@ -141,7 +141,7 @@ async function remove(
 function kubeconfigFor(
   namespace: string,
   { context, kubeconfig }: CheckFlags,
-  { environment, folder }: ToolsWithFolder,
+  { environment, folder }: ProcessContextWithFolder,
 ): string {
   const listed = kubeconfig ?? (environment['KUBECONFIG'] || join(homedir(), '.kube', 'config'));
   const files = listed

@@ -1,13 +1,22 @@
 // The application of `ordinal check`: from its flags, or with --app from the repository.
 import type { Command } from 'commander';
 import { terminalLine } from '../../core/base/terminal-text.ts';
-import { inputError, type ToolsWithFolder } from '../../tools/lint/render/application-source.ts';
-import { resolveSources, type Sources } from '../../tools/lint/render/resolve-sources.ts';
+import {
+  inputError,
+  type ProcessContextWithFolder,
+} from '../../tools/lint/render/application-source.ts';
+import {
+  resolveSources,
+  type ApplicationSources,
+} from '../../tools/lint/render/resolve-sources.ts';
 import { usesRepository } from '../repository-options.ts';
 import { warn } from '../until-interrupted.ts';
 import type { CheckFlags } from './check-flags.ts';
 
-export async function readApplication(command: Command, tools: ToolsWithFolder): Promise<Sources> {
+export async function readApplication(
+  command: Command,
+  tools: ProcessContextWithFolder,
+): Promise<ApplicationSources> {
   const flags = command.opts<CheckFlags>();
   if (!usesRepository(command)) {
     return await resolveSources(flags, { ...tools, allowsNoPods: flags.dryRun === true });

@@ -7,13 +7,16 @@ import { systemRandom } from '../../core/base/random.ts';
 import {
   commandPreparation,
   installerOf,
-  type Preparation,
+  type ClusterSetupStep,
 } from '../../tools/check/cluster/installers.ts';
 import { DEFAULT_SCENARIOS, SCENARIO_NAMES } from '../../tools/check/plan/report.ts';
 import type { WorkloadChoice } from '../../tools/check/plan/workloads/find-databases.ts';
 import { httpEntriesOf, type HttpEntry } from '../../tools/check/plan/workloads/http-entries.ts';
 import type { CheckWork } from '../../tools/check/run-check.ts';
-import { inputError, type ToolsWithFolder } from '../../tools/lint/render/application-source.ts';
+import {
+  inputError,
+  type ProcessContextWithFolder,
+} from '../../tools/lint/render/application-source.ts';
 import { OPTIONS_FILES } from '../../tools/lint/render/options-file-names.ts';
 import { buildKustomization } from '../../tools/lint/render/resolve-sources.ts';
 import { readManifests } from '../../core/user-files/read-manifests.ts';
@@ -70,8 +73,8 @@ export function workloadOf(flags: CheckFlags, http: readonly HttpEntry[]): Workl
 export async function setupPreparationOf(
   setup: string,
   flags: CheckFlags,
-  tools: ToolsWithFolder,
-): Promise<Preparation> {
+  tools: ProcessContextWithFolder,
+): Promise<ClusterSetupStep> {
   const isFolder = existsSync(setup) && statSync(setup).isDirectory();
   if (!isFolder && !/^\S+\.(ya?ml|json)$/.test(setup)) return commandPreparation(setup);
   const isKustomization = isFolder && existsSync(join(setup, 'kustomization.yaml'));

@@ -4,7 +4,7 @@ import { isJsonObject } from '../../core/api/meta/object.ts';
 import { errorMessage } from '../../core/base/errors.ts';
 import { reportOf, type CheckRecord } from '../../tools/check/plan/check-report.ts';
 import { HISTORY_FORMATS } from '../../tools/check/plan/history.ts';
-import { RUNS } from '../../tools/check/plan/report.ts';
+import { RUN_DESCRIPTIONS } from '../../tools/check/plan/report.ts';
 import { scheduleProblem, type Schedule } from '../../tools/check/plan/schedules/schedule.ts';
 import { findingLines } from '../../tools/check/report/text.ts';
 import { inputError } from '../../tools/lint/render/application-source.ts';
@@ -44,7 +44,7 @@ export function readRecord(path: string): CheckRecord {
       isJsonObject(one) &&
       HISTORY_FORMATS.some((format) => format === one['format']) &&
       typeof one['name'] === 'string' &&
-      Object.hasOwn(RUNS, one['name']);
+      Object.hasOwn(RUN_DESCRIPTIONS, one['name']);
     if (
       !Array.isArray(record.histories) ||
       !record.histories.every(isKnown) ||

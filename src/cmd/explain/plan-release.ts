@@ -13,7 +13,7 @@ import {
 } from '../../tools/lint/render/resolve-sources.ts';
 import { selfDeletingFolder } from '../../cluster/host/lifecycle/tied-folder.ts';
 import { isHook } from '../../tools/lint/plan/application.ts';
-import type { Effect } from '../../tools/lint/plan/effect/effect.ts';
+import type { UpgradeEffect } from '../../tools/lint/plan/effect/effect.ts';
 import type { Acceptance, Finding } from '../../tools/lint/plan/finding.ts';
 import { identityOf } from '../../tools/lint/plan/object-names.ts';
 import { effectOnSet } from '../../tools/owners/plan/recreation.ts';
@@ -103,7 +103,7 @@ function hidden(fields: readonly FieldChange[], secrets: readonly string[]): Fie
   });
 }
 
-function leavingOf(object: KubernetesObject, effect: Effect): RemovedObject {
+function leavingOf(object: KubernetesObject, effect: UpgradeEffect): RemovedObject {
   const isKept = /^(leave|update)$/.test(effect.outcomeOf(object)?.action ?? '');
   const namespace = namespaceOf(object);
   return {

@@ -5,7 +5,7 @@ import { OrdinalError } from '../../core/base/errors.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
 import { namesResource } from '../../core/client/object-words.ts';
 import type { ConnectionReport } from '../../tools/explain/plan/network/explain-connection.ts';
-import type { Destination } from '../../tools/explain/why-connection.ts';
+import type { ConnectionDestination } from '../../tools/explain/why-connection.ts';
 
 const FORM = /^(?:([a-z]+)\/)?([a-z0-9][a-z0-9.-]*)(?::([a-z0-9-]+)(?:\/(tcp|udp|sctp))?)?$/;
 const PORT_MAX = 65_535;
@@ -14,7 +14,7 @@ const PORT_MAX = 65_535;
  * Parses a destination such as `svc/db:5432`, `svc/db`, `pod/db-0:53/udp` or `198.51.100.7:443`.
  * Throws OrdinalError.
  */
-export function destinationOf(text: string): Destination {
+export function destinationOf(text: string): ConnectionDestination {
   const [, type, name = '', word, protocol] = FORM.exec(text.toLowerCase()) ?? [];
   const kind = kindOf(type, name);
   const port = word !== undefined && /^\d+$/.test(word) ? Number(word) : word;
@@ -25,7 +25,7 @@ export function destinationOf(text: string): Destination {
   });
 }
 
-function kindOf(type: string | undefined, name: string): Destination['kind'] | undefined {
+function kindOf(type: string | undefined, name: string): ConnectionDestination['kind'] | undefined {
   if (type === undefined) return isDottedIpv4(name) ? 'Address' : undefined;
   if (namesResource(services, type)) return 'Service';
   return namesResource(pods, type) ? 'Pod' : undefined;

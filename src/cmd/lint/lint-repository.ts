@@ -1,6 +1,6 @@
 // `ordinal lint` without an input: the applications of the current git repository.
 import { terminalLine } from '../../core/base/terminal-text.ts';
-import type { ToolsWithFolder } from '../../tools/lint/render/application-source.ts';
+import type { ProcessContextWithFolder } from '../../tools/lint/render/application-source.ts';
 import { readRepository, renderRepository } from '../../tools/lint/repository/read-repository.ts';
 import type { LintReport } from '../../tools/lint/report/report.ts';
 import type { OptionsFile } from '../options-file.ts';
@@ -18,7 +18,7 @@ const UNREAD_MAX = 5;
 
 export async function lintRepository(
   { flags, paths, options }: RepositoryInvocation,
-  tools: ToolsWithFolder,
+  tools: ProcessContextWithFolder,
 ): Promise<LintReport> {
   const cwd = process.cwd();
   // The rules load while git and kustomize run.

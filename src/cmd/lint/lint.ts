@@ -2,21 +2,21 @@
 import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
 import { terminalLine } from '../../core/base/terminal-text.ts';
-import type { ToolsWithFolder } from '../../tools/lint/render/application-source.ts';
+import type { ProcessContextWithFolder } from '../../tools/lint/render/application-source.ts';
 import { findingLocationsOf, fieldFinder } from '../../tools/lint/render/finding-places.ts';
 import { lintSources } from '../../tools/lint/render/lint-sources.ts';
 import { OPTIONS_FILE, optionsFileIn } from '../../tools/lint/render/options-file-names.ts';
 import {
   refuseArguments,
   resolveSources,
-  type Sources,
+  type ApplicationSources,
 } from '../../tools/lint/render/resolve-sources.ts';
 import { writeFindings } from '../../tools/lint/render/write-findings.ts';
 import { selfDeletingFolder } from '../../cluster/host/lifecycle/tied-folder.ts';
 import { askGit } from '../../tools/lint/repository/git/run-git.ts';
 import { unreadDeclarations } from '../../tools/lint/repository/unread-declarations.ts';
 import { unusedEntries } from '../../tools/lint/plan/acceptance.ts';
-import { entryText, withEntries } from '../../tools/lint/report/entries.ts';
+import { acceptEntryText, withAcceptEntries } from '../../tools/lint/report/entries.ts';
 import { lintMarkdown } from '../../tools/lint/report/markdown.ts';
 import { exitCodeOf } from '../../tools/lint/report/report.ts';
 import { lintSarif } from '../../tools/lint/report/sarif.ts';
@@ -54,7 +54,7 @@ export async function lint(command: Command): Promise<number> {
     const { report: found, places } = isRepository
       ? await ofRepository({ flags, paths: command.args, options }, tools)
       : await ofInput(flags, options, tools);
-    const report = withEntries(found, options?.file ?? OPTIONS_FILE);
+    const report = withAcceptEntries(found, options?.file ?? OPTIONS_FILE);
     const view = { folds: flags.all !== true };
     const formats = {
       text: () => lintText(report, view),
@@ -86,12 +86,16 @@ async function fileAtRoot(command: Command, signal: AbortSignal): Promise<string
   return optionsFileIn((await askGit(['rev-parse', '--show-cdup'], git)) ?? '.');
 }
 
-async function ofRepository(invocation: RepositoryInvocation, tools: ToolsWithFolder) {
+async function ofRepository(invocation: RepositoryInvocation, tools: ProcessContextWithFolder) {
   const { lintRepository } = await import('./lint-repository.ts');
   return { report: await lintRepository(invocation, tools), places: undefined };
 }
 
-async function ofInput(flags: LintFlags, options: OptionsFile | undefined, tools: ToolsWithFolder) {
+async function ofInput(
+  flags: LintFlags,
+  options: OptionsFile | undefined,
+  tools: ProcessContextWithFolder,
+) {
   const sources = await withDefaults(await resolveSources(flags, { ...tools, allowsNoPods: true }));
   const result = await lintSources(sources, tools, options?.accepted).catch((error: unknown) => {
     throw withPlace(error, flags);
@@ -100,7 +104,7 @@ async function ofInput(flags: LintFlags, options: OptionsFile | undefined, tools
   const objects = [...(previous ?? []), ...current];
   const applications = unreadDeclarations(objects, options?.acceptedUnexamined);
   const run = { findings: result.findings, objects, isUpgrade: previous !== undefined };
-  const unused = unusedEntries(options?.accepted ?? [], run).map(entryText);
+  const unused = unusedEntries(options?.accepted ?? [], run).map(acceptEntryText);
   return {
     report: {
       ...writeFindings(result, flags),
@@ -123,7 +127,7 @@ function withPlace(error: unknown, flags: LintFlags): unknown {
     : error;
 }
 
-async function withDefaults(sources: Sources): Promise<Sources> {
+async function withDefaults(sources: ApplicationSources): Promise<ApplicationSources> {
   if (sources.current.kind === 'chart') return sources;
   const { withoutVariables } = await import('../../tools/lint/repository/unset-variables.ts');
   const objects = new Set<string>();

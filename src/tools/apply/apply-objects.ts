@@ -8,14 +8,14 @@ import { poll } from '../../core/client/until-seen.ts';
 import { applyObject, locateManifest } from '../explain/try-apply.ts';
 import { labelOf } from '../lint/plan/object-names.ts';
 
-export interface Applied {
+export interface AppliedObject {
   readonly object: KubernetesObject;
   readonly kind: ServedKind;
   readonly outcome: 'created' | 'configured' | 'unchanged';
 }
 
 interface ApplyOptions {
-  readonly onApplied: (applied: Applied) => void;
+  readonly onApplied: (applied: AppliedObject) => void;
   /** The file and the line that an error is about. */
   readonly placeOf: (manifest: KubernetesObject, problem: string) => string;
 }
@@ -28,10 +28,10 @@ export async function applyObjects(
   { client, namespace }: OpenCluster,
   manifests: readonly KubernetesObject[],
   { onApplied, placeOf }: ApplyOptions,
-): Promise<Applied[]> {
+): Promise<AppliedObject[]> {
   let kinds = new KindFinder(client);
   const findAgain = (manifest: KubernetesObject) => (kinds = new KindFinder(client)).find(manifest);
-  const applyOne = async (manifest: KubernetesObject): Promise<Applied> => {
+  const applyOne = async (manifest: KubernetesObject): Promise<AppliedObject> => {
     const kind =
       (await kinds.find(manifest)) ?? (await poll(() => findAgain(manifest), Boolean, SERVED)).last;
     if (!kind) throw new Error(`the API server does not serve ${manifest.kind}`);
@@ -42,7 +42,7 @@ export async function applyObjects(
     const isChanged = changedFields(live, stored).length > 0;
     return { object: stored, kind, outcome: isChanged ? 'configured' : 'unchanged' };
   };
-  const done: Applied[] = [];
+  const done: AppliedObject[] = [];
   for (const manifest of manifests) {
     const applied = await applyOne(manifest).catch((cause: unknown) => {
       const problem = errorMessage(cause);

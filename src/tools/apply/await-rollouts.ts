@@ -16,10 +16,10 @@ import { verifiedRolloutState } from '../../statefulset/rollout/checked-state.ts
 import type { ExplainedKind } from '../explain/plan/explain-any.ts';
 import { why } from '../explain/why.ts';
 import type { Explanation, WriteStep } from '../explain/written.ts';
-import type { Applied } from './apply-objects.ts';
+import type { AppliedObject } from './apply-objects.ts';
 import { judgeWaits, type StuckSince } from './plan/stuck.ts';
 
-export interface Waiting {
+export interface RolloutWaitOptions {
   readonly client: Client;
   readonly clock: Clock;
   readonly signal: AbortSignal;
@@ -27,7 +27,7 @@ export interface Waiting {
   readonly writeStep: WriteStep;
 }
 
-export interface Outcome {
+export interface RolloutOutcome {
   readonly object: KubernetesObject;
   /** `held`: the pods are ready, and the spec holds the update back, as `OnDelete` does. */
   readonly is: 'complete' | 'held' | 'stuck' | 'late';
@@ -53,15 +53,15 @@ export const hasRollout = (object: KubernetesObject) =>
 
 /** Resolves with the outcomes so far as soon as one rollout is stuck. Throws StatusError. */
 export async function awaitRollouts(
-  applied: readonly Applied[],
-  waiting: Waiting,
-): Promise<Outcome[]> {
+  applied: readonly AppliedObject[],
+  waiting: RolloutWaitOptions,
+): Promise<RolloutOutcome[]> {
   const { clock, signal, timeoutMs } = waiting;
   const startMs = steadyMs(clock);
   const open = new Set(
     applied.filter(({ object }) => hasRollout(object)).map((one) => follower(one, waiting)),
   );
-  const outcomes: Outcome[] = [];
+  const outcomes: RolloutOutcome[] = [];
   while (open.size > 0 && !outcomes.some(({ is }) => is === 'stuck')) {
     await sleep(clock, POLL_MS, signal);
     signal.throwIfAborted();
@@ -77,7 +77,7 @@ export async function awaitRollouts(
 }
 
 /** Returns a function that looks at the rollout once, and returns its outcome if it has one. */
-function follower({ object: applied, kind }: Applied, waiting: Waiting) {
+function follower({ object: applied, kind }: AppliedObject, waiting: RolloutWaitOptions) {
   const { client, clock, writeStep } = waiting;
   const [namespace, name] = [namespaceOf(applied), nameOf(applied)];
   const resource = defineBuiltinResource(applied.apiVersion, [kind.name, applied.kind]);
@@ -86,7 +86,7 @@ function follower({ object: applied, kind }: Applied, waiting: Waiting) {
     : { object: { kind: applied.kind as ExplainedKind, name } };
   let troubles: StuckSince = new Map();
   let askedMs = steadyMs(clock);
-  return async (isLate: boolean): Promise<Outcome | undefined> => {
+  return async (isLate: boolean): Promise<RolloutOutcome | undefined> => {
     const object = await client.resource(resource).get({ namespace, name });
     const phase = await phaseOf(object, waiting);
     if (phase === 'Complete') return { object, is: 'complete', explanations: [] };
@@ -106,7 +106,7 @@ function follower({ object: applied, kind }: Applied, waiting: Waiting) {
 const areReady = (explanations: readonly Explanation[]) =>
   explanations.every(({ members }) => members.every(({ state }) => state === 'ready'));
 
-async function phaseOf(object: KubernetesObject, waiting: Waiting) {
+async function phaseOf(object: KubernetesObject, waiting: RolloutWaitOptions) {
   if (isSet(object)) return (await verifiedRolloutState(waiting, object as AnySet)).phase;
   return isObserved(object) && hasRolledOut(object) ? 'Complete' : 'Running';
 }

@@ -10,7 +10,7 @@ import { definedKindOf, groupKindOf, labelOf } from '../lint/plan/object-names.t
 import { withoutSecrets } from '../lint/plan/without-secrets.ts';
 import { lintApply } from '../lint/render/lint-in-cluster.ts';
 
-export interface Refused {
+export interface RefusedManifest {
   readonly manifest: KubernetesObject;
   readonly reason: string;
   readonly forecast: Forecast;
@@ -22,9 +22,9 @@ export interface ObjectMessage {
   readonly message: string;
 }
 
-export interface Review {
+export interface ApplyReview {
   readonly forecasts: readonly Forecast[];
-  readonly refused: readonly Refused[];
+  readonly refused: readonly RefusedManifest[];
   /** What the user has to confirm. */
   readonly losses: readonly ObjectMessage[];
   /** The other errors that the rules of `lint` find in the change. */
@@ -43,7 +43,7 @@ export async function reviewApply(
   cluster: OpenCluster,
   manifests: readonly KubernetesObject[],
   options: Omit<ForecastOptions, 'namespace'>,
-): Promise<Review> {
+): Promise<ApplyReview> {
   const { client, namespace } = cluster;
   const forecasts = await forecast(client, manifests, { ...options, namespace });
   const refused = await findRefused(new KindFinder(client), manifests, forecasts);
@@ -59,10 +59,10 @@ async function findRefused(
   kinds: KindFinder,
   manifests: readonly KubernetesObject[],
   forecasts: readonly Forecast[],
-): Promise<Refused[]> {
+): Promise<RefusedManifest[]> {
   const namespaces = new Set(manifests.filter(({ kind }) => kind === 'Namespace').map(nameOf));
   const defined = new Set(manifests.map(definedKindOf));
-  const refused: Refused[] = [];
+  const refused: RefusedManifest[] = [];
   // Each manifest has a forecast, which those of an operator's sets may follow.
   let next = 0;
   for (const one of forecasts) {

@@ -9,7 +9,7 @@ export const [EBS, EFS, CEPH] = [
 ];
 
 /** `key` is `NAMESPACE/NAME`. */
-export function at(key: string, type: string, fields: Parameters<typeof object>[2] = {}) {
+export function objectAt(key: string, type: string, fields: Parameters<typeof object>[2] = {}) {
   const [namespace, name = ''] = key.split('/');
   return object(type, name, { ...fields, metadata: { namespace, uid: key, ...fields.metadata } });
 }
@@ -31,8 +31,8 @@ export function volume(key: string, { driver = CEPH, metadata = {} } = {}): Kube
     csi: { driver, volumeHandle: volumeName },
   };
   return [
-    at(key, 'v1 PersistentVolumeClaim', { metadata, spec: { volumeName }, status }),
-    at(`/${volumeName}`, 'v1 PersistentVolume', { spec, status }),
+    objectAt(key, 'v1 PersistentVolumeClaim', { metadata, spec: { volumeName }, status }),
+    objectAt(`/${volumeName}`, 'v1 PersistentVolume', { spec, status }),
   ];
 }
 
@@ -77,9 +77,9 @@ export function server(key: string, image: string, parts: Parts = {}): Kubernete
   const labels = { app: name, ...parts.labels };
   const template = { metadata: { labels }, spec: podSpec(image, parts) };
   const spec = { replicas, template, volumeClaimTemplates: [{ metadata: { name: disk } }] };
-  const set = at(key, 'apps/v1 StatefulSet', { metadata: { labels, ...parts.ofSet }, spec });
+  const set = objectAt(key, 'apps/v1 StatefulSet', { metadata: { labels, ...parts.ofSet }, spec });
   const members = Array.from({ length: replicas }, (_, n) => [
-    at(`${key}-${n}`, 'v1 Pod', {
+    objectAt(`${key}-${n}`, 'v1 Pod', {
       metadata: { labels, annotations, ...ownedBy(set) },
       spec: { nodeName: `node-${n}`, ...podSpec(image, parts, `${disk}-${name}-${n}`) },
     }),
@@ -103,11 +103,11 @@ interface Postgres {
 export function cloudNativePg(key: string, parts: Postgres = {}): KubernetesObject[] {
   const { instances = 1, archiving = 'True', metadata = {}, isHibernated, driver } = parts;
   const status = { conditions: [{ type: 'ContinuousArchiving', status: archiving }] };
-  const cluster = at(key, 'postgresql.cnpg.io/v1 Cluster', { metadata, status });
+  const cluster = objectAt(key, 'postgresql.cnpg.io/v1 Cluster', { metadata, status });
   const marks = { labels: { 'cnpg.io/cluster': cluster.metadata.name }, ...ownedBy(cluster) };
   const members = Array.from({ length: instances }, (_, n) => {
     const spec = podSpec('cloudnative-pg/postgresql:17', {}, `${cluster.metadata.name}-${n + 1}`);
-    const pod = at(`${key}-${n + 1}`, 'v1 Pod', {
+    const pod = objectAt(`${key}-${n + 1}`, 'v1 Pod', {
       metadata: marks,
       spec: { nodeName: `node-${n}`, ...spec },
     });
@@ -120,13 +120,13 @@ export function cloudNativePg(key: string, parts: Postgres = {}): KubernetesObje
 }
 
 export const baseBackup = (key: string, hours: number, spec = {}) =>
-  at(`${key}-${hours}`, 'postgresql.cnpg.io/v1 Backup', {
+  objectAt(`${key}-${hours}`, 'postgresql.cnpg.io/v1 Backup', {
     spec: { cluster: { name: key.split('/')[1] }, method: 'plugin', ...spec },
     status: { phase: 'completed', startedAt: hoursAgo(hours) },
   });
 
 export const veleroBackup = (spec: object, status: object = {}, hours = 3) =>
-  at(`velero/daily-${hours}`, 'velero.io/v1 Backup', {
+  objectAt(`velero/daily-${hours}`, 'velero.io/v1 Backup', {
     metadata: { labels: { 'velero.io/schedule-name': 'daily' } },
     spec: { storageLocation: 'default', ...spec },
     status: { phase: 'Completed', startTimestamp: hoursAgo(hours), ...status },
@@ -138,24 +138,24 @@ export const snapshots = (completed: number, attempted = completed) => ({
 });
 
 export const location = (phase: string, s3Url?: string) =>
-  at('velero/default', 'velero.io/v1 BackupStorageLocation', {
+  objectAt('velero/default', 'velero.io/v1 BackupStorageLocation', {
     spec: { config: { s3Url } },
     status: { phase },
   });
 
 /** Of the PVC `key`, in the backup of three hours ago. */
 export const fileCopy = (key: string) =>
-  at(`velero/${key.replace('/', '-')}`, 'velero.io/v1 PodVolumeBackup', {
+  objectAt(`velero/${key.replace('/', '-')}`, 'velero.io/v1 PodVolumeBackup', {
     metadata: { labels: { 'velero.io/backup-name': 'daily-3', 'velero.io/pvc-uid': key } },
     spec: { pod: { namespace: key.split('/')[0] } },
     status: { phase: 'Completed', startTimestamp: hoursAgo(3) },
   });
 
 export const service = (key: string, spec = {}) =>
-  at(key, 'v1 Service', { spec: { selector: { app: key.split('/')[1] }, ...spec } });
+  objectAt(key, 'v1 Service', { spec: { selector: { app: key.split('/')[1] }, ...spec } });
 
 export const replication = (key: string, spec: object = { restic: {} }, hours = 3) =>
-  at(key, 'volsync.backube/v1alpha1 ReplicationSource', {
+  objectAt(key, 'volsync.backube/v1alpha1 ReplicationSource', {
     spec: { sourcePVC: key.split('/')[1], ...spec },
     status: { lastSyncTime: hoursAgo(hours) },
   });
@@ -174,7 +174,7 @@ export function cronJob(key: string, script: string, { claim, hours = 3, labels 
     containers: [{ ...containers[0], command: ['sh', '-c', script] }],
     volumes,
   };
-  return at(key, 'batch/v1 CronJob', {
+  return objectAt(key, 'batch/v1 CronJob', {
     metadata: { labels },
     spec: { schedule: '0 3 * * *', jobTemplate: { spec: { template: { spec } } } },
     status: hours === null ? {} : { lastSuccessfulTime: hoursAgo(hours) },
@@ -184,14 +184,14 @@ export function cronJob(key: string, script: string, { claim, hours = 3, labels 
 export function zalando(key: string, parts: Parts = {}, metadata = {}): KubernetesObject[] {
   const labels = { application: 'spilo', 'cluster-name': key.split('/')[1]! };
   return [
-    at(key, 'acid.zalan.do/v1 postgresql', { metadata }),
+    objectAt(key, 'acid.zalan.do/v1 postgresql', { metadata }),
     ...server(key, 'zalando/spilo-17', { ...parts, labels }),
   ];
 }
 
 export function xtraDb(key: string, { replicas = 1, metadata = {}, schedule = '0 0 * * *' } = {}) {
   const spec = { backup: { schedule: [{ schedule }] } };
-  const cluster = at(key, 'pxc.percona.com/v1 PerconaXtraDBCluster', { metadata, spec });
+  const cluster = objectAt(key, 'pxc.percona.com/v1 PerconaXtraDBCluster', { metadata, spec });
   const parts = { replicas, labels: xtraDbLabels(key), ofSet: ownedBy(cluster) };
   return [cluster, ...server(`${key}-pxc`, 'percona/percona-xtradb-cluster:8.0', parts)];
 }
@@ -202,7 +202,7 @@ export const xtraDbLabels = (key: string) => ({
 });
 
 export const xtraBackup = (key: string, status: object = {}) =>
-  at(`${key}-backup`, 'pxc.percona.com/v1 PerconaXtraDBClusterBackup', {
+  objectAt(`${key}-backup`, 'pxc.percona.com/v1 PerconaXtraDBClusterBackup', {
     spec: { pxcCluster: key.split('/')[1] },
     status: { state: 'Succeeded', completed: hoursAgo(3), ...status },
   });
@@ -210,7 +210,7 @@ export const xtraBackup = (key: string, status: object = {}) =>
 /** With a repository of pgBackRest on a PVC. */
 export function crunchy(key: string, pgbackrest: object, replicas = 1): KubernetesObject[] {
   const repos = [{ name: 'repo1', volume: {}, schedules: { full: '0 1 * * 0' } }];
-  const cluster = at(key, 'postgres-operator.crunchydata.com/v1beta1 PostgresCluster', {
+  const cluster = objectAt(key, 'postgres-operator.crunchydata.com/v1beta1 PostgresCluster', {
     spec: { backups: { pgbackrest: { repos } } },
     status: { pgbackrest },
   });
@@ -234,7 +234,7 @@ export const backRestJob = (hours: number) => ({
 export function elasticsearch(key: string, replicas = 1): KubernetesObject[] {
   const labels = { 'elasticsearch.k8s.elastic.co/cluster-name': key.split('/')[1]! };
   return [
-    at(key, 'elasticsearch.k8s.elastic.co/v1 Elasticsearch'),
+    objectAt(key, 'elasticsearch.k8s.elastic.co/v1 Elasticsearch'),
     ...server(`${key}-es-default`, 'elasticsearch:8.15.0', { replicas, labels }),
   ];
 }

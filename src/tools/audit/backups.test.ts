@@ -4,15 +4,15 @@ import {
   audit,
   claim,
   DATABASE,
-  edited,
+  withFieldsEditedHoursAgo,
   grant,
   hoursAgo,
   member,
   object,
-  persistent,
+  buildPersistentVolume,
   RBAC,
   set,
-  verdict,
+  backupVerdictOf,
 } from './cluster.fixture.ts';
 
 const time = hoursAgo(2);
@@ -171,18 +171,22 @@ describe.each([
   ])(
     'count in another namespace only if RBAC shows that their controller runs there: %s',
     (_name, roles, expected) => {
-      expect(verdict([...DATABASE, ...elsewhere, ...roles])).toMatch(new RegExp(`^${expected}`));
+      expect(backupVerdictOf([...DATABASE, ...elsewhere, ...roles])).toMatch(
+        new RegExp(`^${expected}`),
+      );
     },
   );
 
   test('count only in the usual namespace if roles cannot be read', () => {
-    expect(verdict([...DATABASE, ...elsewhere], RBAC)).toMatch(/^unknown warning.* runs there/);
-    expect(verdict([...DATABASE, ...elsewhere, ...usual], RBAC)).toBe('found');
+    expect(backupVerdictOf([...DATABASE, ...elsewhere], RBAC)).toMatch(
+      /^unknown warning.* runs there/,
+    );
+    expect(backupVerdictOf([...DATABASE, ...elsewhere, ...usual], RBAC)).toBe('found');
   });
 
   test('do not count in the usual namespace if the controller is elsewhere', () => {
     const other = { ...elsewhere[0]!, status: {} };
-    expect(verdict([...DATABASE, ...usual, other, ...controller])).toMatch(/^not-found/);
+    expect(backupVerdictOf([...DATABASE, ...usual, other, ...controller])).toMatch(/^not-found/);
   });
 });
 
@@ -193,7 +197,7 @@ test.each([
 ])(
   'a Longhorn backup is matched to a PV by CSI driver (%s) and volume handle (%s): %s',
   (driver, volumeHandle, expected) => {
-    const volume = persistent('data-db-0', { csi: { driver, volumeHandle } });
+    const volume = buildPersistentVolume('data-db-0', { csi: { driver, volumeHandle } });
     expect(audit([set(), claim('data-db-0'), volume, longhorn(time)]).volumes[0]!.backup).toBe(
       expected,
     );
@@ -204,18 +208,26 @@ describe('a ReplicationSource whose run took from 3 to 2 hours ago', () => {
   const source = replication('restic', { lastSyncTime: time, lastSyncDuration: '1h0m0.25s' });
 
   test.each([
-    ['its PVC was set before', edited(source, { 'spec.sourcePVC': 3 }), /^found/],
+    ['its PVC was set before', withFieldsEditedHoursAgo(source, { 'spec.sourcePVC': 3 }), /^found/],
     [
       'another field was set later',
-      edited(source, { 'spec.sourcePVC': 9, 'spec.paused': 1 }),
+      withFieldsEditedHoursAgo(source, { 'spec.sourcePVC': 9, 'spec.paused': 1 }),
       /^found/,
     ],
-    ['its PVC was set later', edited(source, { 'spec.sourcePVC': 1 }), /^unknown warning.*changed/],
-    ['its PVC was set during it', edited(source, { 'spec.sourcePVC': 2.5 }), /^unknown warning/],
-    ['an edit has left no record', edited(source, {}), /^unknown warning/],
+    [
+      'its PVC was set later',
+      withFieldsEditedHoursAgo(source, { 'spec.sourcePVC': 1 }),
+      /^unknown warning.*changed/,
+    ],
+    [
+      'its PVC was set during it',
+      withFieldsEditedHoursAgo(source, { 'spec.sourcePVC': 2.5 }),
+      /^unknown warning/,
+    ],
+    ['an edit has left no record', withFieldsEditedHoursAgo(source, {}), /^unknown warning/],
     [
       'it got its repository later',
-      edited(changed(source, { restic: { repository: 'r' } }), {
+      withFieldsEditedHoursAgo(changed(source, { restic: { repository: 'r' } }), {
         'spec.sourcePVC': 9,
         'spec.restic.repository': 1,
       }),
@@ -223,25 +235,27 @@ describe('a ReplicationSource whose run took from 3 to 2 hours ago', () => {
     ],
     ['it is external', changed(source, { external: {} }), /^unknown warning.*external/],
   ])('gets the expected backup verdict if %s', (_, one, expected) => {
-    expect(verdict([...DATABASE, one])).toMatch(expected);
+    expect(backupVerdictOf([...DATABASE, one])).toMatch(expected);
   });
 
   test('does not cover a PVC that was recreated during the run', () => {
     const recreated = claim('data-db-0', { creationTimestamp: hoursAgo(2.5) });
-    expect(verdict([set(), recreated, source])).toMatch(/^not-found.*older than this volume/);
+    expect(backupVerdictOf([set(), recreated, source])).toMatch(
+      /^not-found.*older than this volume/,
+    );
   });
 });
 
 test('a backup does not cover a PVC whose volume is newer than the backup', () => {
-  const volume = persistent('data-db-0');
+  const volume = buildPersistentVolume('data-db-0');
   volume.metadata.creationTimestamp = hoursAgo(1);
   const objects = [set(), claim('data-db-0'), volume, ...calling('backup s3://b ns/shop')];
-  expect(verdict(objects)).toMatch(/^not-found.*older than this volume/);
+  expect(backupVerdictOf(objects)).toMatch(/^not-found.*older than this volume/);
 });
 
 test('a K8up repository in a local directory gets a warning, because it may be on the same disks as the data', () => {
   const stored = (repository: string) =>
-    verdict([...DATABASE, changed(k8up('/data/data-db-0'), { repository })]);
+    backupVerdictOf([...DATABASE, changed(k8up('/data/data-db-0'), { repository })]);
   expect(stored('/backups')).toMatch(/^unknown warning.*folder/);
   expect(stored('s3:https://s3.example.com/b')).toBe('found');
 });
@@ -253,16 +267,18 @@ test('a CloudNativePG Backup does not count for a detached PVC, or for another C
     status: { phase: 'completed', startedAt: time },
   });
   const detached = claim('data-db-0', { labels, annotations: { 'cnpg.io/pvcStatus': 'detached' } });
-  expect(verdict([set(), detached, backup])).toMatch(/^not-found.*detached/);
+  expect(backupVerdictOf([set(), detached, backup])).toMatch(/^not-found.*detached/);
   const attached = [set(), claim('data-db-0', { labels })];
-  expect(verdict([...attached, backup])).toBe('found');
-  expect(verdict([...attached, edited(backup, { 'spec.cluster': 1 })])).toMatch(/^unknown/);
+  expect(backupVerdictOf([...attached, backup])).toBe('found');
+  expect(
+    backupVerdictOf([...attached, withFieldsEditedHoursAgo(backup, { 'spec.cluster': 1 })]),
+  ).toMatch(/^unknown/);
 });
 
 test('a PVC that VolSync has restored needs a backup once an application runs on it', () => {
   const restored = claim('data-db-0', {
     ownerReferences: [{ kind: 'ReplicationDestination', name: 'r' }],
   });
-  expect(verdict([restored])).toBe('not-needed');
-  expect(verdict([restored, set()])).toMatch(/^not-found error/);
+  expect(backupVerdictOf([restored])).toBe('not-needed');
+  expect(backupVerdictOf([restored, set()])).toMatch(/^not-found error/);
 });

@@ -35,7 +35,7 @@ export const claim = (name: string, metadata = {}) =>
     status: { phase: 'Bound', capacity: { storage: '1Gi' } },
   });
 
-export const persistent = (name: string, spec = {}, phase = 'Bound') =>
+export const buildPersistentVolume = (name: string, spec = {}, phase = 'Bound') =>
   object('v1 PersistentVolume', `pv-${name}`, {
     metadata: { namespace: undefined },
     spec: {
@@ -75,7 +75,7 @@ export const member = (ordinal: number, nodeName = `node-${ordinal}`) =>
     },
   });
 
-export const DATABASE = [set(), member(0), claim('data-db-0'), persistent('data-db-0')];
+export const DATABASE = [set(), member(0), claim('data-db-0'), buildPersistentVolume('data-db-0')];
 
 export function audit(
   objects: KubernetesObject[],
@@ -105,7 +105,11 @@ export function audit(
 }
 
 /** The state of a PVC's backup, with the severity and the message of the finding about that. */
-export function verdict(objects: KubernetesObject[], unread: string[] = [], name = 'data-db-0') {
+export function backupVerdictOf(
+  objects: KubernetesObject[],
+  unread: string[] = [],
+  name = 'data-db-0',
+) {
   const { volumes, findings } = audit(objects, { unread });
   const { severity, message } =
     findings.find((one) => one.rule === 'no-backup' && one.object.endsWith(`/${name}`)) ?? {};
@@ -114,7 +118,10 @@ export function verdict(objects: KubernetesObject[], unread: string[] = [], name
 }
 
 /** Each field has a manager of its own, which wrote it that many hours ago. */
-export function edited(one: KubernetesObject, hours: Record<string, number>): KubernetesObject {
+export function withFieldsEditedHoursAgo(
+  one: KubernetesObject,
+  hours: Record<string, number>,
+): KubernetesObject {
   const managedFields = Object.entries(hours).map(([path, ago]) => ({
     time: hoursAgo(ago),
     fieldsV1: path.split('.').reduceRight((inner, name) => ({ [`f:${name}`]: inner }), {}),

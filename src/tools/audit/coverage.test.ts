@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { KubernetesObject } from '../../core/api/meta/object.ts';
 import * as make from './applications.fixture.ts';
 import {
-  at,
+  objectAt,
   baseBackup,
   CEPH,
   cloudNativePg,
@@ -104,7 +104,7 @@ test.each([
 ])(
   'the backup verdict for a VolumeSnapshot depends on its driver (%s) and on readyToUse (%s)',
   (driver, readyToUse, expected) => {
-    const snapshot = at('shop/s', 'snapshot.storage.k8s.io/v1 VolumeSnapshot', {
+    const snapshot = objectAt('shop/s', 'snapshot.storage.k8s.io/v1 VolumeSnapshot', {
       spec: { source: { persistentVolumeClaimName: 'data-web-0' } },
       status: { readyToUse, creationTime: hoursAgo(3) },
     });
@@ -119,7 +119,7 @@ describe('a server that stores backups', () => {
   const objects = [
     server('s3/minio', 'minio/minio'),
     service('s3/minio', { clusterIP: '192.0.2.7' }),
-    at('s3/minio', 'networking.k8s.io/v1 Ingress', {
+    objectAt('s3/minio', 'networking.k8s.io/v1 Ingress', {
       spec: { rules: [{ host: 's3.home.example', http: { paths } }] },
     }),
     server('shop/web', 'web'),
@@ -150,7 +150,7 @@ describe('a server that stores backups', () => {
       date: hoursAgo(3),
       repository: 's3:http://minio.s3:9000/b',
     };
-    const snapshot = at('s3/a', 'k8up.io/v1 Snapshot', { spec });
+    const snapshot = objectAt('s3/a', 'k8up.io/v1 Snapshot', { spec });
     expect(verdict('data-minio-0', [...objects.slice(0, 2), snapshot])).toMatch(/this same volume/);
   });
 });
@@ -183,7 +183,7 @@ test.each([
 
 test("Longhorn's backups need their target, and may be as old as their job allows", () => {
   const inLonghorn = (name: string, kind: string, fields: object) =>
-    at(`longhorn-system/${name}`, `longhorn.io/v1beta2 ${kind}`, fields);
+    objectAt(`longhorn-system/${name}`, `longhorn.io/v1beta2 ${kind}`, fields);
   const labels = { 'recurring-job-group.longhorn.io/default': 'enabled' };
   const job = (task: string) =>
     inLonghorn('j', 'RecurringJob', { spec: { task, cron: '0 0 * * 0', groups: ['default'] } });
@@ -206,7 +206,7 @@ test("Longhorn's backups need their target, and may be as old as their job allow
 describe('CloudNativePG', () => {
   const skipping = { annotations: { 'cnpg.io/skipWalArchiving': 'enabled' } };
   const scheduled = (schedule: string) =>
-    at('shop/s', 'postgresql.cnpg.io/v1 ScheduledBackup', {
+    objectAt('shop/s', 'postgresql.cnpg.io/v1 ScheduledBackup', {
       spec: { cluster: { name: 'pg' }, schedule },
     });
   const cold = { method: 'volumeSnapshot', online: false };
@@ -259,13 +259,13 @@ describe('the backups of other operators', () => {
       'app.kubernetes.io/instance': 'db',
     });
   const done = (type: string, spec: object, state: string) =>
-    at('shop/b', type, { spec, status: { state, completed: hoursAgo(3) } });
+    objectAt('shop/b', type, { spec, status: { state, completed: hoursAgo(3) } });
   const maria = labelled('mariadb', {
     'app.kubernetes.io/name': 'mariadb',
     'app.kubernetes.io/instance': 'db',
   });
   const ofMaria = (kind: string, reason: string, spec = {}) =>
-    at('shop/b', `k8s.mariadb.com/v1alpha1 ${kind}`, {
+    objectAt('shop/b', `k8s.mariadb.com/v1alpha1 ${kind}`, {
       spec: { mariaDbRef: { name: 'db' }, ...spec },
       status: {
         conditions: [{ type: 'Complete', status: 'True', reason, lastTransitionTime: hoursAgo(3) }],
@@ -462,7 +462,9 @@ describe('the permitted age', () => {
       verdict('data-web-0', [
         server('shop/web', 'web', { driver: EBS }),
         veleroBackup({}, snapshots(1), 100),
-        at('velero/daily', 'velero.io/v1 Schedule', { spec: { schedule: '@weekly', paused } }),
+        objectAt('velero/daily', 'velero.io/v1 Schedule', {
+          spec: { schedule: '@weekly', paused },
+        }),
       ]);
     expect([of(false), of(true)]).toEqual(['found', expect.stringContaining('backup-too-old')]);
   });

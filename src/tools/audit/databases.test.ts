@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { cronJob } from './applications.fixture.ts';
-import { audit, claim, hoursAgo, object, persistent, set } from './cluster.fixture.ts';
+import { audit, claim, hoursAgo, object, buildPersistentVolume, set } from './cluster.fixture.ts';
 import { exitCodeOf } from './report/report.ts';
 import { viewOf } from './report/view.ts';
 
@@ -190,7 +190,7 @@ describe('Redis with a PVC', () => {
 describe('a database in a namespace', () => {
   function auditOf(label: string | undefined, { claimHours = 1, volumeHours = 1 } = {}) {
     const labels = label === undefined ? {} : { 'ordinal.dev/scratch': label };
-    const volume = persistent('data-db-0');
+    const volume = buildPersistentVolume('data-db-0');
     return audit([
       object('v1 Namespace', 'shop', { metadata: { namespace: undefined, labels } }),
       set({}, { creationTimestamp: hoursAgo(1) }),

@@ -1,7 +1,14 @@
 // What deletes the PVCs of operators, and which PVCs without pods are still needed.
 import { expect, test } from 'vitest';
 import * as make from './applications.fixture.ts';
-import { at, cloudNativePg, ownedBy, volume, xtraDb, zalando } from './applications.fixture.ts';
+import {
+  objectAt,
+  cloudNativePg,
+  ownedBy,
+  volume,
+  xtraDb,
+  zalando,
+} from './applications.fixture.ts';
 import { audit } from './cluster.fixture.ts';
 
 const OF_HELM = { annotations: { 'meta.helm.sh/release-name': 'shop' } };
@@ -10,11 +17,11 @@ const OF_ARGO = { annotations: { 'argocd.argoproj.io/tracking-id': 'shop:x' } };
 const OF_SET = { labels: { 'resourceset.fluxcd.controlplane.io/name': 'apps' } };
 const finalizers = ['percona.com/delete-pxc-pvc'];
 
-const unknown = at('shop/vm', 'example.com/v1 Machine', { metadata: OF_HELM });
-const disk = at('shop/disk', 'example.com/v1 Disk', { metadata: ownedBy(unknown) });
+const unknown = objectAt('shop/vm', 'example.com/v1 Machine', { metadata: OF_HELM });
+const disk = objectAt('shop/disk', 'example.com/v1 Disk', { metadata: ownedBy(unknown) });
 
 function perconaPg(metadata: object) {
-  const outer = at('shop/pg', 'pgv2.percona.com/v2 PerconaPGCluster', {
+  const outer = objectAt('shop/pg', 'pgv2.percona.com/v2 PerconaPGCluster', {
     metadata: { ...OF_HELM, ...metadata },
   });
   const [inner, ...rest] = make.crunchy('shop/pg', {});

@@ -23,7 +23,7 @@ import { RULE_RESOURCES, type UnreadResource, type Inventory } from './plan/inve
 import { groupOfReference, isCustom } from './plan/operators.ts';
 import { unreadResourceOf, readUsage, type UsageReadContext } from './read-usage.ts';
 
-export interface Scope {
+export interface AuditScope {
   /** The namespace to examine. If absent, all namespaces are examined. */
   readonly namespace?: string | undefined;
   /** The namespace to examine if the user may not list across all namespaces. */
@@ -46,7 +46,10 @@ const CENTRAL_GROUPS = new Set(
 );
 
 /** Throws if the namespace does not exist, or if its PVCs cannot be listed. */
-export async function readInventory(scope: Scope, reading: UsageReadContext): Promise<Inventory> {
+export async function readInventory(
+  scope: AuditScope,
+  reading: UsageReadContext,
+): Promise<Inventory> {
   const { client, signal } = reading;
   // All requests listen to the signal at once.
   setMaxListeners(0, signal);
@@ -111,7 +114,7 @@ export async function readInventory(scope: Scope, reading: UsageReadContext): Pr
 }
 
 async function namespaceToExamine(
-  { namespace, ownNamespace }: Scope,
+  { namespace, ownNamespace }: AuditScope,
   { client, signal }: UsageReadContext,
 ) {
   if (namespace !== undefined) {

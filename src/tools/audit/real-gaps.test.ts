@@ -3,7 +3,7 @@
 import { describe, expect, test } from 'vitest';
 import * as make from './applications.fixture.ts';
 import {
-  at,
+  objectAt,
   cloudNativePg,
   cronJob,
   EBS,
@@ -55,7 +55,7 @@ const HOMELAB = [
   ...volume('apps/nas'),
   ...cloudNativePg('database/pg', { instances: 2 }),
   make.baseBackup('database/pg', 100),
-  at('database/weekly', 'postgresql.cnpg.io/v1 ScheduledBackup', {
+  objectAt('database/weekly', 'postgresql.cnpg.io/v1 ScheduledBackup', {
     spec: { cluster: { name: 'pg' }, schedule: '0 0 0 * * 0' },
   }),
   ...server('photos/postgres', 'tensorchord/pgvecto-rs:pg16'),

@@ -6,7 +6,7 @@ import {
   hoursAgo,
   member,
   object,
-  persistent,
+  buildPersistentVolume,
   set,
 } from './cluster.fixture.ts';
 import { auditMarkdown, auditSarif } from './report/formats.ts';
@@ -53,7 +53,7 @@ test.each([
 ])(
   'audit lists the actions that would delete a PVC with %j on a volume with %j',
   (metadata, spec, expected) => {
-    const { volumes } = audit([claim('files', metadata), persistent('files', spec)]);
+    const { volumes } = audit([claim('files', metadata), buildPersistentVolume('files', spec)]);
     expect(volumes[0]!.deletedBy).toEqual(expected);
   },
 );
@@ -84,7 +84,7 @@ test('a terminating PVC that a pod still uses is the first finding, and the advi
     set(),
     member(0),
     deleted,
-    persistent('data-db-0'),
+    buildPersistentVolume('data-db-0'),
   ]);
   expect(findings[0]!.rule).toBe('pvc-terminating');
   expect(findings[0]!.steps[0]!.commands[0]).toMatch(/patch pv\/pv-data-db-0 .*Retain/);
@@ -101,7 +101,7 @@ test('a PVC is unused after a scale-down, but not in a stopped set or if pods ar
 });
 
 test('a Released volume has a row, and can be bound again', () => {
-  const { findings, volumes } = audit([persistent('old', RETAIN, 'Released')]);
+  const { findings, volumes } = audit([buildPersistentVolume('old', RETAIN, 'Released')]);
   expect(findings[0]!.steps[0]!.commands).toEqual(['ordinal reassign pv/pv-old --to old -n shop']);
   expect(volumes).toMatchObject([{ object: 'pv/pv-old', findings: ['volume-released'] }]);
 });

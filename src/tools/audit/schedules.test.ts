@@ -1,19 +1,19 @@
 import { describe, expect, test } from 'vitest';
-import { EXCLUDE } from '../backup/plan/excluded-claims.ts';
+import { EXCLUDE_ANNOTATION } from '../backup/plan/excluded-claims.ts';
 import { STORED_CLAIMS, withStoredClaims } from '../backup/plan/stored-claims.ts';
 import {
   audit,
   claim,
   DATABASE,
-  edited,
+  withFieldsEditedHoursAgo,
   grant,
   hoursAgo,
   member,
   object,
-  persistent,
+  buildPersistentVolume,
   RBAC,
   set,
-  verdict,
+  backupVerdictOf,
 } from './cluster.fixture.ts';
 
 function template(line: string, { volume, ...container }: Record<string, unknown> = {}) {
@@ -65,7 +65,7 @@ describe.each(['sts/db -n shop', 'sts/db -nshop', 'ns/shop', ''])(
       ['a role of its group', boundTo('Group', 'system:serviceaccounts:ops')],
       ['a role of its user', boundTo('User', 'system:serviceaccount:ops:default')],
     ])('counts with %s', (_, roles) => {
-      expect(verdict([...objects, ...roles])).toBe('found');
+      expect(backupVerdictOf([...objects, ...roles])).toBe('found');
     });
 
     test.each([
@@ -76,11 +76,13 @@ describe.each(['sts/db -n shop', 'sts/db -nshop', 'ns/shop', ''])(
       ['a role that only reads', grant('ops', [{ ...rule, verbs: ['list'] }])],
       ['a role for some names', grant('ops', [{ ...rule, resourceNames: ['x'] }])],
     ])('does not count with %s', (_, roles) => {
-      expect(verdict([...objects, ...roles])).toMatch(/^not-found error.*no role allows/);
+      expect(backupVerdictOf([...objects, ...roles])).toMatch(/^not-found error.*no role allows/);
     });
 
     test('is unknown if roles cannot be read', () => {
-      expect(verdict(objects, RBAC)).toMatch(/^unknown warning.*unknown whether it may read/);
+      expect(backupVerdictOf(objects, RBAC)).toMatch(
+        /^unknown warning.*unknown whether it may read/,
+      );
     });
   },
 );
@@ -106,7 +108,7 @@ test.each([
 ])(
   'audit gives the expected backup verdict for a CronJob that runs `%s` with %j',
   (line, container, expected) => {
-    expect(verdict([...DATABASE, schedule(template(line, container))])).toMatch(expected);
+    expect(backupVerdictOf([...DATABASE, schedule(template(line, container))])).toMatch(expected);
   },
 );
 
@@ -118,7 +120,11 @@ describe('a schedule that writes to a PVC', () => {
   };
   const [hostPath, nfs] = [{ hostPath: { path: '/x' } }, (server: string) => ({ nfs: { server } })];
   const withoutVolumes = [set(), member(0), claim('data-db-0'), claim('backups'), nightly];
-  const all = [...withoutVolumes, persistent('data-db-0'), persistent('backups')];
+  const all = [
+    ...withoutVolumes,
+    buildPersistentVolume('data-db-0'),
+    buildPersistentVolume('backups'),
+  ];
 
   test.each([
     ['the same node', onNode('a'), onNode('a'), /^not-found error.*on node a like this volume/],
@@ -131,8 +137,11 @@ describe('a schedule that writes to a PVC', () => {
   ])(
     'gets the expected backup verdict when its backups are on %s',
     (_, data, backups, expected) => {
-      const volumes = [persistent('data-db-0', data), persistent('backups', backups)];
-      expect(verdict([...withoutVolumes, ...volumes])).toMatch(expected);
+      const volumes = [
+        buildPersistentVolume('data-db-0', data),
+        buildPersistentVolume('backups', backups),
+      ];
+      expect(backupVerdictOf([...withoutVolumes, ...volumes])).toMatch(expected);
     },
   );
 
@@ -140,14 +149,17 @@ describe('a schedule that writes to a PVC', () => {
     const on = (name: string, node: string) =>
       claim(name, { annotations: { 'volume.kubernetes.io/selected-node': node } });
     const writingTo = (node: string) =>
-      verdict([set(), on('data-db-0', 'a'), on('backups', node), nightly], ['persistentvolumes']);
+      backupVerdictOf(
+        [set(), on('data-db-0', 'a'), on('backups', node), nightly],
+        ['persistentvolumes'],
+      );
     expect(writingTo('a')).toMatch(/^unknown warning.*same disks/);
     expect(writingTo('b')).toBe('found');
   });
 
   test('has no backups once that PVC was recreated', () => {
     const recreated = claim('backups', { creationTimestamp: hoursAgo(1) });
-    expect(verdict([...DATABASE, recreated, nightly])).toMatch(/^not-found.*deleted after/);
+    expect(backupVerdictOf([...DATABASE, recreated, nightly])).toMatch(/^not-found.*deleted after/);
   });
 
   const pod = (line: string) => object('v1 Pod', 'p', template(line, mounting('backups')));
@@ -168,19 +180,19 @@ describe('a schedule that writes to a PVC', () => {
   ])(
     'exempts that PVC from backups only if no application uses it (mounted by %s)',
     (_, users, expected) => {
-      expect(verdict([...all, ...users], [], 'backups')).toMatch(expected);
+      expect(backupVerdictOf([...all, ...users], [], 'backups')).toMatch(expected);
     },
   );
 
   test('does not exempt it if its other users cannot be read', () => {
-    expect(verdict(all, ['deployments.apps'], 'backups')).toMatch(/^unknown warning/);
+    expect(backupVerdictOf(all, ['deployments.apps'], 'backups')).toMatch(/^unknown warning/);
   });
 });
 
 describe('a schedule whose run took from 3 to 2 hours ago', () => {
   const [db, other] = [template(OF_DB), template('backup s3://b sts/other')];
   const changed = (pod: object, hours: number) =>
-    edited(schedule(pod), { 'spec.jobTemplate': hours });
+    withFieldsEditedHoursAgo(schedule(pod), { 'spec.jobTemplate': hours });
 
   test.each([
     [
@@ -195,18 +207,20 @@ describe('a schedule whose run took from 3 to 2 hours ago', () => {
     ['it was changed during it, and has no Job', [changed(db, 2.5)], /^unknown warning.*changed/],
     [
       'it was only suspended',
-      [edited(schedule(db), { 'spec.jobTemplate': 9, 'spec.suspend': 1 })],
+      [withFieldsEditedHoursAgo(schedule(db), { 'spec.jobTemplate': 9, 'spec.suspend': 1 })],
       /^found/,
     ],
   ])('gets the expected backup verdict if %s', (_, objects, expected) => {
-    expect(verdict([...DATABASE, ...objects])).toMatch(expected);
+    expect(backupVerdictOf([...DATABASE, ...objects])).toMatch(expected);
   });
 
   test.each([[[]], [[job(db)]]])(
     'does not cover a PVC that was recreated during the run',
     (jobs) => {
       const recreated = claim('data-db-0', { creationTimestamp: hoursAgo(2.5) });
-      expect(verdict([set(), recreated, schedule(db), ...jobs])).toMatch(/older than this volume/);
+      expect(backupVerdictOf([set(), recreated, schedule(db), ...jobs])).toMatch(
+        /older than this volume/,
+      );
     },
   );
 
@@ -217,7 +231,7 @@ describe('a schedule whose run took from 3 to 2 hours ago', () => {
       spec: { template: serving(name) },
     });
   const web = (metadata = {}) => deployment(serving('files'), metadata);
-  const updated = edited(web(), { 'spec.template.spec.volumes': 1 });
+  const updated = withFieldsEditedHoursAgo(web(), { 'spec.template.spec.volumes': 1 });
   const ofRelease = (namespace: string) =>
     web({
       annotations: {
@@ -248,7 +262,7 @@ describe('a schedule whose run took from 3 to 2 hours ago', () => {
     'gets the expected backup verdict for a Deployment that %s',
     (_, subject, objects, expected) => {
       const nightly = schedule(template(`backup s3://b ${subject}`));
-      expect(verdict([claim('files'), nightly, ...objects], [], 'files')).toMatch(expected);
+      expect(backupVerdictOf([claim('files'), nightly, ...objects], [], 'files')).toMatch(expected);
     },
   );
 });
@@ -269,13 +283,13 @@ describe('backups on a PVC beside the data', () => {
     set(),
     claim('data-db-0'),
     claim('backups'),
-    persistent('data-db-0', data),
-    persistent('backups', backups),
+    buildPersistentVolume('data-db-0', data),
+    buildPersistentVolume('backups', backups),
     schedule(template('backup /b sts/db', mounting('backups'))),
   ];
 
   test('count as backups, with a warning that advises retaining their volume', () => {
-    expect(verdict(objects())).toBe('found');
+    expect(backupVerdictOf(objects())).toBe('found');
     expect(advice(objects())).toEqual([
       'warning backup-beside-data persistentvolumeclaim/backups; kubectl patch pv/pv-backups -p {"spec":{"persistentVolumeReclaimPolicy":"Retain"}}',
     ]);
@@ -317,7 +331,7 @@ test.each([
   ['backup prune s3://b --keep 3', false],
   ['restore s3://b sts/db --verify', false],
 ])('audit decides whether the command `%s` takes a backup: %s', (line, isBackup) => {
-  expect(verdict([...DATABASE, schedule(template(line))])).toMatch(
+  expect(backupVerdictOf([...DATABASE, schedule(template(line))])).toMatch(
     isBackup ? /^found/ : /^not-found/,
   );
 });
@@ -330,15 +344,21 @@ test('a schedule that records what it has stored counts for those PVCs only, eve
     const annotations = { [STORED_CLAIMS]: withStoredClaims(cronJob, { uids, seconds }) };
     return { ...cronJob, metadata: { ...cronJob.metadata, annotations }, status };
   };
-  expect(verdict([...DATABASE, recording([uid], {})])).toBe('found');
+  expect(backupVerdictOf([...DATABASE, recording([uid], {})])).toBe('found');
   const success = { lastSuccessfulTime: hoursAgo(2) };
-  expect(verdict([...DATABASE, recording(['other'], success)])).toMatch(
+  expect(backupVerdictOf([...DATABASE, recording(['other'], success)])).toMatch(
     /^not-found.*has stored it/,
   );
 });
 
 test('no schedule counts for an excluded PVC', () => {
-  const excluded = claim('data-db-0', { annotations: { [EXCLUDE]: 'true' } });
-  const objects = [set(), member(0), excluded, persistent('data-db-0'), schedule(template(OF_DB))];
-  expect(verdict(objects)).toMatch(/^not-found.*keeps it out/);
+  const excluded = claim('data-db-0', { annotations: { [EXCLUDE_ANNOTATION]: 'true' } });
+  const objects = [
+    set(),
+    member(0),
+    excluded,
+    buildPersistentVolume('data-db-0'),
+    schedule(template(OF_DB)),
+  ];
+  expect(backupVerdictOf(objects)).toMatch(/^not-found.*keeps it out/);
 });

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import type { KubernetesObject } from '../../core/api/meta/object.ts';
 import {
-  at,
+  objectAt,
   baseBackup,
   cloudNativePg,
   cronJob,
@@ -13,7 +13,7 @@ import {
   veleroBackup,
   volume,
 } from './applications.fixture.ts';
-import { audit, hoursAgo, verdict } from './cluster.fixture.ts';
+import { audit, hoursAgo, backupVerdictOf } from './cluster.fixture.ts';
 
 const aboutBackups = (objects: KubernetesObject[]) =>
   audit(objects).findings.filter(({ rule }) => rule.includes('backup'));
@@ -26,14 +26,14 @@ function split(second: string, { annotations = {}, labels = {} } = {}) {
     volumes: names.map((name) => ({ name, persistentVolumeClaim: { claimName: name } })),
   };
   return [
-    at('shop/db', 'v1 Pod', { metadata: { annotations }, spec }),
+    objectAt('shop/db', 'v1 Pod', { metadata: { annotations }, spec }),
     ...names.flatMap((name) => volume(`shop/${name}`, { driver: EBS, metadata: { labels } })),
   ];
 }
 
 function schedule(...options: string[]) {
   const containers = [{ image: 'ordinal', args: ['backup', 's3://b', 'ns/shop', ...options] }];
-  return at('shop/nightly', 'batch/v1 CronJob', {
+  return objectAt('shop/nightly', 'batch/v1 CronJob', {
     metadata: { generation: 1 },
     spec: { jobTemplate: { spec: { template: { spec: { containers } } } } },
     status: { lastSuccessfulTime: hoursAgo(3) },
@@ -42,7 +42,7 @@ function schedule(...options: string[]) {
 
 const VELERO = veleroBackup({}, snapshots(2));
 const GROUP_CLASS = {
-  ...at('/ebs', 'groupsnapshot.storage.k8s.io/v1 VolumeGroupSnapshotClass'),
+  ...objectAt('/ebs', 'groupsnapshot.storage.k8s.io/v1 VolumeGroupSnapshotClass'),
   driver: EBS,
 };
 
@@ -89,7 +89,9 @@ test.each([
   { ofClaims: { annotations: { 'ordinal.dev/exclude-from-backup': 'true' } } },
   { annotations: { 'backup.velero.io/backup-volumes-excludes': 'tmp,data' } },
 ])('an excluded volume gets a warning: %j', (parts) => {
-  expect(verdict(server('shop/db', 'app', parts))).toMatch(/^not-found warning .*on purpose/);
+  expect(backupVerdictOf(server('shop/db', 'app', parts))).toMatch(
+    /^not-found warning .*on purpose/,
+  );
 });
 
 test("an exclusion from Velero does not excuse the operator's broken backup", () => {
@@ -108,7 +110,7 @@ function onHostPath(name: string) {
     containers: [{ name: 'main', image: 'postgres:17', volumeMounts }],
     volumes: [{ name: 'data', hostPath: { path: `/srv/${name}` } }],
   };
-  return [at(`shop/${name}`, 'apps/v1 Deployment', { spec: { template: { spec } } })];
+  return [objectAt(`shop/${name}`, 'apps/v1 Deployment', { spec: { template: { spec } } })];
 }
 const onClaim = (name: string) => server(`shop/${name}`, 'postgres:17');
 

@@ -1,6 +1,6 @@
 // The options of one run of `ordinal check`.
-import type { Installer, Preparation } from './cluster/installers.ts';
-import type { Limits } from './plan/history.ts';
+import type { Installer, ClusterSetupStep } from './cluster/installers.ts';
+import type { CheckTolerances } from './plan/history.ts';
 import type { EvidenceGap } from './plan/unverified.ts';
 import type { WorkloadChoice } from './plan/workloads/find-databases.ts';
 
@@ -11,7 +11,7 @@ export interface CheckOptions {
   /** For a chart: installs it as Argo CD does. */
   readonly rendered?: Installer | undefined;
   /** Prepares each new cluster. What it installs is not checked. */
-  readonly setup?: Preparation | undefined;
+  readonly setup?: ClusterSetupStep | undefined;
   /**
    * A shell command that runs once for a new installation, as soon as its first pods are running.
    */
@@ -19,7 +19,7 @@ export interface CheckOptions {
   /** A shell command that runs whenever a member has started. */
   readonly afterRestart?: string | undefined;
   readonly workload: WorkloadChoice;
-  readonly limits: Limits;
+  readonly limits: CheckTolerances;
   /**
    * The time limit of the first start and of each recovery. By default, the limit of a recovery is
    * derived from how long the first start took.

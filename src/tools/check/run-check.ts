@@ -5,13 +5,13 @@ import type { History } from './plan/history.ts';
 import type { Exploration, ScenarioName } from './plan/report.ts';
 import { planScenario } from './plan/schedules/scenarios.ts';
 import type { Schedule } from './plan/schedules/schedule.ts';
-import { explore, type Explored, type Search } from './run/explore.ts';
-import { Runner, type Task } from './run/runner.ts';
+import { explore, type ExploreResult, type ExploreOptions } from './run/explore.ts';
+import { Runner, type ScenarioTask } from './run/runner.ts';
 
 export type CheckWork =
   | { readonly scenarios: readonly ScenarioName[] }
   | { readonly replay: Schedule }
-  | { readonly explore: Search };
+  | { readonly explore: ExploreOptions };
 
 export interface CheckOutcome {
   readonly histories: readonly History[];
@@ -24,7 +24,7 @@ export async function runCheck(
   source: ClusterSource,
   options: CheckOptions & { readonly work: CheckWork },
   onHistory: (history: History) => void = () => {},
-  onFailureFound: (found: Explored) => void = () => {},
+  onFailureFound: (found: ExploreResult) => void = () => {},
 ): Promise<CheckOutcome> {
   const { work } = options;
   if ('explore' in work) {
@@ -33,7 +33,7 @@ export async function runCheck(
     onHistory(history);
     return { histories: [history], notes: runner.notes, exploration };
   }
-  const tasks: Task[] =
+  const tasks: ScenarioTask[] =
     'replay' in work
       ? [{ name: 'replay', plan: () => work.replay }]
       : work.scenarios.map((name) => taskOf(name, options));
@@ -48,7 +48,7 @@ export async function runCheck(
   return { histories, notes: runner.notes };
 }
 
-function taskOf(name: ScenarioName, { previous, rendered }: CheckOptions): Task {
+function taskOf(name: ScenarioName, { previous, rendered }: CheckOptions): ScenarioTask {
   return {
     name,
     plan: (layout) => planScenario(name, { layout, isChart: rendered !== undefined }),

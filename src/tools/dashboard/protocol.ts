@@ -36,7 +36,7 @@ export interface CompactCard {
   readonly full: number | undefined;
 }
 
-export interface Row extends Ref {
+export interface OverviewRow extends Ref {
   readonly tone: StatusTone;
   readonly line: string;
   readonly sinceMs: number | undefined;
@@ -52,7 +52,7 @@ export interface RowsPatch {
   readonly isFirst: boolean;
   /** False until every row has been computed once. */
   readonly isComplete: boolean;
-  readonly changed: readonly Row[];
+  readonly changed: readonly OverviewRow[];
   readonly removed: readonly Ref[];
 }
 
@@ -136,12 +136,12 @@ export interface WorkloadView extends Ref {
   readonly page: { readonly from: number; readonly size: number; readonly total: number };
 }
 
-export type Phase = 'absent' | 'starting' | 'ready' | 'not ready' | 'ending' | 'ended';
+export type TimelinePhase = 'absent' | 'starting' | 'ready' | 'not ready' | 'ending' | 'ended';
 
 /** A pod's state in the timeline, from `atMs` until the next entry of its lane. */
 export interface TimelineEntry {
   readonly atMs: number;
-  readonly phase: Phase;
+  readonly phase: TimelinePhase;
   /** The name of a revision. */
   readonly revision: string;
 }
@@ -338,7 +338,7 @@ export type ActionType =
   | 'shell'
   | 'logs';
 
-export interface Preview {
+export interface ActionPreview {
   /** The commands as shell text. */
   readonly commands: readonly string[];
   /** The action's consequences. */
@@ -347,7 +347,7 @@ export interface Preview {
   readonly refusal: string | undefined;
 }
 
-export interface Forward extends Ref {
+export interface PortForward extends Ref {
   readonly port: number;
   readonly url: string;
 }
@@ -396,7 +396,7 @@ interface Topic<Params, Data, Input = never> {
 type Nothing = Record<string, never>;
 
 /** The result of an audit. */
-export interface RiskView {
+export interface AuditResultView {
   /** The first row has the headings. */
   readonly table: readonly (readonly string[])[];
   /** The severity of the worst finding of each row after the headings. */
@@ -423,7 +423,7 @@ export interface Topics {
   readonly happenings: Topic<Ref, readonly ClusterEventView[]>;
   readonly volumes: Topic<Filter, TruncatedList<VolumeRow>>;
   /** Changing `round` repeats the audit. */
-  readonly audit: Topic<{ readonly namespace: string; readonly round: number }, RiskView>;
+  readonly audit: Topic<{ readonly namespace: string; readonly round: number }, AuditResultView>;
   readonly snapshots: Topic<Filter, TruncatedList<SnapshotRow>>;
   readonly services: Topic<Filter, TruncatedList<ServiceRow>>;
   readonly nodes: Topic<Filter, TruncatedList<NodeRow>>;
@@ -433,7 +433,7 @@ export interface Topics {
   readonly yaml: Topic<Ref & { readonly asManifest: boolean }, string>;
   readonly check: Topic<Action, readonly PlannedObject[]>;
   readonly refusal: Topic<Action, string | null>;
-  readonly preview: Topic<Action, Preview>;
+  readonly preview: Topic<Action, ActionPreview>;
   /** What the commands print. */
   readonly run: Topic<Action, string>;
   readonly lesson: Topic<Nothing, LessonView>;
@@ -442,7 +442,7 @@ export interface Topics {
     { readonly id: string },
     { readonly line: TranscriptLine } | { readonly findings: readonly Finding[] }
   >;
-  readonly forwards: Topic<Nothing, readonly Forward[], { readonly stop: string }>;
+  readonly forwards: Topic<Nothing, readonly PortForward[], { readonly stop: string }>;
 }
 
 export type ShellInput =

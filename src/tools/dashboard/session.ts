@@ -5,7 +5,7 @@ import type { Clock } from '../../core/base/clock.ts';
 import type { Random } from '../../core/base/random.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import type { WriteStep } from '../explain/written.ts';
-import type { Programs } from './actions/job.ts';
+import type { ProgramRunner } from './actions/job.ts';
 import { ClusterState } from './cluster/cluster-state.ts';
 import { actionTopics } from './topics/action-topics.ts';
 import { auditTopic } from './topics/audit-topic.ts';
@@ -18,7 +18,7 @@ export interface ContextAccess {
   /** What the cluster is called on the page. */
   readonly context: string;
   readonly cluster: OpenCluster;
-  readonly programs: Programs;
+  readonly programs: ProgramRunner;
   readonly write: WriteStep;
 }
 

@@ -14,7 +14,7 @@ import type { Clock } from '../../core/base/clock.ts';
 import type { Random } from '../../core/base/random.ts';
 import type { Client } from '../../core/client/client.ts';
 import { FollowedObjects } from './followed-objects.ts';
-import { logKey, type Facts } from './plan/facts.ts';
+import { logKey, type ClusterFacts } from './plan/facts.ts';
 import type { ClusterEvent } from './plan/events/cluster-event.ts';
 import { newCrashes, describeChange } from './plan/events/describe-change.ts';
 import { describeNextMember, describeWaits } from './plan/events/describe-waits.ts';
@@ -62,7 +62,7 @@ interface EventReporterOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly namespace?: string;
-  readonly server: Pick<Facts, 'options'>;
+  readonly server: Pick<ClusterFacts, 'options'>;
   readonly tell: (clusterEvent: ClusterEvent, atMs: number) => void;
 }
 
@@ -74,7 +74,7 @@ export class EventReporter {
   #logsAsked = 0;
   #isStarted = false;
   #looks = 0;
-  #fills: Facts['fills'];
+  #fills: ClusterFacts['fills'];
   /** The reported ordering waits, by the UID of the set. */
   readonly #turns = new Map<string, ReadonlyMap<string, ClusterEvent>>();
   readonly #waits = new Map<string, { seen: number; lastLook: number }>();
@@ -199,13 +199,13 @@ export class EventReporter {
   /**
    * The minimal facts for finding an object's owner. Their cost does not grow with the pod count.
    */
-  #ownerFacts(): Facts {
+  #ownerFacts(): ClusterFacts {
     const { clock, server } = this.#options;
     const jobs = this.#objects.list(others.jobs);
     return { ...server, nowMs: clock.now(), pods: [], sets: this.#sets(), jobs };
   }
 
-  #facts(): Facts {
+  #facts(): ClusterFacts {
     const lists = Object.entries(FOLLOWED).map(([name, resource]) => [
       name,
       this.#objects.list<KubernetesObject>(resource),

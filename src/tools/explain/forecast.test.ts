@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
 import { buildSet } from '../../statefulset/controller/plan/testing/set-builder.ts';
 import { notesOnSameNamedSet } from './forecast.ts';
-import { memberOf, observed } from './plan/facts.fixture.ts';
+import { memberOf, withObservedStatus } from './plan/facts.fixture.ts';
 import { writeStep } from './written.ts';
 
 it('a manifest that still has the kind StatefulSet gets a warning first', () => {
-  const set = observed(buildSet());
+  const set = withObservedStatus(buildSet());
   const notesWith = (kind: string) => {
     const owner = { apiVersion: 'v1', kind, name: 'web', uid: 'other', controller: true };
     const pod = memberOf(set, 0);

@@ -20,7 +20,7 @@ import { notesOnNewBudget } from './forecast-budget.ts';
 import { objectArguments } from './plan/command.ts';
 import { terminatingClaimWarnings } from './plan/volumes/deleted-claims.ts';
 import { checkReplacement } from '../../statefulset/controller/acceptance/check-replacement.ts';
-import type { Facts } from './plan/facts.ts';
+import type { ClusterFacts } from './plan/facts.ts';
 import {
   emptiedVolumeFault,
   replacementsToCheck,
@@ -239,7 +239,11 @@ function setKindOf({ kind, apiVersion }: KubernetesObject) {
 }
 
 /** OS-607: the dry run with which the controller would check the new pods. */
-async function refusedPods(client: Client, [before, set]: readonly [AnySet, AnySet], facts: Facts) {
+async function refusedPods(
+  client: Client,
+  [before, set]: readonly [AnySet, AnySet],
+  facts: ClusterFacts,
+) {
   const edited = { set, pods: membersOf(before, facts.pods), options: facts.options };
   for (const replacement of replacementsToCheck(before, edited)) {
     const stall = await checkReplacement(client, replacement, { cluster: '' });

@@ -25,7 +25,7 @@ import {
 import type { Client } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
 import { plannerOptions } from '../../statefulset/controller/engine-options.ts';
-import type { Facts } from './plan/facts.ts';
+import type { ClusterFacts } from './plan/facts.ts';
 import { readCrashLogs } from './read-logs.ts';
 
 export interface ReadContext {
@@ -42,7 +42,7 @@ export interface ReadContext {
 /** Returns the facts and the forbidden resources. Throws StatusError if pods are forbidden. */
 export async function readFacts(
   context: ReadContext,
-): Promise<{ facts: Facts; unread: readonly string[] }> {
+): Promise<{ facts: ClusterFacts; unread: readonly string[] }> {
   const { client, namespace, nowMs, forPodsToCome } = context;
   const unread: string[] = [];
   const selection = namespace === undefined ? {} : { namespace };
@@ -141,7 +141,7 @@ async function readNodes(
 /** The newest Kubernetes minor version that changed the controller's decisions. */
 const NEWEST_MINOR = 37;
 
-export interface ServerFacts extends Pick<Facts, 'options'> {
+export interface ServerFacts extends Pick<ClusterFacts, 'options'> {
   /** The cluster is one of `ordinal up`. */
   readonly isOrdinal?: boolean;
 }
@@ -163,7 +163,7 @@ export async function readServer(client: Client, unread: string[] = []): Promise
 }
 
 /** Narrows cluster-wide facts to one namespace. */
-export function factsOf(namespace: string, facts: Facts): Facts {
+export function factsOf(namespace: string, facts: ClusterFacts): ClusterFacts {
   const own = <T extends KubernetesObject>(list: readonly T[] | undefined) =>
     list?.filter((object) => namespaceOf(object) === namespace);
   return {

@@ -27,7 +27,7 @@ import type { Client, ListSelection } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
 import type { ExplainedKind } from './plan/explain-any.ts';
 import { isFull } from './plan/volumes/explain-full-volume.ts';
-import type { Facts } from './plan/facts.ts';
+import type { ClusterFacts } from './plan/facts.ts';
 import { readFacts, readRoles, readServer, unlessForbidden } from './read-facts.ts';
 import { readClaimUsage } from './read-fills.ts';
 
@@ -42,7 +42,7 @@ export interface FactsRequest {
 }
 
 export interface FactsResult {
-  readonly facts: Facts;
+  readonly facts: ClusterFacts;
   /** Resources that the reader may not see. */
   readonly unread: readonly string[];
 }
@@ -116,7 +116,7 @@ const WITH_CLAIMS: readonly (ExplainedKind | undefined)[] = [
  * Reads the Released volumes that are retained. They only add notes, and few users may list them,
  * so a missing permission is not reported.
  */
-async function readReleased({ client, kind }: FactsRequest, { claims, volumes }: Facts) {
+async function readReleased({ client, kind }: FactsRequest, { claims, volumes }: ClusterFacts) {
   if (!claims?.length || !WITH_CLAIMS.includes(kind)) return undefined;
   const all =
     volumes ?? (await listOf(client, persistentVolumes, {}).catch(ignoring(isNotFoundOrForbidden)));
@@ -127,7 +127,7 @@ async function readReleased({ client, kind }: FactsRequest, { claims, volumes }:
 }
 
 /** StorageClasses show whether a full volume can be expanded. Without them, that is assumed. */
-async function readClasses(client: Client, fills: NonNullable<Facts['fills']>) {
+async function readClasses(client: Client, fills: NonNullable<ClusterFacts['fills']>) {
   if (![...fills.values()].some(isFull)) return undefined;
   return await listOf(client, storageClasses, {}).catch(ignoring(isNotFoundOrForbidden));
 }

@@ -31,7 +31,7 @@ import type { ServedKind } from '../../core/client/kind-finder.ts';
 import { DecodeError, plainMessage } from '../../core/api/meta/decode-context.ts';
 import { decodeObject } from '../../core/api/meta/decode.ts';
 
-export interface Attempt {
+export interface ApplyAttempt {
   /** Undefined if the object does not exist yet. */
   readonly live: KubernetesObject | undefined;
   /** The object with the server's defaults, or with Ordinal's if the server rejects the change. */
@@ -100,7 +100,7 @@ export async function applyObject(
 }
 
 /** Changes nothing. Throws StatusError for errors that are not a verdict on the change itself. */
-export async function tryApply(manifest: KubernetesObject, target: Target): Promise<Attempt> {
+export async function tryApply(manifest: KubernetesObject, target: Target): Promise<ApplyAttempt> {
   const { live, type, body, send } = await prepare(manifest, target);
   try {
     return { live, wanted: await send(DRY_RUN), refusal: undefined, untried: undefined };

@@ -12,7 +12,7 @@ import { poll } from '../../core/client/until-seen.ts';
 import { why, type WhyOptions } from './why.ts';
 import { explanationText } from './explanation-text.ts';
 
-export interface Awaited<T extends KubernetesObject> {
+export interface AwaitedObject<T extends KubernetesObject> {
   readonly resource: ResourceDefinition<T>;
   readonly name: string;
   /** Defaults to `default` for namespaced resources. */
@@ -33,7 +33,7 @@ const EVENTS_MAX = 5;
  */
 export async function waitForObject<T extends KubernetesObject>(
   client: Client,
-  { resource, name, until, timeoutMs = TIMEOUT_MS, ...rest }: Awaited<T>,
+  { resource, name, until, timeoutMs = TIMEOUT_MS, ...rest }: AwaitedObject<T>,
   complaints: () => readonly string[] = () => [],
 ): Promise<T | undefined> {
   const place = resource.namespaced ? { namespace: rest.namespace ?? 'default' } : {};

@@ -25,7 +25,7 @@ import {
 } from './plan/network/explain-connection.ts';
 import { unlessForbidden } from './read-facts.ts';
 
-export interface Destination {
+export interface ConnectionDestination {
   readonly kind: 'Service' | 'Pod' | 'Address';
   /** The object's name, or the IP address. */
   readonly name: string;
@@ -37,7 +37,7 @@ export interface Destination {
 
 export interface ConnectionQuery {
   readonly from: { readonly namespace: string; readonly name: string };
-  readonly to: Destination & { readonly namespace: string };
+  readonly to: ConnectionDestination & { readonly namespace: string };
 }
 
 /** The usual cluster DNS address. The exact value matters only to an `ipBlock`. */
@@ -155,7 +155,7 @@ async function readService(client: Client, to: ConnectionQuery['to']): Promise<F
   return { protocol: port.protocol ?? 'TCP', servers };
 }
 
-function portOf(service: Service, { name, port, protocol }: Destination): ServicePort {
+function portOf(service: Service, { name, port, protocol }: ConnectionDestination): ServicePort {
   const all = service.spec?.ports ?? [];
   const fitting = all.filter(
     (one) =>

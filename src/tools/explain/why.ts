@@ -26,9 +26,9 @@ import {
 } from './plan/explain-any.ts';
 import { explainMemberOf, setOfPod } from './plan/explain-object.ts';
 import { explainRestore } from './plan/sets/explain-restore.ts';
-import type { Facts } from './plan/facts.ts';
+import type { ClusterFacts } from './plan/facts.ts';
 import { explainCustom } from './plan/kinds/explain-custom.ts';
-import type { Explained } from './plan/reason.ts';
+import type { DerivedExplanation } from './plan/reason.ts';
 import { factsOf, findNamed } from './read-facts.ts';
 import { readForKind } from './read-for-kind.ts';
 import { writeExplanation, writeStep, type Explanation, type WriteStep } from './written.ts';
@@ -79,8 +79,8 @@ async function explainCustoms(
     name,
     namespace,
   }: NonNullable<WhyOptions['custom']> & { namespace: string | undefined },
-  facts: Facts,
-): Promise<Explained[]> {
+  facts: ClusterFacts,
+): Promise<DerivedExplanation[]> {
   const [api, place] = [client.resource(resource), namespace === undefined ? {} : { namespace }];
   const objects =
     name === undefined ? (await listAll(api, place)).items : [await api.get({ ...place, name })];
@@ -91,14 +91,17 @@ async function explainCustoms(
   });
 }
 
-function explainAsked({ object, withOthers }: WhyOptions, facts: Facts): Explained[] {
+function explainAsked(
+  { object, withOthers }: WhyOptions,
+  facts: ClusterFacts,
+): DerivedExplanation[] {
   if (object?.name !== undefined) return [explainNamed(object.kind, object.name, facts)];
   if (object) return worstFirst(explainKinds([object.kind], facts));
   return withOthers ? explainAll(facts) : explainKinds(['StatefulSet', 'OrdinalSet'], facts);
 }
 
 /** Explains all sets and all other unhealthy objects across namespaces, worst first. */
-export function explainAll(facts: Facts): Explained[] {
+export function explainAll(facts: ClusterFacts): DerivedExplanation[] {
   const kinds = Object.keys(EXPLAINED_KINDS) as ExplainedKind[];
   const namespaced = kinds.filter((kind) => EXPLAINED_KINDS[kind].namespaced);
   const names = new Set(namespaced.flatMap((kind) => objectsOfKind(kind, facts)).map(namespaceOf));
@@ -113,7 +116,7 @@ export function explainAll(facts: Facts): Explained[] {
   ]);
 }
 
-function explainKinds(kinds: readonly ExplainedKind[], facts: Facts): Explained[] {
+function explainKinds(kinds: readonly ExplainedKind[], facts: ClusterFacts): DerivedExplanation[] {
   const byNamespace = new Map([['', facts]]);
   return kinds
     .flatMap((kind) => objectsOfKind(kind, facts))
@@ -127,7 +130,7 @@ function explainKinds(kinds: readonly ExplainedKind[], facts: Facts): Explained[
     });
 }
 
-function explainNamed(kind: ExplainedKind, name: string, facts: Facts): Explained {
+function explainNamed(kind: ExplainedKind, name: string, facts: ClusterFacts): DerivedExplanation {
   const object = findNamed(objectsOfKind(kind, facts), name);
   const explained = object && explainObject(object, facts);
   if (explained) return explained;

@@ -12,7 +12,7 @@ import { why } from '../explain/why.ts';
 import { isReady } from '../../core/workload/plan/pod-state.ts';
 import type { LessonJournal } from './journal.ts';
 import type { ManifestName } from './manifests.ts';
-import { NAMESPACE as namespace, NOTE, type LessonObjects } from './stage.ts';
+import { NAMESPACE as namespace, NOTE_FILE, type LessonObjects } from './stage.ts';
 
 export type LessonEvent =
   /** A command for the lesson's cluster, to be run in the folder with its manifests. */
@@ -124,13 +124,13 @@ export class ExperimentOperations {
    * Deployment's only pod.
    */
   async write(where: string, text: string): Promise<void> {
-    const { isDone, said } = await this.#exec(where, ['sh', '-c', `echo ${text} >${NOTE}`]);
+    const { isDone, said } = await this.#exec(where, ['sh', '-c', `echo ${text} >${NOTE_FILE}`]);
     if (!isDone) throw new Error(`${where} could not write its note: ${said}`);
   }
 
   /** Reads the note in a pod. Returns undefined if there is no note. */
   async read(where: string): Promise<string | undefined> {
-    const { isDone, said } = await this.#exec(where, ['cat', NOTE]);
+    const { isDone, said } = await this.#exec(where, ['cat', NOTE_FILE]);
     // Errors of a plain process show the volume's host path, which is replaced by the mount path.
     this.#print([isDone ? said : said.replace(/\/.*(?=\/note\b)/, '/data')]);
     return isDone ? said : undefined;

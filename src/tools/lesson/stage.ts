@@ -39,7 +39,7 @@ export interface LessonCluster {
 }
 
 export const NAMESPACE = 'default';
-export const NOTE = '/data/note';
+export const NOTE_FILE = '/data/note';
 
 const RESOURCES: readonly ResourceDefinition[] = [
   deployments,
@@ -176,7 +176,7 @@ export class LessonObjects {
     // before they run again.
     await this.until('the notes are wiped', async () => {
       const running = await this.settled(targetOf(workload));
-      const wipes = running.map((pod) => this.exec(nameOf(pod), ['rm', '-f', NOTE]));
+      const wipes = running.map((pod) => this.exec(nameOf(pod), ['rm', '-f', NOTE_FILE]));
       const outcomes = await Promise.allSettled(wipes);
       return outcomes.every((one) => one.status === 'fulfilled' && one.value.isDone);
     });

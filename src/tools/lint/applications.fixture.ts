@@ -34,7 +34,10 @@ export const helmRelease = (name: string, objects: Objects, spec: object = {}, c
 });
 
 /** The parent with the declarations of its children among its objects, and these children. */
-export function family(parent: RenderedApplication, ...children: Applications): Applications {
+export function parentWithChildren(
+  parent: RenderedApplication,
+  ...children: Applications
+): Applications {
   const own = children.filter((child) => child.parent === undefined);
   const written = own.flatMap(({ generator, declaration }) => generator ?? declaration ?? []);
   return [

@@ -8,13 +8,13 @@ import {
   acceptanceForUnexamined,
   unusedInRepository,
   type AcceptOptions,
-  type Outcome,
+  type ApplicationOutcome,
 } from './plan/repository/entries.ts';
 import { judgeApplications, type RepositoryFinding } from './plan/repository/judge-applications.ts';
 import { unexaminedReasonOf, repairedApplicationIds } from './plan/repository/pairs.ts';
-import type { Revisions } from './plan/repository/rendered-application.ts';
+import type { ApplicationsByRevision } from './plan/repository/rendered-application.ts';
 import { possibleLossFinder } from './plan/repository/unseen-losses.ts';
-import { entryText } from './report/entries.ts';
+import { acceptEntryText } from './report/entries.ts';
 import {
   stepText,
   type LintReport,
@@ -22,7 +22,10 @@ import {
   type WrittenFinding,
 } from './report/report.ts';
 
-export function lintApplications(revisions: Revisions, options: AcceptOptions = {}): LintReport {
+export function lintApplications(
+  revisions: ApplicationsByRevision,
+  options: AcceptOptions = {},
+): LintReport {
   const { accepted = [] } = options;
   const { pairs, findings, examined } = judgeApplications(revisions, {
     rulesOf: builtInRules,
@@ -53,7 +56,7 @@ export function lintApplications(revisions: Revisions, options: AcceptOptions = 
       ...(repaired.has(one.application.id) && { brokenBase: true as const }),
     })),
     ...(isUpgrade && { compared: true }),
-    ...(unused.length > 0 && { unusedEntries: unused.map(entryText) }),
+    ...(unused.length > 0 && { unusedEntries: unused.map(acceptEntryText) }),
   };
 }
 
@@ -61,7 +64,7 @@ export function lintApplications(revisions: Revisions, options: AcceptOptions = 
  * A digest of the application's previous version. Merging other pull requests leaves it unchanged,
  * but merging this one changes it.
  */
-function versionOf(id: string, { previous = [] }: Revisions): string {
+function versionOf(id: string, { previous = [] }: ApplicationsByRevision): string {
   const old = previous.find((one) => one.id === id);
   const version = JSON.stringify([id, old?.parent, old?.targets?.(), old?.files?.()]);
   return createHash('sha256').update(version).digest('hex').slice(0, 12);
@@ -69,7 +72,12 @@ function versionOf(id: string, { previous = [] }: Revisions): string {
 
 const MAY_LOSE_DATA = 'The change may uninstall it or delete its data.';
 
-function writeApplication({ application, reason, from, entry }: Outcome): WrittenApplication {
+function writeApplication({
+  application,
+  reason,
+  from,
+  entry,
+}: ApplicationOutcome): WrittenApplication {
   const { name, deployer, comparedWith } = application;
   const named = { name, deployer, ...(comparedWith !== undefined && { comparedWith }) };
   if (reason === undefined) return { ...named, examined: true };

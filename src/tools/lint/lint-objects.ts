@@ -11,16 +11,19 @@ import { examinedCountsOf, type ExaminedCounts } from './plan/examined.ts';
 import { findProblems } from './plan/find-problems.ts';
 import type { Acceptance, Finding } from './plan/finding.ts';
 import { invalidManifest } from './plan/invalid-manifest.ts';
-import type { Renders, RulesOf } from './plan/renders.ts';
+import type { RenderedVersions, KindRulesLookup } from './plan/renders.ts';
 
-export interface Judgement {
+export interface ObjectLintResult {
   readonly findings: Finding[];
   readonly examined: ExaminedCounts;
   readonly change: Change;
 }
 
 /** Throws OrdinalError `ORD_MANIFEST` for an object that cannot be decoded. */
-export function lintObjects(renders: Renders, accepted: readonly Acceptance[] = []): Judgement {
+export function lintObjects(
+  renders: RenderedVersions,
+  accepted: readonly Acceptance[] = [],
+): ObjectLintResult {
   const change = changeOf(renders, builtInRules);
   for (const [object, problem] of [...change.after.malformed, ...change.applied.malformed]) {
     const isOfPrevious = !change.after.malformed.has(object);
@@ -33,7 +36,7 @@ export function lintObjects(renders: Renders, accepted: readonly Acceptance[] = 
  * The objects that Helm's `lookup` finds after `current` is installed, without the API server's
  * defaults.
  */
-export function objectsAfterInstallation(renders: Renders): KubernetesObject[] {
+export function objectsAfterInstallation(renders: RenderedVersions): KubernetesObject[] {
   const version = { application: applicationOf(renders.current), crds: renders.crds ?? [] };
   return installedObjects(deployerOf(renders), version);
 }
@@ -48,5 +51,5 @@ const RULES_BY_TYPE = new Map(
   servedKinds.map(({ resource, rules }) => [`${groupVersion(resource)} ${resource.kind}`, rules]),
 );
 
-export const builtInRules: RulesOf = ({ apiVersion, kind }) =>
+export const builtInRules: KindRulesLookup = ({ apiVersion, kind }) =>
   RULES_BY_TYPE.get(`${apiVersion} ${kind}`);

@@ -2,7 +2,7 @@
 import type { KubernetesObject } from '../../core/api/meta/object.ts';
 import { lintObjects } from './lint-objects.ts';
 import type { RuleName } from './plan/finding.ts';
-import type { Renders } from './plan/renders.ts';
+import type { RenderedVersions } from './plan/renders.ts';
 
 export function object(type: string, name: string, fields: object = {}): KubernetesObject {
   const [apiVersion = '', kind = ''] = type.split(' ');
@@ -18,7 +18,7 @@ export const hook = (one: KubernetesObject, events: string) =>
   annotated(one, { ...one.metadata.annotations, 'helm.sh/hook': events });
 
 /** Of a kind that has no namespace. */
-export const unplaced = (type: string, name: string) => ({
+export const clusterScopedObject = (type: string, name: string) => ({
   ...object(type, name),
   metadata: { name },
 });
@@ -66,7 +66,7 @@ export const secretAs = (name: string) => ({
 });
 
 /** Each finding of the rule as a line: its severity, its message and its commands. */
-export const linesOf = (wanted: RuleName) => (renders: Renders) =>
+export const linesOf = (wanted: RuleName) => (renders: RenderedVersions) =>
   lintObjects({ release: 'db', ...renders })
     .findings.filter(({ rule }) => rule === wanted)
     .map(({ severity, message, steps }) => {

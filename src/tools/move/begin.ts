@@ -10,7 +10,7 @@ import type { PodOperations } from './pod-operations.ts';
 import { overriddenFieldManagersOf } from './plan/held-owners.ts';
 import { emptyTargetSet } from './plan/new-objects.ts';
 import { obstaclesOf, moveWarningsOf, sharedClaims } from './plan/obstacles.ts';
-import type { Survey, MoveSettings } from './plan/obstacles.ts';
+import type { PreMoveState, MoveSettings } from './plan/obstacles.ts';
 import {
   annotationOf,
   requiredOrdinalsOf,
@@ -29,7 +29,7 @@ import { hasOverriddenFields, overriddenFieldsPatch, specForRunning } from './pl
 import { schedulingGatePatch } from './plan/placeholders.ts';
 import { hashesOf } from './plan/updates.ts';
 import { changeSet, patchSet, objectNameOf, readSet, setClientOf, isSameSet } from './site.ts';
-import { surveyClusters, type Route } from './survey.ts';
+import { surveyClusters, type MoveEndpoints } from './survey.ts';
 
 export interface BeginMoveOptions extends MoveSettings {
   readonly operations: PodOperations;
@@ -38,15 +38,15 @@ export interface BeginMoveOptions extends MoveSettings {
 }
 
 /** Throws OrdinalError `ORD_MOVE_REFUSED` for the first obstacle. */
-export function refuseObstacles(survey: Survey, settings: MoveSettings): void {
+export function refuseObstacles(survey: PreMoveState, settings: MoveSettings): void {
   const [obstacle] = obstaclesOf(survey, settings);
   if (obstacle) throw new OrdinalError('ORD_MOVE_REFUSED', obstacle.message, obstacle);
 }
 
 /** Throws with the server's reason if either cluster would refuse a pod of the move. */
 export async function checkAdmission(
-  route: Route,
-  survey: Survey,
+  route: MoveEndpoints,
+  survey: PreMoveState,
   operations: PodOperations,
 ): Promise<void> {
   const { source, target } = survey;
@@ -62,7 +62,7 @@ export async function checkAdmission(
 
 /** Returns false if an old set in the target cluster must disappear first. */
 export async function beginMove(
-  route: Route,
+  route: MoveEndpoints,
   set: AnySet,
   options: BeginMoveOptions,
 ): Promise<boolean> {
@@ -107,8 +107,8 @@ export async function beginMove(
 }
 
 async function makeTwin(
-  { to, name }: Route,
-  survey: Survey,
+  { to, name }: MoveEndpoints,
+  survey: PreMoveState,
   settings: MoveSettings,
 ): Promise<AnySet> {
   const { set } = survey.source;

@@ -17,15 +17,19 @@ import { objectCreator } from '../backup/restore/objects/create-objects.ts';
 import { readObjects } from '../backup/objects/read-objects.ts';
 import { withoutNodePorts } from '../backup/objects/renamed-objects.ts';
 import { restoreSteps } from '../backup/restore/objects/restore-order.ts';
-import type { Survey } from './plan/obstacles.ts';
-import type { Route } from './survey.ts';
+import type { PreMoveState } from './plan/obstacles.ts';
+import type { MoveEndpoints } from './survey.ts';
 
 type Warn = (message: string) => void;
 
 export const portableObjectsOf = (objects: readonly KubernetesObject[]) =>
   withFieldOwners(objects.map(withoutClusterFields), fieldOwners(objects));
 
-export async function createTargetObjects(route: Route, survey: Survey, warn: Warn): Promise<void> {
+export async function createTargetObjects(
+  route: MoveEndpoints,
+  survey: PreMoveState,
+  warn: Warn,
+): Promise<void> {
   const { to, name } = route;
   await to.client
     .resource(namespaces)
@@ -70,7 +74,7 @@ function differ(one: KubernetesObject, other: KubernetesObject): boolean {
 }
 
 /** Exports the Service, so that the DNS names of members on either side resolve on both. */
-async function exportService({ from, to, name }: Route, survey: Survey, warn: Warn) {
+async function exportService({ from, to, name }: MoveEndpoints, survey: PreMoveState, warn: Warn) {
   const service = survey.source.set.spec?.serviceName;
   const isIt = (object: KubernetesObject) =>
     object.kind === 'Service' && nameOf(object) === service;

@@ -11,9 +11,9 @@ import { withoutClusterFields } from '../backup/objects/stored-objects.ts';
 import { steadyMs, type Clock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import { copyRequestOf, type CopyRoute } from './copy-order.ts';
-import type { Copy, PodOperations } from './pod-operations.ts';
+import type { VolumeCopySession, PodOperations } from './pod-operations.ts';
 import { claimFor, effectiveSizeOf, COPIED_FROM, reasonToOverwrite } from './plan/new-objects.ts';
-import type { Transfer, Progress, View } from './plan/view.ts';
+import type { Transfer, CopyProgress, MoveView } from './plan/view.ts';
 import { isCopyOf } from './plan/obstacles.ts';
 import {
   otherSide,
@@ -37,20 +37,20 @@ export interface VolumeTransferOptions {
   readonly warn: (message: string) => void;
 }
 
-export interface Pass {
+export interface CopyPassProgress {
   readonly sentBytes: number;
   readonly totalBytes: number;
   readonly tookMs: number;
 }
 
 export class VolumeTransfer {
-  state: Progress['copy'] = 'none';
+  state: CopyProgress['copy'] = 'none';
   copiedClaims: string[] = [];
   isTriedOut = false;
   /** The side that the copies read from. */
   from: MoveSide | undefined;
   readonly #options: VolumeTransferOptions;
-  #copies: Copy[] = [];
+  #copies: VolumeCopySession[] = [];
   #earlyMs: number[] = [];
   #lastPasses = 0;
   readonly #closing: Promise<void>[] = [];
@@ -61,7 +61,7 @@ export class VolumeTransfer {
 
   async open(
     sites: Record<MoveSide, MoveCluster>,
-    view: View,
+    view: MoveView,
     { from, ordinals }: Transfer,
   ): Promise<void> {
     // An earlier copy that lacked a PVC is closed first, because its helper pods still have the
@@ -91,7 +91,12 @@ export class VolumeTransfer {
   /** Throws OrdinalError unless the volume that the helper pod has mounted may be overwritten. */
   async #admit(
     source: PersistentVolumeClaim,
-    { site, copy, original, to }: { site: MoveCluster; copy: Copy; original: AnySet; to: MoveSide },
+    {
+      site,
+      copy,
+      original,
+      to,
+    }: { site: MoveCluster; copy: VolumeCopySession; original: AnySet; to: MoveSide },
   ): Promise<LossReason> {
     const api = site.client.resource(persistentVolumeClaims);
     const name = namespacedName(source);
@@ -137,7 +142,7 @@ export class VolumeTransfer {
    */
   async tryOut(
     sites: Record<MoveSide, MoveCluster>,
-    view: View,
+    view: MoveView,
     { from, ordinals }: Transfer,
   ): Promise<void> {
     const orders = ordinals.map((ordinal) => copyRequestOf(routeOf(sites, view, from), ordinal));
@@ -149,7 +154,12 @@ export class VolumeTransfer {
   /** Provides a PVC of sufficient size on the destination side. */
   async #provide(
     claim: PersistentVolumeClaim,
-    { site, view, to, ordinal }: { site: MoveCluster; view: View; to: MoveSide; ordinal: number },
+    {
+      site,
+      view,
+      to,
+      ordinal,
+    }: { site: MoveCluster; view: MoveView; to: MoveSide; ordinal: number },
   ): Promise<void> {
     const api = site.client.resource(persistentVolumeClaims);
     const name = namespacedName(claim);
@@ -176,7 +186,7 @@ export class VolumeTransfer {
     }
   }
 
-  async pass(isLast: boolean): Promise<Pass> {
+  async pass(isLast: boolean): Promise<CopyPassProgress> {
     const { clock } = this.#options;
     const startMs = steadyMs(clock);
     const results = await Promise.all(this.#copies.map((copy) => copy.pass(isLast)));
@@ -225,7 +235,7 @@ export class VolumeTransfer {
   }
 }
 
-function routeOf(sites: Record<MoveSide, MoveCluster>, view: View, from: MoveSide): CopyRoute {
+function routeOf(sites: Record<MoveSide, MoveCluster>, view: MoveView, from: MoveSide): CopyRoute {
   const to = otherSide(from);
   const { record } = view;
   return {

@@ -24,7 +24,7 @@ import { releaseClaims } from './keep-claims.ts';
 import { drainBudgetNameOf } from './plan/budgets.ts';
 import { ownersAfterMove } from './plan/held-owners.ts';
 import { COPIED_FROM } from './plan/new-objects.ts';
-import type { SideView, View } from './plan/view.ts';
+import type { SideView, MoveView } from './plan/view.ts';
 import { schedulingGatePatch } from './plan/placeholders.ts';
 import { overriddenFieldsPatch, specForRunning } from './plan/shape.ts';
 import { changeSet, deletePod, type MoveCluster } from './site.ts';
@@ -35,7 +35,7 @@ import { changeSet, deletePod, type MoveCluster } from './site.ts';
  */
 export async function finishMove(
   sites: Readonly<Record<MoveSide, MoveCluster>>,
-  view: View,
+  view: MoveView,
 ): Promise<void> {
   const { home, away, record } = view;
   const left = record.atHome > 0 ? 'away' : 'home';

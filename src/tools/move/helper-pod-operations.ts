@@ -29,7 +29,7 @@ import { runningUserOf } from '../../core/volume-copy/running-user.ts';
 import { checkTools } from '../../core/volume-copy/volume-archive.ts';
 import { timeoutOf, type OperationContext } from '../../core/volume-copy/operation-context.ts';
 import { runHook } from '../../core/workload/run-hook.ts';
-import type { Copy, CopyRequest, PodOperations } from './pod-operations.ts';
+import type { VolumeCopySession, CopyRequest, PodOperations } from './pod-operations.ts';
 import { COPIES_FOR_LABEL } from './plan/claim-users.ts';
 import type { MoveCluster } from './site.ts';
 import { checkTarget } from './target-admission.ts';
@@ -127,7 +127,7 @@ function helperRequests({ clusterOf, set }: HelperPodOptions) {
 async function openCopy(
   order: CopyRequest,
   options: HelperPodOptions & { readonly requests: Record<Role, HelperRequest> },
-): Promise<Copy> {
+): Promise<VolumeCopySession> {
   const closing = new AbortController();
   const work = { ...options, signal: AbortSignal.any([options.signal, closing.signal]) };
   const made: Helper[] = [];
@@ -145,7 +145,7 @@ async function openCopy(
   try {
     const [sender, receiver] = await Promise.all(starts);
     const claims = order.claims.map(nameOf);
-    let pass: Copy['pass'] | undefined;
+    let pass: VolumeCopySession['pass'] | undefined;
     let labelsDropped: Promise<void> | undefined;
     return {
       look: (claim) => examineVolumeAt(receiver, claim, mountPathOf(claims.indexOf(nameOf(claim)))),
@@ -204,7 +204,7 @@ exec node --max-semi-space-size=4 -e '${load}' ${role} ${path}`;
 function connect(
   ends: { sender: Helper; receiver: Helper; claims: readonly string[]; target: WritablePath },
   options: HelperPodOptions,
-): Copy['pass'] {
+): VolumeCopySession['pass'] {
   const { agent, onPassed } = options;
   const silence = watchSilence(`copying ${ends.claims.join(', ')}`, options);
   const [toSender, toReceiver, answers] = [new PassThrough(), new PassThrough(), new PassThrough()];

@@ -17,14 +17,14 @@ import { steadyMs, type Clock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import { beginMove } from './begin.ts';
 import { createTargetObjects } from './bring-objects.ts';
-import { VolumeTransfer, type Pass } from './carrier.ts';
+import { VolumeTransfer, type CopyPassProgress } from './carrier.ts';
 import { finishMove, finishMoveAtSource, releaseBudgetAndClaims } from './end.ts';
 import { protectClaims } from './keep-claims.ts';
 import type { PodOperations } from './pod-operations.ts';
 import { moveBusyError, lock } from './lock.ts';
 import { drainBlockingBudget } from './plan/new-objects.ts';
 import { nextStep } from './plan/next-step.ts';
-import type { Transfer, Step, View } from './plan/view.ts';
+import type { Transfer, MoveStep, MoveView } from './plan/view.ts';
 import type { MoveSettings } from './plan/obstacles.ts';
 import {
   annotationOf,
@@ -57,7 +57,11 @@ import { MovePoller } from './waiter.ts';
 
 export type MoveEvent =
   | { readonly type: 'waits'; readonly what: string }
-  | ({ readonly type: 'copied'; readonly pods: string[]; readonly isLast: boolean } & Pass)
+  | ({
+      readonly type: 'copied';
+      readonly pods: string[];
+      readonly isLast: boolean;
+    } & CopyPassProgress)
   | { readonly type: 'copies' | 'hands-over' | 'stops' | 'stays'; readonly pods: string[] }
   | { readonly type: 'updated'; readonly fields: readonly string[]; readonly at: string }
   | { readonly type: 'starts'; readonly pods: string[]; readonly at: string };
@@ -91,7 +95,7 @@ const GIVING_UP_MS = 15_000;
  * The steps that do not write to a set. No `resourceVersion` check stops a superseded command from
  * performing them.
  */
-const UNCONDITIONAL_STEPS = new Set<Step['type']>([
+const UNCONDITIONAL_STEPS = new Set<MoveStep['type']>([
   'delete-pod',
   'create-placeholder',
   'hold-drains',
@@ -275,7 +279,7 @@ class Mover {
     return false;
   }
 
-  async #carryOut({ sites }: MoveInProgress, view: View, step: Step): Promise<void> {
+  async #carryOut({ sites }: MoveInProgress, view: MoveView, step: MoveStep): Promise<void> {
     const { carrier } = this;
     // Drop the copy if a pod may run at the destination, because that pod may change files that the
     // copy relies on.
@@ -308,7 +312,7 @@ class Mover {
 
   async #createPlaceholder(
     sites: MoveInProgress['sites'],
-    view: View,
+    view: MoveView,
     { side, ordinal }: { side: MoveSide; ordinal: number },
   ): Promise<void> {
     const pod = placeholderFor(view[side].set, ordinal);
@@ -330,8 +334,8 @@ class Mover {
 
   async #hold(
     site: MoveCluster,
-    view: View,
-    step: Extract<Step, { type: 'hold-drains' | 'keep-claims' }>,
+    view: MoveView,
+    step: Extract<MoveStep, { type: 'hold-drains' | 'keep-claims' }>,
   ) {
     const { set } = view[step.side];
     if (step.type === 'keep-claims') await this.#keepClaims(site, step.claims);
@@ -357,12 +361,12 @@ class Mover {
   }
 
   /** Brings the objects that have been added since the move began, such as a Helm revision. */
-  async #bringObjects(sites: MoveInProgress['sites'], { home }: View): Promise<void> {
+  async #bringObjects(sites: MoveInProgress['sites'], { home }: MoveView): Promise<void> {
     const route = { from: sites.home, to: sites.away, name: this.#request.name };
     await createTargetObjects(route, await surveyClusters(route, home.set), this.#options.warn);
   }
 
-  async #copyUpdate(sites: MoveInProgress['sites'], view: View, fields: readonly string[]) {
+  async #copyUpdate(sites: MoveInProgress['sites'], view: MoveView, fields: readonly string[]) {
     const { home, away } = view;
     await this.#bringObjects(sites, view);
     const spec = patchOfFields(away.set, home.set.spec ?? {}, fields);
@@ -372,8 +376,8 @@ class Mover {
 
   async #write(
     sites: MoveInProgress['sites'],
-    view: View,
-    step: Extract<Step, { record: object }>,
+    view: MoveView,
+    step: Extract<MoveStep, { record: object }>,
   ) {
     const { type, record } = step;
     const transfer = 'transfer' in step ? step.transfer : undefined;
@@ -406,8 +410,8 @@ class Mover {
 
   async #copy(
     sites: MoveInProgress['sites'],
-    view: View,
-    step: Extract<Step, { type: 'open-copy' | 'copy' }>,
+    view: MoveView,
+    step: Extract<MoveStep, { type: 'open-copy' | 'copy' }>,
   ): Promise<void> {
     try {
       if (step.type === 'open-copy') {
@@ -431,7 +435,7 @@ class Mover {
 
   async #handOver(
     { sites, sets }: MoveInProgress,
-    step: Extract<Step, { type: 'hand-over' }>,
+    step: Extract<MoveStep, { type: 'hand-over' }>,
   ): Promise<void> {
     const { operations, clock, tell, warn } = this.#options;
     const { side, pod, hook } = step;
@@ -464,7 +468,7 @@ const hasRequiredAntiAffinity = (set: AnySet) =>
     return podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.length;
   });
 
-const podNames = ({ home }: View, { ordinals }: Pick<Transfer, 'ordinals'>) =>
+const podNames = ({ home }: MoveView, { ordinals }: Pick<Transfer, 'ordinals'>) =>
   ordinals.map((ordinal) => podNameOf(home.set, ordinal));
 
 /** Whether the error is transient: from the network or a busy server, not a rejection or a bug. */

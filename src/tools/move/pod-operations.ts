@@ -22,7 +22,7 @@ export interface CopyRequest {
   readonly to: CopyEndpoint;
 }
 
-export interface Copy {
+export interface VolumeCopySession {
   /** Examines what the volume of this PVC contains on the receiving side. */
   look(claim: PersistentVolumeClaim): Promise<EmptinessResult>;
   /**
@@ -53,7 +53,7 @@ export interface PodOperations {
    */
   tryOut(order: CopyRequest): Promise<void>;
   /** Nothing is written before the first pass. */
-  open(order: CopyRequest): Promise<Copy>;
+  open(order: CopyRequest): Promise<VolumeCopySession>;
   /** Throws with the hook's output if it fails. */
   runHook(site: MoveCluster, run: HookRun): Promise<void>;
 }

@@ -13,7 +13,7 @@ import {
 } from '../../core/api/ordinal/move-record.ts';
 import type { MoveRecord, MoveSide } from '../../core/api/ordinal/move-record.ts';
 import { readSet, type MoveCluster } from './site.ts';
-import type { Route } from './survey.ts';
+import type { MoveEndpoints } from './survey.ts';
 
 export interface MoveInProgress {
   readonly type: 'under-way';
@@ -31,7 +31,7 @@ export type MoveState =
   /** `left` is the set in the cluster that the members have left. */
   | { readonly type: 'arrived'; readonly set: AnySet; readonly left: AnySet | undefined };
 
-export interface MoveRequest extends Route {
+export interface MoveRequest extends MoveEndpoints {
   /** The user asked to move back, which never starts a move for a set that has not moved. */
   readonly isBack: boolean;
 }

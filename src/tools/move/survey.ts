@@ -16,7 +16,7 @@ import { isSet, setObjects, overrideVariantsOf } from '../backup/objects/set-obj
 import { isOrdinalCluster } from '../../core/client/is-ordinal-cluster.ts';
 import { listAll } from '../../core/client/list-all.ts';
 import { drainBudgetNameOf } from './plan/budgets.ts';
-import type { Survey } from './plan/obstacles.ts';
+import type { PreMoveState } from './plan/obstacles.ts';
 import { objectNameOf, readSideView, setClientOf, type MoveCluster } from './site.ts';
 
 interface Autoscaler extends KubernetesObject {
@@ -28,7 +28,7 @@ const autoscalers = defineBuiltinResource<Autoscaler>('autoscaling/v2', [
   'HorizontalPodAutoscaler',
 ]);
 
-export interface Route {
+export interface MoveEndpoints {
   readonly from: MoveCluster;
   readonly to: MoveCluster;
   readonly name: SetName;
@@ -48,7 +48,10 @@ async function visible<T extends KubernetesObject>(
 export const classesAt = async (site: MoveCluster) =>
   (await visible(site, storageClasses))?.map(nameOf);
 
-export async function surveyClusters({ from, to, name }: Route, set: AnySet): Promise<Survey> {
+export async function surveyClusters(
+  { from, to, name }: MoveEndpoints,
+  set: AnySet,
+): Promise<PreMoveState> {
   const { namespace } = name;
   const otherKind = { kind: name.kind === 'OrdinalSet' ? 'StatefulSet' : 'OrdinalSet' };
   const [source, all, scalers, exported] = await Promise.all([

@@ -15,7 +15,7 @@ import { findOwners } from '../owners/find-owners.ts';
 import { canSuspend, isSuspended, resumeCommands } from '../owners/plan/suspension.ts';
 import { isSuspendedByOrdinal, suspendCommands } from '../owners/plan/suspension.ts';
 import { suspendOwners } from '../owners/suspend-owners.ts';
-import type { Request } from './plan/next-step.ts';
+import type { ReassignRequest } from './plan/next-step.ts';
 
 export interface OwnerOptions {
   readonly client: Client;
@@ -32,7 +32,7 @@ const KINDS: readonly ResourceDefinition[] = [deployments, statefulSets, ordinal
  */
 export async function suspendClaimOwners(
   claim: PersistentVolumeClaim,
-  { namespace, from, to }: Request,
+  { namespace, from, to }: ReassignRequest,
   { client, suspend, warn = () => {} }: OwnerOptions,
 ): Promise<void> {
   const lists = await Promise.all(

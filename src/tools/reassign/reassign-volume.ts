@@ -20,16 +20,16 @@ import {
   isBeingReassigned,
   claimWithMetadata,
   nextStep,
-  type Request,
-  type Snapshot,
-  type Step,
+  type ReassignRequest,
+  type ReassignState,
+  type ReassignStep,
 } from './plan/next-step.ts';
 
 interface ReassignOptions extends OwnerOptions {
   readonly clock: Clock;
   readonly timeoutMs: number;
   /** Is called after each change. */
-  readonly onStep: (step: Step['do']) => void;
+  readonly onStep: (step: ReassignStep['do']) => void;
 }
 
 const POLL_MS = 200;
@@ -50,7 +50,10 @@ export async function claimNameOf(
 }
 
 /** Returns the name of the volume when the new PVC is bound to it. */
-export async function reassignVolume(request: Request, options: ReassignOptions): Promise<string> {
+export async function reassignVolume(
+  request: ReassignRequest,
+  options: ReassignOptions,
+): Promise<string> {
   const { client, clock, timeoutMs, onStep } = options;
   const deadlineMs = steadyMs(clock) + timeoutMs;
   let volumeName = request.volume;
@@ -90,7 +93,11 @@ export async function reassignVolume(request: Request, options: ReassignOptions)
   }
 }
 
-async function readSnapshot(client: Client, request: Request, known?: string): Promise<Snapshot> {
+async function readSnapshot(
+  client: Client,
+  request: ReassignRequest,
+  known?: string,
+): Promise<ReassignState> {
   const { namespace, from, to } = request;
   const claimNamed = (name: string) =>
     client.resource(persistentVolumeClaims).get({ namespace, name }).catch(ignoring(isNotFound));
@@ -120,7 +127,7 @@ interface Target {
 }
 
 /** Returns whether it has changed something. */
-async function perform(step: Step, { client, volume }: Target): Promise<boolean> {
+async function perform(step: ReassignStep, { client, volume }: Target): Promise<boolean> {
   const claims = client.resource(persistentVolumeClaims);
   if (step.do === 'retain') {
     // A quota error in the dry run is ignored, because the old PVC counts against the quota only

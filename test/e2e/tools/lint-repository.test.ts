@@ -5,12 +5,12 @@ import {
   fluxFolder,
   helmRelease,
   pvc,
-  repositoryWorkshop,
+  createRepositoryFixture,
 } from '../../../src/tools/lint/repository/repositories.fixture.ts';
 import { ordinal } from '../support/server.ts';
 
 test('an application that was not examined fails, unless the options file accepts that', async (context) => {
-  const { cwd, edit } = repositoryWorkshop(context, { 'db/pvc.yaml': pvc('db') }, []);
+  const { cwd, edit } = createRepositoryFixture(context, { 'db/pvc.yaml': pvc('db') }, []);
   const lint = (...args: string[]) =>
     ordinal(['lint', ...args], { cwd, env: { GITHUB_BASE_REF: '' } });
   edit({ 'release.yaml': helmRelease('wiki') });
@@ -39,7 +39,7 @@ test('-k inflates charts, -f points to -k, and a variable does not stop the rule
     [`${folder}/kustomization.yaml`]: { helmCharts: [{ name: 'db', valuesInline: { size } }] },
     [`${folder}/pvc.yaml`]: [pvc('a', '${SIZE:=1Gi}', { storageClassName }), pvc('b', '${SIZE}')],
   });
-  const { cwd } = repositoryWorkshop(context, {
+  const { cwd } = createRepositoryFixture(context, {
     ...version('old', '5Gi', 'a'),
     ...version('new', '1Gi', 'b'),
   });
@@ -58,7 +58,7 @@ test('a subfolder uses the options file at the root, unless it has its own', asy
     'docs/README.md': '',
     '.ordinal.yaml': { lint: { accept, chart: 'other' } },
   };
-  const { cwd, edit } = repositoryWorkshop(context, files, []);
+  const { cwd, edit } = createRepositoryFixture(context, files, []);
   const lint = () => ordinal(['lint'], { cwd: `${cwd}/docs`, env: { GITHUB_BASE_REF: '' } });
   edit({ 'db/pvc.yaml': pvc('db', '1Gi') });
   expect(await lint()).toMatchObject({ code: 0 });
@@ -75,7 +75,7 @@ test('a subfolder uses the options file at the root, unless it has its own', asy
 const printedEntries = (report: string) => /^accept:\n(  - .*\n)+/m.exec(report)?.[0] ?? '';
 
 test('a pasted entry accepts its finding and no other, and is reported once it is unused', async (context) => {
-  const { cwd, edit, commit } = repositoryWorkshop(context, {
+  const { cwd, edit, commit } = createRepositoryFixture(context, {
     'odd: {name}/flux.yaml': fluxFolder('wiki', './wiki'),
     'other/flux.yaml': fluxFolder('wiki', './other-wiki'),
     'wiki/all.yaml': [pvc('123'), pvc('uploads')],
@@ -94,7 +94,7 @@ test('a pasted entry accepts its finding and no other, and is reported once it i
 
 test('a pasted entry accepts only this change of an application that cannot be rendered', async (context) => {
   const named = (releaseName: string) => ({ 'db.yaml': helmRelease('db', { releaseName }) });
-  const { cwd, edit, commit } = repositoryWorkshop(context, named('a'), []);
+  const { cwd, edit, commit } = createRepositoryFixture(context, named('a'), []);
   const lint = () => ordinal(['lint', '--since', 'HEAD', '--offline'], { cwd });
   edit({ 'db.yaml': helmRelease('db', { releaseName: 'b', chart: { spec: { chart: 'db' } } }) });
   edit({ '.ordinal.yaml': printedEntries((await lint()).stdout) });
@@ -106,7 +106,7 @@ test('a pasted entry accepts only this change of an application that cannot be r
 
 test('a pasted entry accepts a finding about manifests', async (context) => {
   const files = { 'old.yaml': pvc('db'), 'new.yaml': pvc('db', '1Gi') };
-  const { cwd, edit } = repositoryWorkshop(context, files, []);
+  const { cwd, edit } = createRepositoryFixture(context, files, []);
   const lint = () => ordinal(['lint', '-f', 'new.yaml', '--previous', 'old.yaml'], { cwd });
   edit({ '.ordinal.yaml': printedEntries((await lint()).stdout) });
   expect(await lint()).toMatchObject({ code: 0, stdout: expect.stringContaining('1 accepted') });

@@ -1,6 +1,6 @@
 // `ordinal lint` and `ordinal plan --release` on a chart, with the real helm.
 import { expect, test } from 'vitest';
-import { chartWorkshop } from '../../../src/tools/lint/render/charts.fixture.ts';
+import { createChartFixture } from '../../../src/tools/lint/render/charts.fixture.ts';
 import { startControlPlane } from '../../../src/testing.ts';
 import { runCommand } from '../support/kubectl.ts';
 import { ordinal } from '../support/server.ts';
@@ -38,7 +38,7 @@ spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}
 `;
 
 test('lint fails a chart whose new version switches persistence off by default', async (context) => {
-  const { chart, write, tools, root } = chartWorkshop(context);
+  const { chart, write, tools, root } = createChartFixture(context);
   const [old, next] = [chart('old', TEMPLATE), chart('new', TEMPLATE)];
   write('old/values.yaml', 'persistence: true');
   const plane = await startControlPlane({ controllers: '' });
@@ -80,7 +80,7 @@ test('lint fails a chart whose new version switches persistence off by default',
 });
 
 test('a PVC with the time in its name is deleted by each upgrade', async (context) => {
-  const { chart, tools, root } = chartWorkshop(context);
+  const { chart, tools, root } = createChartFixture(context);
   const template = `
 apiVersion: v1
 kind: PersistentVolumeClaim

@@ -7,12 +7,12 @@ import {
   countOf,
   rangesText,
   unionOf,
-  without,
+  subtractIds,
   type Ids,
 } from '../../../src/tools/check/plan/id-ranges.ts';
 import type { WriteRun } from '../../../src/tools/check/plan/traffic.ts';
 import type {
-  Access,
+  ConnectionSettings,
   MemberAddress,
 } from '../../../src/tools/check/plan/workloads/agent-messages.ts';
 import { AGENT_FILE, agentPod } from '../../../src/tools/check/plan/workloads/client-pods.ts';
@@ -27,7 +27,7 @@ export interface Target {
   readonly driver: string;
   /** All members that the database may come to have. */
   readonly members: readonly MemberAddress[];
-  readonly access: Access;
+  readonly access: ConnectionSettings;
 }
 
 /** Five writes a second leave the processor to the cluster. */
@@ -84,7 +84,7 @@ export class Writer {
 
   /** A restore has returned the database to a backup that has at least these writes. */
   async returnTo(kept: Ids): Promise<void> {
-    this.#discarded.push(without(await this.acknowledged(), kept));
+    this.#discarded.push(subtractIds(await this.acknowledged(), kept));
   }
 
   async untilWriting(namespace: TestNamespace, when: string): Promise<void> {
@@ -98,13 +98,13 @@ export class Writer {
   /** Stops writing, asks each of these members for all writes, and returns how many there are. */
   async expectAllWrites(names: readonly string[]): Promise<number> {
     await this.agent.call('pause', null);
-    const written = without(await this.acknowledged(), unionOf(this.#discarded.flat()));
+    const written = subtractIds(await this.acknowledged(), unionOf(this.#discarded.flat()));
     const members = this.#target.members.filter(({ member }) => names.includes(member));
     const missing = async () => {
       const reads = await this.agent.call('read', { members, access: this.#target.access });
       return reads.map((read) => [
         read.member,
-        'ids' in read ? rangesText(without(written, read.ids)) : read.error,
+        'ids' in read ? rangesText(subtractIds(written, read.ids)) : read.error,
       ]);
     };
     // A follower may be a moment behind.

@@ -10,7 +10,11 @@ import { sleep } from '../../../src/core/base/clock.ts';
 import { OrdinalError } from '../../../src/core/base/errors.ts';
 import type { Random } from '../../../src/core/base/random.ts';
 import { judgeEmptiness } from '../../../src/core/volume-guard/plan/look.ts';
-import type { Copy, CopyRequest, PodOperations } from '../../../src/tools/move/pod-operations.ts';
+import type {
+  VolumeCopySession,
+  CopyRequest,
+  PodOperations,
+} from '../../../src/tools/move/pod-operations.ts';
 import { isPodWorking } from '../../../src/tools/move/plan/budgets.ts';
 import { isSafe, type CountedFiles } from '../../support/ledger/data-ledger.ts';
 import type { Reality } from '../reality.ts';
@@ -187,7 +191,7 @@ export class Ledger {
   }
 
   /** What it has sent arrives also when its command is dead, as long as its pod is there. */
-  #copy({ claims, from, to }: CopyRequest, process: SimulatedProcess): Copy {
+  #copy({ claims, from, to }: CopyRequest, process: SimulatedProcess): VolumeCopySession {
     const { world, reality, random } = this.#options;
     const ends = claims.map((claim) => ({
       source: this.#volumeAt(from.site.name, claim) ?? '',
@@ -203,7 +207,7 @@ export class Ledger {
         this.#writers.set(target, this.#writers.get(source) ?? '');
       }
     };
-    const copy: Copy = {
+    const copy: VolumeCopySession = {
       look: async (claim) => {
         const { target } = ends[claims.map(nameOf).indexOf(nameOf(claim))]!;
         return judgeEmptiness(claim, this.#volumes.get(target) ? 'writes' : undefined);

@@ -2,7 +2,7 @@
 import type { Container, PodSpec } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { databaseOf } from '../../catalog/plan/catalog.ts';
-import { contentOf, contentOfDatabase, type Content } from '../../catalog/plan/contents.ts';
+import { contentOf, contentOfDatabase, type DataCategory } from '../../catalog/plan/contents.ts';
 import type { Database } from '../../catalog/plan/database.ts';
 import { operatedStoreOf } from '../../catalog/plan/operated-store.ts';
 import {
@@ -79,7 +79,7 @@ const REPLICATING_MIN = 3;
 
 export interface VolumeContent {
   /** Undefined if the kind of data is unknown. */
-  readonly content: Content | undefined;
+  readonly content: DataCategory | undefined;
   /**
    * The volume has the files of a database that its operator has stopped, for example by
    * hibernation.

@@ -13,14 +13,14 @@ import {
   locateVolume,
   serverIn,
   type Directory,
-  type Server,
+  type DatabaseContainer,
 } from '../../lint/plan/data-directories.ts';
 import { identityOf, labelOf } from '../../lint/plan/object-names.ts';
 import type { Workload } from '../../lint/plan/workload.ts';
 import { listOf, WORKLOAD_RESOURCES, type Inventory } from './inventory.ts';
 import { isActive, type Volume } from './volume.ts';
 
-export interface Store extends Server {
+export interface AuditedDatabase extends DatabaseContainer {
   readonly offPvc: readonly Directory[];
   /** If `offPvc` is not empty: a sentence about the CronJob that seems to dump the database. */
   readonly dump: string | undefined;
@@ -38,7 +38,7 @@ export interface InlineVolume {
    * A phrase for messages, such as "PostgreSQL keeps its files". Undefined for an unknown program.
    */
   readonly use: string | undefined;
-  readonly dump: Store['dump'];
+  readonly dump: AuditedDatabase['dump'];
 }
 
 /** The objects of a cluster, as the rules of `lint` take them. */
@@ -84,10 +84,10 @@ function asManifest(object: KubernetesObject & { status?: unknown }): Kubernetes
   return { ...rest, metadata };
 }
 
-export function storesIn(
+export function auditedDatabasesIn(
   manifests: readonly KubernetesObject[],
-  dumpOf: (server: Server) => Store['dump'],
-): Store[] {
+  dumpOf: (server: DatabaseContainer) => AuditedDatabase['dump'],
+): AuditedDatabase[] {
   const application = applicationOf(manifests);
   return [...application.workloads.values()].flatMap((workload) => {
     const server = serverIn(workload, application);
@@ -103,7 +103,7 @@ export function storesIn(
  */
 export function inlineVolumesOf(facts: {
   readonly manifests: readonly KubernetesObject[];
-  readonly stores: readonly Store[];
+  readonly stores: readonly AuditedDatabase[];
 }): InlineVolume[] {
   const ofStores = facts.stores.flatMap(({ database, workload, offPvc, dump }) =>
     offPvc.map((one) => ({
@@ -144,7 +144,7 @@ function writableSharesOf(workload: Workload) {
 }
 
 /** Returns the workload whose database has files on the PVC of an ephemeral volume. */
-export function ephemeralStoreFinder(stores: readonly Store[]) {
+export function ephemeralStoreFinder(stores: readonly AuditedDatabase[]) {
   const byLabel = new Map(
     stores.map((one) => [`${one.workload.namespace}/${labelOf(one.workload.object)}`, one]),
   );

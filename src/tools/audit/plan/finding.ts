@@ -1,15 +1,15 @@
 // The input and output types of the rules of `ordinal audit`.
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { RULES, type Problem, type RuleName } from '../../lint/plan/finding.ts';
-import { TRAITS } from '../../lint/plan/rule-traits.ts';
-import type { Deleters } from '../../owners/plan/deleters.ts';
-import type { Backups, SearchedTools } from './backups/find-backups.ts';
+import { RULE_TRAITS } from '../../lint/plan/rule-traits.ts';
+import type { ClaimDeletionCauses } from '../../owners/plan/deleters.ts';
+import type { VolumeBackups, SearchedTools } from './backups/find-backups.ts';
 import type { VolumeContent } from './content.ts';
-import type { Store } from './databases.ts';
+import type { AuditedDatabase } from './databases.ts';
 import type { Inventory } from './inventory.ts';
 import type { Volume } from './volume.ts';
 
-export const OWN_RULES = {
+export const AUDIT_ONLY_RULES = {
   'restore-unfinished': 'A restore is running or was interrupted.',
   'pvc-terminating': 'A deleted PVC exists only as long as a pod holds it.',
   'no-backup': "No usable backup of a volume's data was found, or none could be confirmed.",
@@ -23,36 +23,36 @@ export const OWN_RULES = {
   'pvc-unused': 'No pod or workload uses a PVC.',
 } as const;
 
-const STANDING_RULES = (Object.keys(TRAITS) as RuleName[]).filter(
-  (rule) => TRAITS[rule].isStanding,
+const STANDING_RULES = (Object.keys(RULE_TRAITS) as RuleName[]).filter(
+  (rule) => RULE_TRAITS[rule].isStanding,
 );
 
-export type OwnRuleName = keyof typeof OWN_RULES;
-export type AuditRuleName = OwnRuleName | RuleName;
+export type AuditOnlyRuleName = keyof typeof AUDIT_ONLY_RULES;
+export type AuditRuleName = AuditOnlyRuleName | RuleName;
 
-export const OWN_RULE_NAMES = Object.keys(OWN_RULES) as OwnRuleName[];
+export const AUDIT_ONLY_RULE_NAMES = Object.keys(AUDIT_ONLY_RULES) as AuditOnlyRuleName[];
 
 /** In the order in which findings of one severity are reported. */
 export const AUDIT_RULES: Readonly<Record<string, string>> = {
-  ...OWN_RULES,
+  ...AUDIT_ONLY_RULES,
   ...Object.fromEntries(
     [...STANDING_RULES, 'pvc-deleted-on-uninstall' as const].map((rule) => [rule, RULES[rule]]),
   ),
 };
 
 export interface AuditedVolume extends Volume, VolumeContent {
-  readonly backups: Backups;
-  readonly deleters: Deleters;
+  readonly backups: VolumeBackups;
+  readonly deleters: ClaimDeletionCauses;
   /** For an ephemeral volume, the workload whose database has files on it. */
   readonly ephemeralStore: KubernetesObject | undefined;
 }
 
-export interface Facts {
+export interface AuditInput {
   readonly inventory: Inventory;
   readonly volumes: readonly AuditedVolume[];
   /** The objects for the rules of `lint`. */
   readonly manifests: readonly KubernetesObject[];
-  readonly stores: readonly Store[];
+  readonly stores: readonly AuditedDatabase[];
   readonly search: SearchedTools;
   readonly nowMs: number;
   /** The maximum age of a backup. If absent, it is derived from each backup's schedule. */
@@ -74,4 +74,4 @@ export interface AuditFinding extends Pick<Problem, 'severity' | 'object' | 'mes
   readonly accepted?: string;
 }
 
-export type AuditRule = (facts: Facts) => AuditFinding[];
+export type AuditRule = (facts: AuditInput) => AuditFinding[];

@@ -1,21 +1,25 @@
 // Applies all rules to what was read, and marks the findings that the user has accepted.
 import { keyOf } from '../../../core/api/meta/object.ts';
-import { ACCEPT_ANNOTATION, accepts, type Target } from '../../lint/plan/acceptance.ts';
-import { deletersOf } from '../../owners/plan/deleters.ts';
+import {
+  ACCEPT_ANNOTATION,
+  acceptsFinding,
+  type AcceptanceTarget,
+} from '../../lint/plan/acceptance.ts';
+import { deletionCausesOf } from '../../owners/plan/deleters.ts';
 import { dumpFinder } from './backups/cron-jobs.ts';
 import { backupFinder, searchedToolsOf } from './backups/find-backups.ts';
 import { volumeContentFinder } from './content.ts';
-import { ephemeralStoreFinder, manifestsOf, storesIn } from './databases.ts';
+import { ephemeralStoreFinder, manifestsOf, auditedDatabasesIn } from './databases.ts';
 import {
   AUDIT_RULES,
   type AuditFinding,
   type AuditRule,
-  type Facts,
-  type OwnRuleName,
+  type AuditInput,
+  type AuditOnlyRuleName,
 } from './finding.ts';
 import type { Inventory } from './inventory.ts';
 import { objectFinder } from './operators.ts';
-import { backups, mergeDatabaseFindings, mergeExpendableFindings } from './rules/backups.ts';
+import { backupsRule, mergeDatabaseFindings, mergeExpendableFindings } from './rules/backups.ts';
 import { dataOnNodesRule, persistenceOffRule } from './rules/databases.ts';
 import { deletedOnUninstall, terminatingClaims } from './rules/deletions.ts';
 import { backupsBesideData, suspendedBackups } from './rules/fragile-backups.ts';
@@ -27,25 +31,25 @@ import { releasedVolumes, unusedClaims } from './rules/unused.ts';
 import { scratchAcceptor } from './scratch.ts';
 import { volumesOf } from './volume.ts';
 
-export interface AuditAcceptance extends Target {
+export interface AuditAcceptance extends AcceptanceTarget {
   readonly reason: string;
 }
 
-export interface Criteria extends Pick<Facts, 'nowMs' | 'maxAgeMs'> {
+export interface AuditCriteria extends Pick<AuditInput, 'nowMs' | 'maxAgeMs'> {
   readonly accepted: readonly AuditAcceptance[];
 }
 
-export interface Judgement {
-  readonly facts: Facts;
+export interface AuditResult {
+  readonly facts: AuditInput;
   /** The worst first. */
   readonly findings: readonly AuditFinding[];
 }
 
-const REPORTED_BY: Record<OwnRuleName, readonly AuditRule[]> = {
+const REPORTED_BY: Record<AuditOnlyRuleName, readonly AuditRule[]> = {
   'restore-unfinished': [restoresUnfinished],
   'pvc-terminating': [terminatingClaims],
-  'no-backup': [backups, dataOnNodesRule],
-  'backup-too-old': [backups],
+  'no-backup': [backupsRule, dataOnNodesRule],
+  'backup-too-old': [backupsRule],
   'backup-suspended': [suspendedBackups],
   'backup-beside-data': [backupsBesideData],
   'persistence-off': [persistenceOffRule],
@@ -57,18 +61,18 @@ const REPORTED_BY: Record<OwnRuleName, readonly AuditRule[]> = {
 const RULES = [...new Set(Object.values(REPORTED_BY).flat()), staticLintRules, deletedOnUninstall];
 const ORDER = Object.keys(AUDIT_RULES);
 
-export function judgeCluster(inventory: Inventory, criteria: Criteria): Judgement {
+export function judgeCluster(inventory: Inventory, criteria: AuditCriteria): AuditResult {
   const joined = volumesOf(inventory);
   const backupsOf = backupFinder(inventory, joined, criteria);
   const [holdingOf, find] = [volumeContentFinder(joined), objectFinder(inventory)];
   const manifests = manifestsOf(inventory, joined);
-  const stores = storesIn(manifests, dumpFinder(inventory, joined, criteria));
+  const stores = auditedDatabasesIn(manifests, dumpFinder(inventory, joined, criteria));
   const ephemeralStoreOf = ephemeralStoreFinder(stores);
   const volumes = joined.map((volume) => ({
     ...volume,
     ...holdingOf(volume),
     backups: backupsOf(volume),
-    deleters: deletersOf(volume, find),
+    deleters: deletionCausesOf(volume, find),
     ephemeralStore: ephemeralStoreOf(volume),
   }));
   const facts = {
@@ -94,7 +98,7 @@ export function judgeCluster(inventory: Inventory, criteria: Criteria): Judgemen
  * Ranks findings by severity and then by rule. Within a rule, databases come first and expendable
  * data last.
  */
-function ranker({ volumes, stores }: Facts): (finding: AuditFinding) => number {
+function ranker({ volumes, stores }: AuditInput): (finding: AuditFinding) => number {
   const databases = new Set([
     ...volumes.flatMap(({ claim, content }) => (content === 'database' ? claim : [])),
     ...stores.map(({ workload }) => workload.object),
@@ -115,7 +119,7 @@ function reasonOfUser(finding: AuditFinding, entries: readonly AuditAcceptance[]
   return [object, ...related]
     .flatMap((one) => [
       one.metadata.annotations?.[`${ACCEPT_ANNOTATION}${rule}`],
-      entries.find((entry) => accepts(entry, { ...finding, object: one }))?.reason,
+      entries.find((entry) => acceptsFinding(entry, { ...finding, object: one }))?.reason,
     ])
     .find((reason) => reason !== undefined && reason.trim() !== '');
 }

@@ -1,7 +1,7 @@
 // Recognizes the temporary copies that `ordinal backup verify` starts.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { SCRATCH_LABEL } from '../../../core/api/ordinal/restore-marks.ts';
-import type { AuditFinding, Facts } from './finding.ts';
+import type { AuditFinding, AuditInput } from './finding.ts';
 import { createdMsOf, listOf } from './inventory.ts';
 
 /**
@@ -15,7 +15,7 @@ const COPY_MS_MAX = 24 * 3_600_000;
  * can set the scratch label, so such findings stay in the report as accepted, and the label is
  * ignored in a namespace that has older data.
  */
-export function scratchAcceptor({ inventory, volumes, nowMs }: Facts) {
+export function scratchAcceptor({ inventory, volumes, nowMs }: AuditInput) {
   const isOld = (object: KubernetesObject) => nowMs - createdMsOf(object) > COPY_MS_MAX;
   const scratch = new Set(
     listOf(inventory, 'namespaces')

@@ -1,5 +1,5 @@
 // The result of an audit, as people and programs get it.
-import type { Content } from '../../catalog/plan/contents.ts';
+import type { DataCategory } from '../../catalog/plan/contents.ts';
 import type { UnreadResource } from '../plan/inventory.ts';
 import type { WrittenFinding } from '../../lint/report/report.ts';
 import type { SearchedTools } from '../plan/backups/find-backups.ts';
@@ -31,7 +31,7 @@ export interface VolumeRow {
   /** The volume has backups that are known to be unusable, and no others. */
   readonly hasUnusableBackup?: true;
   /** The kind of data, if the volume's server or name shows it. */
-  readonly content?: Content;
+  readonly content?: DataCategory;
   readonly lastBackup: { readonly by: string; readonly time: string } | null;
   readonly deletedBy: readonly string[];
   /** The rules of the open findings about the volume or its workloads. */

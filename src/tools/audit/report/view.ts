@@ -3,7 +3,7 @@ import { formatBinary } from '../../../core/api/meta/byte-size.ts';
 import { age } from '../../../core/api/meta/duration.ts';
 import { append } from '../../../core/base/pure/lists.ts';
 import { listText } from '../../lint/plan/object-names.ts';
-import { counted, type WrittenStep } from '../../lint/report/report.ts';
+import { countWithNoun, type WrittenStep } from '../../lint/report/report.ts';
 import {
   isInline,
   isIncomplete,
@@ -29,7 +29,7 @@ export interface AuditView {
   readonly summary: string;
 }
 
-export interface Limits {
+export interface AuditViewLimits {
   readonly rows: number;
   /** Rows without a finding are added only until the table has this many rows. */
   readonly soundRows: number;
@@ -54,7 +54,7 @@ const HEAD = [
 const BACKUP_TEXTS = { 'not-found': 'none found', unknown: 'unknown', 'not-needed': 'not needed' };
 
 /** Without `limits`, the view has the whole report. */
-export function viewOf(report: AuditReport, limits?: Limits): AuditView {
+export function viewOf(report: AuditReport, limits?: AuditViewLimits): AuditView {
   const { volumes, accepted, notExamined } = report;
   const rows = volumes.filter(
     ({ findings }, index) =>
@@ -66,7 +66,7 @@ export function viewOf(report: AuditReport, limits?: Limits): AuditView {
   const groups = ofRules.flatMap((all) => all.slice(0, shownOf(all)));
   const hidden = ofRules.flatMap((all) => all.slice(shownOf(all)));
   const left = [
-    rows.length < volumes.length && counted(volumes.length - rows.length, 'more volume'),
+    rows.length < volumes.length && countWithNoun(volumes.length - rows.length, 'more volume'),
     hidden.length > 0 &&
       `more findings of ${[...new Set(hidden.map((one) => one.rule))].join(', ')}`,
   ].filter((text) => text !== false);
@@ -167,14 +167,14 @@ function unmeasuredNote({ volumes }: AuditReport): string[] {
     .filter((row) => row.usedPercent === null && !row.sharesFileSystem);
   return length === 0
     ? []
-    : [`No node has reported the usage of ${counted(length, 'volume')} in use.`];
+    : [`No node has reported the usage of ${countWithNoun(length, 'volume')} in use.`];
 }
 
 function sharedNote({ volumes }: AuditReport): string[] {
   const { length } = volumes.filter((row) => row.sharesFileSystem);
   if (length === 0) return [];
   return [
-    `The usage of ${counted(length, 'volume')} is unknown, because each is a directory on a larger file system.`,
+    `The usage of ${countWithNoun(length, 'volume')} is unknown, because each is a directory on a larger file system.`,
   ];
 }
 
@@ -186,11 +186,11 @@ function searchText({ backupTools: { searched, notInstalled } }: AuditReport): s
 export function summaryOf(report: AuditReport): string {
   const { findings, accepted, examined } = report;
   const errors = findings.filter(({ severity }) => severity === 'error').length;
-  const found = `${counted(errors, 'error')} and ${counted(findings.length - errors, 'warning')}`;
+  const found = `${countWithNoun(errors, 'error')} and ${countWithNoun(findings.length - errors, 'warning')}`;
   const rest = accepted.length === 0 ? '' : `, besides ${accepted.length} accepted`;
   const where =
     examined.namespace === undefined ? 'all namespaces' : `namespace ${examined.namespace}`;
-  const scope = `${counted(examined.volumes, 'volume')} and ${counted(examined.workloads, 'workload')} in ${where}`;
+  const scope = `${countWithNoun(examined.volumes, 'volume')} and ${countWithNoun(examined.workloads, 'workload')} in ${where}`;
   return isIncomplete(report)
     ? `The result is incomplete. Found ${found} in what could be read${rest}: ${scope}.`
     : `Found ${found}${rest}. Examined ${scope}.`;

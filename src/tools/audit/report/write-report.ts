@@ -18,9 +18,9 @@ import { identityOf, labelOf } from '../../lint/plan/object-names.ts';
 import type { WrittenStep } from '../../lint/report/report.ts';
 import { nodeLossEvents } from '../../owners/plan/deleters.ts';
 import { inlineVolumesOf, type InlineVolume } from '../plan/databases.ts';
-import type { AuditedVolume, AuditFinding, Facts } from '../plan/finding.ts';
+import type { AuditedVolume, AuditFinding, AuditInput } from '../plan/finding.ts';
 import { objectsOf, WORKLOAD_RESOURCES } from '../plan/inventory.ts';
-import type { Judgement } from '../plan/judge-cluster.ts';
+import type { AuditResult } from '../plan/judge-cluster.ts';
 import { needsBackup } from '../plan/rules/backups.ts';
 import { releasedVolumesIn, usersOf } from '../plan/volume.ts';
 import type { AuditReport, Finding, VolumeRow } from './report.ts';
@@ -31,7 +31,7 @@ export interface ReportOptions {
   readonly acceptedGaps: ReadonlyMap<string, string>;
 }
 
-export function writeReport({ facts, findings }: Judgement, writing: ReportOptions): AuditReport {
+export function writeReport({ facts, findings }: AuditResult, writing: ReportOptions): AuditReport {
   const { inventory, search, nowMs } = facts;
   const open = findings.filter(({ accepted }) => accepted === undefined);
   const volumes = rowsOf(facts, open);
@@ -77,7 +77,7 @@ export function writeReport({ facts, findings }: Judgement, writing: ReportOptio
   };
 }
 
-function rowsOf(facts: Facts, open: readonly AuditFinding[]): VolumeRow[] {
+function rowsOf(facts: AuditInput, open: readonly AuditFinding[]): VolumeRow[] {
   const positions = new Map<string, number[]>();
   for (const [index, { object, others = [] }] of open.entries()) {
     for (const one of [object, ...others]) append(positions, identityOf(one), index);
@@ -110,7 +110,7 @@ function rowsOf(facts: Facts, open: readonly AuditFinding[]): VolumeRow[] {
   return all.sort((left, right) => left.rank - right.rank).map(({ row }) => row);
 }
 
-function claimRow(volume: AuditedVolume, { search }: Facts): Omit<VolumeRow, 'findings'> {
+function claimRow(volume: AuditedVolume, { search }: AuditInput): Omit<VolumeRow, 'findings'> {
   const { claim, persistent, backups, deleters } = volume;
   const isShared = sharesFileSystem(claim, volume.usage);
   const { bytes = null, inodes = null } = percentagesOf(isShared ? {} : volume.usage);

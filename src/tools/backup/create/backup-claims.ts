@@ -29,7 +29,7 @@ import { isClaim, isUnexpectedObjectError } from '../objects/stored-objects.ts';
 import { listPods } from '../objects/list-pods.ts';
 import { claimWorkloads } from '../restore/blockers/claim-workloads.ts';
 import { snapshotClasses } from './snapshot-classes.ts';
-import { noSnapshot, WITHOUT_SNAPSHOTS, type OnFailure } from './snapshots.ts';
+import { snapshotError, WITHOUT_SNAPSHOTS, type OnFailure } from './snapshots.ts';
 
 /** Failures of one volume. Any other failure, such as a full target, ends the backup. */
 const VOLUME_ERRORS = [
@@ -216,7 +216,7 @@ async function backUpRunning(
     const found = await classes.ofClaim(claim);
     const isDoubtful = typeof found === 'string' || found.isGuess === true;
     if (isDoubtful && !isOfRunningMember(claim, objects)) direct.push(claim);
-    else if (typeof found === 'string') onFailure([claim], noSnapshot(claim, found));
+    else if (typeof found === 'string') onFailure([claim], snapshotError(claim, found));
     else fromSnapshots.push(claim);
   }
   const cleanup =

@@ -26,7 +26,7 @@ import { readRollouts } from '../objects/rollouts.ts';
 import { CLAIM_SUBJECT, isSetName, otherKindHint, type SetName } from '../objects/set-name.ts';
 import { isMemberClaim, isSet } from '../objects/set-objects.ts';
 import { subjectObjects } from '../objects/named-objects.ts';
-import { EXCLUDE, isExcluded } from '../plan/excluded-claims.ts';
+import { EXCLUDE_ANNOTATION, isExcluded } from '../plan/excluded-claims.ts';
 import { finishedJobNotes, isFinishedJob } from '../objects/stored-jobs.ts';
 import { podSpecsOf, sharedVolumesOf, volumeText } from '../objects/shared-volumes.ts';
 import { MEMBERS_MAX } from '../../../core/api/ordinal/ordinal-ranges.ts';
@@ -183,9 +183,9 @@ const dividedNote = (set: AnySet): OmittedItem => ({
 });
 
 function exclusionNote(claim: KubernetesObject): OmittedItem[] {
-  const value = claim.metadata.annotations?.[EXCLUDE]?.trim();
+  const value = claim.metadata.annotations?.[EXCLUDE_ANNOTATION]?.trim();
   if (!value || /^false$/i.test(value)) return [];
-  const reason = `its annotation ${EXCLUDE} leaves out ${isExcluded(claim) ? 'all its data' : value}`;
+  const reason = `its annotation ${EXCLUDE_ANNOTATION} leaves out ${isExcluded(claim) ? 'all its data' : value}`;
   return [{ what: `excluded data of ${titleOf(claim)}`, reason }];
 }
 

@@ -25,7 +25,7 @@ import type { BackupHooks } from './plan-hooks.ts';
 import { deleteRetainedCopies, stopRetainingVolumes } from './retained-copies.ts';
 import { volumeNamesOf, type TemporaryObjectNames } from './retained-copies.ts';
 import { mountSnapshots, type SnapshotClaims } from './snapshot-claims.ts';
-import { copyName, snapshotReaderRequest, Readers } from './snapshot-readers.ts';
+import { copyName, snapshotReaderRequest, SnapshotReaderPods } from './snapshot-readers.ts';
 import { planSnapshots, takeSnapshots, type ClaimSnapshot } from './snapshots.ts';
 import type { OnFailure } from './snapshots.ts';
 
@@ -78,7 +78,7 @@ export async function backUpFromSnapshots(
     template.spec?.containers[0]?.image === 'host'
       ? undefined
       : withHelper(cluster, { request: { ...first, owner: job.owner }, work: untilFailure }, skip);
-  const readers = new Readers(cluster, { job, needs: output.volumes.helper }, work);
+  const readers = new SnapshotReaderPods(cluster, { job, needs: output.volumes.helper }, work);
   const onRequested = () => {
     // Creates the first helper early, unless a trial pod runs, because a quota may not allow both.
     // The helper stays pending until its PVCs exist.
@@ -130,7 +130,7 @@ const skip = () => Promise.resolve();
 interface MemberSnapshots extends Pick<SnapshotClaims, 'volumes' | 'template'> {
   readonly user: ClaimUser;
   readonly snapshots: readonly ClaimSnapshot[];
-  readonly readers: Readers;
+  readonly readers: SnapshotReaderPods;
   readonly job: LeasedJob;
   readonly omitsUnchangedSince: number | undefined;
   readonly output: BackupOutput;

@@ -21,7 +21,7 @@ import { openLocation } from '../storage/open-place.ts';
 import type { BackupOutput } from './part-writer.ts';
 import type { BackupHooks } from './plan-hooks.ts';
 import type { RetentionPolicy } from '../retention/retention.ts';
-import { isSetName, readSubject, setKeyOf } from '../objects/set-name.ts';
+import { isSetName, readBackupSubject, setKeyOf } from '../objects/set-name.ts';
 import { coveredScopes } from '../objects/named-objects.ts';
 import { writeBackup, type BackupContent } from './write-backup.ts';
 import { retryIfHelperLost } from '../../../core/volume-copy/start-again.ts';
@@ -76,7 +76,7 @@ export async function backup(given: OpenCluster, options: BackupOptions): Promis
 
 async function backUpOnce(cluster: OpenCluster, options: BackupOptions, work: OperationContext) {
   const { to: target, set: words, environment = {} } = options;
-  const set = words === undefined ? undefined : await readSubject(words, cluster);
+  const set = words === undefined ? undefined : await readBackupSubject(words, cluster);
   const { place, backup: named } = await openLocation(
     target,
     environment,

@@ -18,7 +18,7 @@ import { listPods } from '../objects/list-pods.ts';
 import { isTemporaryObject } from '../objects/stored-objects.ts';
 import { withHooks } from './backup-hooks.ts';
 import type { NamespaceBackup } from './backup-snapshots.ts';
-import type { Stoppable } from './stop-member.ts';
+import type { StoppableWorkload } from './stop-member.ts';
 import { watchFileChanges } from './watch-changes.ts';
 import { discardVolumes } from './write-volumes.ts';
 
@@ -57,7 +57,7 @@ export async function preCopyWhileRunning(
 
 export async function copyStopped(
   cluster: OpenCluster,
-  { stoppable, ...copying }: DirectCopy & { readonly stoppable: Stoppable },
+  { stoppable, ...copying }: DirectCopy & { readonly stoppable: StoppableWorkload },
   work: OperationContext,
 ): Promise<void> {
   const { claims, output } = copying;
@@ -161,7 +161,7 @@ const KEEPS_CHANGING =
  */
 export async function copyDeployment(
   cluster: OpenCluster,
-  copying: DirectCopy & { readonly stoppable: Stoppable },
+  copying: DirectCopy & { readonly stoppable: StoppableWorkload },
   work: OperationContext,
 ): Promise<void> {
   if (await copyIfUnchanged(cluster, copying, work)) await warnOfWriters(cluster, copying, work);

@@ -4,7 +4,7 @@ import { matches, selectorFromObject } from '../../../core/api/meta/labels.ts';
 import { isTerminating, nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { POD_INDEX_LABEL, POD_NAME_LABEL } from '../../../core/volume-copy/plan/member.ts';
-import { leads } from './plan-stop.ts';
+import { isLeaderPod } from './plan-stop.ts';
 
 export interface MemberPod {
   readonly set: AnySet;
@@ -31,7 +31,7 @@ export function findLeaders(all: readonly MemberPod[], services: readonly Servic
   return behindService(pods, services).filter((pod) => !isTerminating(pod));
 }
 
-const isSelected = ({ set, pod }: MemberPod) => leads(set, pod);
+const isSelected = ({ set, pod }: MemberPod) => isLeaderPod(set, pod);
 
 /**
  * True if the pod has a leader's role label. Labels from the pod template are ignored, because

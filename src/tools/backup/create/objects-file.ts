@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { bytesMaxOf, OBJECTS_FILE } from '../format/backup-format.ts';
-import { piecesOf, type Content } from '../format/content.ts';
+import { piecesOf, type FileContent } from '../format/content.ts';
 import type { Encryption } from '../format/encryption.ts';
 import { isClaim, withoutClusterFields } from '../objects/stored-objects.ts';
 import { withNamedVolume } from '../restore/plan/own-volume.ts';
@@ -44,7 +44,7 @@ export async function storedBytesOf(objects: readonly KubernetesObject[]): Promi
   return objects.reduce((sum, one) => sum + SEPARATOR.length + sizes.get(one)!, -SEPARATOR.length);
 }
 
-export async function objectsFile(objects: readonly KubernetesObject[]): Promise<Content> {
+export async function objectsFile(objects: readonly KubernetesObject[]): Promise<FileContent> {
   const encode = await loadEncoder();
   function* pieces() {
     for (const [index, object] of objects.entries()) {
@@ -61,9 +61,9 @@ export async function objectsFile(objects: readonly KubernetesObject[]): Promise
  * waits in a temporary file, or in memory if there is no temporary folder.
  */
 export async function withEncryptedContent(
-  content: Content,
+  content: FileContent,
   encryption: Encryption,
-  use: (encrypted: Content) => Promise<void>,
+  use: (encrypted: FileContent) => Promise<void>,
 ): Promise<void> {
   if (Buffer.isBuffer(content)) return await use(await encryption.encrypt(content));
   const encrypted = await encryption.encryptPieces(piecesOf(content));

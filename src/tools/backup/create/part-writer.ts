@@ -1,7 +1,7 @@
 // Writes the compressed archive of a volume in parts, several at once. A part that the last backup
 // has is checked and taken from there.
 import {
-  ENCRYPTED,
+  ENCRYPTED_SUFFIX,
   indexFile,
   partFile,
   sha256,
@@ -172,6 +172,6 @@ export class PartWriter {
   }
 
   #fileOf(index: number): string {
-    return partFile(this.#source.volume, index) + (this.#output.encryption ? ENCRYPTED : '');
+    return partFile(this.#source.volume, index) + (this.#output.encryption ? ENCRYPTED_SUFFIX : '');
   }
 }

@@ -25,13 +25,13 @@ export const isSteadilyReady = (pod: Pod, nowMs: number) =>
       restartCount > 1 && nowMs - Date.parse(state?.running?.startedAt ?? '') < MIN_READY_MS,
   );
 
-export function selects({ spec }: Deployment | PodDisruptionBudget, { metadata }: Pod): boolean {
+export function selectsPod({ spec }: Deployment | PodDisruptionBudget, { metadata }: Pod): boolean {
   const selector = parsedSelector(spec?.selector);
   return selector !== undefined && matches(selector, metadata.labels);
 }
 
 export const forbidsStopping = (budget: PodDisruptionBudget, pods: readonly Pod[]) =>
-  pods.filter((pod) => isUp(pod) && selects(budget, pod)).length >
+  pods.filter((pod) => isUp(pod) && selectsPod(budget, pod)).length >
   (budget.status?.disruptionsAllowed ?? 0);
 
 /** False if the pod mounts none of the PVCs, or mounts them read-only. */
@@ -53,7 +53,7 @@ export function writesTo(
     .some(({ name }) => names.includes(name));
 }
 
-export function leads({ spec }: AnySet, { metadata }: Pod): boolean {
+export function isLeaderPod({ spec }: AnySet, { metadata }: Pod): boolean {
   const selector = parsedSelector(spec?.leader?.selector);
   return selector !== undefined && matches(selector, metadata.labels);
 }
@@ -121,7 +121,9 @@ export function stopVerdict(view: StopInput): StopVerdict {
     const obstacle = `minAvailable needs ${needed} other ready members, and there are ${readyCount}`;
     return { ...verdict, obstacle };
   }
-  const hasBudget = budgets.some((budget) => !isControlledBy(budget, set) && selects(budget, pod));
+  const hasBudget = budgets.some(
+    (budget) => !isControlledBy(budget, set) && selectsPod(budget, pod),
+  );
   // A set with neither `minAvailable` nor a PodDisruptionBudget may have only one member down at a
   // time, as in a rolling update.
   const hasRule = minAvailable !== undefined || hasBudget;
@@ -140,12 +142,12 @@ export function stopVerdict(view: StopInput): StopVerdict {
 export function isRefusalFinal({ set, pod, pods, budgets }: StopInput): boolean {
   return budgets.some((budget) => {
     const { status, metadata } = budget;
-    if (!status || !selects(budget, pod) || isControlledBy(budget, set)) return false;
+    if (!status || !selectsPod(budget, pod) || isControlledBy(budget, set)) return false;
     return (
       !status.disruptionsAllowed &&
       status.observedGeneration === metadata.generation &&
       Object.keys(status.disruptedPods ?? {}).length === 0 &&
-      status.currentHealthy === pods.filter((one) => selects(budget, one) && isUp(one)).length
+      status.currentHealthy === pods.filter((one) => selectsPod(budget, one) && isUp(one)).length
     );
   });
 }

@@ -25,7 +25,7 @@ import {
   deletedWith,
 } from '../../../core/volume-guard/plan/reason.ts';
 import { isTemporaryObject } from '../objects/stored-objects.ts';
-import { type ClaimSnapshot, copyOf } from './snapshots.ts';
+import { type ClaimSnapshot, claimFromSnapshot } from './snapshots.ts';
 
 /**
  * The name suffix of a keeper Job, which has no pod and no deadline. As a second owner, it keeps a
@@ -59,7 +59,7 @@ export async function mountSnapshots(
     for (const [at, snapshot] of snapshots.entries()) {
       const place = { namespace, name: names[at]! };
       const keepers = volumes ? [] : [await createKeeper(client, place, template)];
-      const claim = copyOf(snapshot, {
+      const claim = claimFromSnapshot(snapshot, {
         ...place,
         ownerReferences: [deletedWith(helper.owner, OWN_COPY), ...keepers],
       });

@@ -31,7 +31,7 @@ export function snapshotReaderRequest(
   };
 }
 
-export class Readers {
+export class SnapshotReaderPods {
   readonly #cluster: OpenCluster;
   readonly #job: LeasedJob;
   readonly #needs: HelperPodRequirements;

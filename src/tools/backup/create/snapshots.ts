@@ -87,7 +87,7 @@ export async function planSnapshots(
   const classes = new Map<PersistentVolumeClaim, SnapshotClass>();
   for (const claim of groups.flatMap(({ claims }) => claims)) {
     const found = await known.ofClaim(claim);
-    if (typeof found === 'string') throw noSnapshot(claim, found);
+    if (typeof found === 'string') throw snapshotError(claim, found);
     classes.set(claim, found);
   }
   const withClass = async (group: ClaimGroup) => ({
@@ -163,7 +163,7 @@ async function requestAll(
       .create(wanted)
       .catch((cause: unknown) => {
         if (!isNotFound(cause) && !isForbidden(cause)) throw cause;
-        throw noSnapshot(claim, errorMessage(cause));
+        throw snapshotError(claim, errorMessage(cause));
       });
     created.push(snapshot);
     return { claim, snapshot, moment: uidOf(snapshot) };
@@ -295,7 +295,7 @@ async function untilReady<T extends AnySnapshot>(
   });
 }
 
-export const noSnapshot = (claim: PersistentVolumeClaim, reason: string) =>
+export const snapshotError = (claim: PersistentVolumeClaim, reason: string) =>
   failure(`PVC ${keyOf(claim)}`, reason);
 
 function failure(source: string, reason: string): OrdinalError {
@@ -304,7 +304,7 @@ function failure(source: string, reason: string): OrdinalError {
 }
 
 /** A temporary PVC with the data of a snapshot. */
-export function copyOf(
+export function claimFromSnapshot(
   { claim, snapshot }: ClaimSnapshot,
   metadata: ObjectMeta,
 ): PersistentVolumeClaim {

@@ -13,8 +13,13 @@ import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { namedClaims, podsUsing } from '../objects/claim-users.ts';
 import { listPods } from '../objects/list-pods.ts';
 import { groupKindOf, isTemporaryObject, titleOf } from '../objects/stored-objects.ts';
-import { forbidsStopping, selects, writesTo } from './plan-stop.ts';
-import { markOutgoing, REFUSED_MS_MAX, requestEviction, type Stoppable } from './stop-member.ts';
+import { forbidsStopping, selectsPod, writesTo } from './plan-stop.ts';
+import {
+  markOutgoing,
+  REFUSED_MS_MAX,
+  requestEviction,
+  type StoppableWorkload,
+} from './stop-member.ts';
 
 interface Wanted {
   readonly claims: readonly PersistentVolumeClaim[];
@@ -43,10 +48,10 @@ export async function stoppableDeployments(
   cluster: OpenCluster,
   { claims, objects }: Wanted,
   work: OperationContext,
-): Promise<Stoppable | undefined> {
+): Promise<StoppableWorkload | undefined> {
   const namespace = namespaceOf(claims[0] ?? {});
   const deployments = deploymentsToStop({ claims, objects });
-  const isSelected = (pod: Pod) => deployments.some((one) => selects(one, pod));
+  const isSelected = (pod: Pod) => deployments.some((one) => selectsPod(one, pod));
   const isOwn = (pod: Pod) => isSelected(pod) && controllerOf(pod)?.kind === 'ReplicaSet';
   const read = async () =>
     (await listPods(cluster.client, namespace)).filter((one) => !isTemporaryObject(one));
@@ -63,7 +68,7 @@ export async function stoppableDeployments(
       .catch(() => {});
   const readyCount = (deployment: Deployment, pods: readonly Pod[]) =>
     Math.min(
-      pods.filter((pod) => isOwn(pod) && isUp(pod) && selects(deployment, pod)).length,
+      pods.filter((pod) => isOwn(pod) && isUp(pod) && selectsPod(deployment, pod)).length,
       deployment.spec?.replicas ?? 1,
     );
   let present: Pod[] = [];

@@ -51,7 +51,7 @@ interface Stopping {
   readonly leadership: Leadership;
 }
 
-export interface Stoppable {
+export interface StoppableWorkload {
   readonly title: string;
   /** The pods that will be stopped. */
   readonly pods: readonly Pod[];
@@ -85,7 +85,7 @@ export function stoppableMember(
   cluster: OpenCluster,
   { set, member, leadership }: Stopping,
   work: OperationContext,
-): Stoppable {
+): StoppableWorkload {
   const api = cluster.client.resource(pods);
   const name = { namespace: namespaceOf(set), name: member.name };
   const startMs = systemClock.now();

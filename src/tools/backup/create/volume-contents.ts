@@ -1,5 +1,5 @@
 // Measures the files of a volume while they are listed. Pure.
-import { WRITTEN_ONCE } from '../../catalog/plan/file-names.ts';
+import { INITIALIZATION_FILE_PATTERN } from '../../catalog/plan/file-names.ts';
 import type { VolumeMeasure } from '../format/volume-record.ts';
 
 export type VolumeContents = Pick<VolumeMeasure, 'files' | 'fileBytes' | 'databases'>;
@@ -8,7 +8,7 @@ export type VolumeContents = Pick<VolumeMeasure, 'files' | 'fileBytes' | 'databa
  * Matches the files that a database writes only when it is initialized. They reveal a reinitialized
  * database, which its size may not, because even an empty one has tens of megabytes.
  */
-const MARKER = new RegExp(String.raw`^\.(/[^/]+){0,4}/(${WRITTEN_ONCE})$`);
+const MARKER = new RegExp(String.raw`^\.(/[^/]+){0,4}/(${INITIALIZATION_FILE_PATTERN})$`);
 /**
  * Matches the additional PG_VERSION file in each PostgreSQL database's directory, which is no
  * marker.

@@ -14,7 +14,7 @@ import type { OperationContext } from '../../../core/volume-copy/operation-conte
 import { readDescription, type DescribedBackup } from '../format/backup-description.ts';
 import {
   bytesMaxOf,
-  ENCRYPTED,
+  ENCRYPTED_SUFFIX,
   ENCRYPTED_FORMAT,
   FORMAT,
   formatSums,
@@ -47,7 +47,7 @@ import type { VolumeMeasure } from '../format/volume-record.ts';
 import type { WriteTotals } from '../format/volume-data.ts';
 import { archiveWriter } from './write-volumes.ts';
 import { futureWarnings } from '../format/future-backups.ts';
-import { digestsOf, type Content } from '../format/content.ts';
+import { digestsOf, type FileContent } from '../format/content.ts';
 import { loadYamlWriter, objectsFile, withEncryptedContent } from './objects-file.ts';
 
 export interface BackupContent {
@@ -186,13 +186,15 @@ async function writeObjects(
   { objects, namespace }: BackupContent,
 ): Promise<void> {
   const { encodeYaml } = await loadYamlWriter();
-  const write = async (file: string, content: Content) => {
+  const write = async (file: string, content: FileContent) => {
     sums.set(file, (await digestsOf(withinLimit(file, content))).sha256);
     await draft.write(file, content);
   };
-  const writeSecret = (file: string, content: Content) =>
+  const writeSecret = (file: string, content: FileContent) =>
     encryption
-      ? withEncryptedContent(content, encryption, (encrypted) => write(file + ENCRYPTED, encrypted))
+      ? withEncryptedContent(content, encryption, (encrypted) =>
+          write(file + ENCRYPTED_SUFFIX, encrypted),
+        )
       : write(file, content);
   await write(INFO_FILE, Buffer.from(encodeYaml(info)));
   await writeSecret(OBJECTS_FILE, await objectsFile(objects));
@@ -201,7 +203,7 @@ async function writeObjects(
 }
 
 /** A backup that a restore would refuse must not succeed. */
-function withinLimit<T extends Content>(file: string, content: T): T {
+function withinLimit<T extends FileContent>(file: string, content: T): T {
   if (content.length <= bytesMaxOf(file)) return content;
   const message = `${file} would be larger than the limit of ${bytesMaxOf(file) / 2 ** 20} MiB`;
   throw new OrdinalError('ORD_BACKUP_WHAT', message, { action: 'back up one set at a time' });

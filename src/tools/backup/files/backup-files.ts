@@ -9,7 +9,7 @@ import { scopeName, scopeOf, type VolumeFiles } from '../format/backup-format.ts
 import type { DecryptionOptions } from '../format/encryption.ts';
 import { omissionsOf } from '../format/gaps.ts';
 import { readBackup, type ReadBackup } from '../format/read-backup.ts';
-import { CLAIM_SUBJECT, otherSubject, setKeyOf } from '../objects/set-name.ts';
+import { CLAIM_SUBJECT, parseNonSetSubject, setKeyOf } from '../objects/set-name.ts';
 import { openLocation, type OpenedLocation } from '../storage/open-place.ts';
 import { bytesOf, isWithin, displayPath, tidyPath } from './file-paths.ts';
 import type { Visitor } from './visit-archive.ts';
@@ -34,7 +34,7 @@ export interface BackupFiles {
 }
 
 export async function openFiles(source: FileSource, work: OperationContext): Promise<BackupFiles> {
-  const subject = otherSubject(source.set ?? '', '');
+  const subject = parseNonSetSubject(source.set ?? '', '');
   if (subject?.kind === CLAIM_SUBJECT) {
     const action = `name its workload, or nothing, and add --path ${subject.name}`;
     throw new OrdinalError('ORD_BACKUP_WHAT', 'the files of one PVC are selected with --path', {
@@ -96,7 +96,7 @@ async function scopeFor(
   { namespace }: FileSource,
   { place, backup }: OpenedLocation,
 ) {
-  const other = otherSubject(word, namespace ?? '');
+  const other = parseNonSetSubject(word, namespace ?? '');
   if (other?.namespace) return scopeName(setKeyOf(other));
   const named = word.replace(/^(sts|statefulsets?|oset|ordinalsets?)(\.[^/]+)?\//, '');
   const ending = other ? setKeyOf(other).slice(1) : named.replace(/(\.[^/]+)?\//, '.');

@@ -5,9 +5,9 @@ import { openFiles, visitSelected } from './backup-files.ts';
 import type { BackupFiles, FileSource } from './backup-files.ts';
 import type { StoredEntry, Visitor } from './visit-archive.ts';
 import { displayPath, tidyPath } from './file-paths.ts';
-import { Refusal, TargetFolder } from './target-folder.ts';
+import { EntryRefusedError, TargetFolder } from './target-folder.ts';
 
-export interface Extracted {
+export interface ExtractionResult {
   readonly backup: string;
   /** How many files and links were created. */
   readonly files: number;
@@ -21,7 +21,7 @@ export async function extractFiles(
   source: FileSource,
   folder: string,
   work: OperationContext,
-): Promise<Extracted> {
+): Promise<ExtractionResult> {
   const files = await openFiles(source, work);
   let extraction: Extraction | undefined;
   try {
@@ -64,7 +64,7 @@ class Extraction {
     try {
       return this.#create(entry);
     } catch (error) {
-      if (!(error instanceof Refusal)) throw error;
+      if (!(error instanceof EntryRefusedError)) throw error;
       this.#refuse(entry.path, error.message);
       return undefined;
     }
@@ -119,7 +119,7 @@ class Extraction {
       this.target.addHardLink(path, original);
       this.created++;
     } catch (error) {
-      if (!(error instanceof Refusal)) throw error;
+      if (!(error instanceof EntryRefusedError)) throw error;
       this.#refuse(path, error.message);
     }
   }

@@ -9,7 +9,7 @@ import { staysInside, displayPath } from './file-paths.ts';
 import { sparseWriter } from './sparse-file.ts';
 
 /** Thrown when one entry cannot be created. The extraction continues with the other entries. */
-export class Refusal extends Error {}
+export class EntryRefusedError extends Error {}
 
 /**
  * The characters that are refused in paths. On Windows, they separate directories or introduce a
@@ -33,7 +33,7 @@ export class TargetFolder {
     const place = this.#prepare(path);
     const found = creating(() => lstatSync(place, { throwIfNoEntry: false }));
     if (found && !found.isDirectory())
-      throw new Refusal(`${displayPath(path)} exists and is not a directory`);
+      throw new EntryRefusedError(`${displayPath(path)} exists and is not a directory`);
     if (!found) mkdirSync(place);
     this.#directories.add(path);
   }
@@ -41,7 +41,7 @@ export class TargetFolder {
   addSymbolicLink(entry: StoredEntry): void {
     const { path, linkName } = entry;
     if (linkName === '' || SEPARATORS.test(linkName) || !staysInside(linkName, entry)) {
-      throw new Refusal(
+      throw new EntryRefusedError(
         `it is a symbolic link that may lead out of its volume, to ${displayPath(linkName)}`,
       );
     }
@@ -56,7 +56,7 @@ export class TargetFolder {
   /** The file belongs to this user, so it does not keep set-user-ID and set-group-ID bits. */
   addFile({ path, attributes, sparse, bytes }: StoredEntry): FileSink {
     if (sparse && (sparse['major'] !== '1' || !Number.isSafeInteger(bytes))) {
-      throw new Refusal('it is a sparse file in an unknown format');
+      throw new EntryRefusedError('it is a sparse file in an unknown format');
     }
     const place = this.#prepare(path);
     const descriptor = creating(() => openSync(place, 'wx', attributes.mode & 0o777));
@@ -99,9 +99,9 @@ export class TargetFolder {
   /** Creates the directories above the path, and returns its place in the file system. */
   #prepare(path: string): Buffer {
     if (path.split('/').includes('..') || SEPARATORS.test(path)) {
-      throw new Refusal('its path leads out of its volume');
+      throw new EntryRefusedError('its path leads out of its volume');
     }
-    if (path.length > PATH_BYTES_MAX) throw new Refusal('its path is too long');
+    if (path.length > PATH_BYTES_MAX) throw new EntryRefusedError('its path is too long');
     if (path.includes('/')) this.addDirectory(path.slice(0, path.lastIndexOf('/')));
     return Buffer.concat([this.#root, Buffer.from(path, 'latin1')]);
   }
@@ -115,7 +115,7 @@ function creating<T>(create: () => T): T {
     return create();
   } catch (error) {
     const code = systemErrorCode(error);
-    if (code === 'EEXIST') throw new Refusal('it already exists');
-    throw code === 'ENAMETOOLONG' ? new Refusal('its path is too long') : error;
+    if (code === 'EEXIST') throw new EntryRefusedError('it already exists');
+    throw code === 'ENAMETOOLONG' ? new EntryRefusedError('its path is too long') : error;
   }
 }

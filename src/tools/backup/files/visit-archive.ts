@@ -4,7 +4,7 @@ import { TarReader } from '../../../core/archive/tar-reader.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import { decompress } from '../../../core/volume-copy/decompress.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
-import { damaged, type VolumeFiles } from '../format/backup-format.ts';
+import { damagedBackupError, type VolumeFiles } from '../format/backup-format.ts';
 import { tidyPath } from './file-paths.ts';
 
 /** The paths have one character for each byte, and begin with the name of the PVC. */
@@ -27,7 +27,7 @@ export interface FileSink {
 /** Returns where the data of the entry goes, if it is wanted. */
 export type Visitor = (entry: StoredEntry) => FileSink | undefined;
 
-export interface Visit {
+export interface ArchiveVisitOptions {
   readonly root: string;
   /** The files and directories that are wanted. `begin` may get other entries too. */
   readonly paths: readonly string[];
@@ -45,7 +45,7 @@ export function rawEntry(root: string, bytes?: number): StoredEntry {
  * Passes the entries of an uncompressed tar archive to `begin`. `isDone` becomes true once every
  * wanted path has been read and was not a directory, so that the rest can be skipped.
  */
-export function archiveVisitor({ root, paths, begin }: Visit) {
+export function archiveVisitor({ root, paths, begin }: ArchiveVisitOptions) {
   const open = new Set(paths);
   let sink: FileSink | undefined;
   const end = () => {
@@ -77,11 +77,15 @@ interface StoredArchive {
 
 export async function visitArchive(
   { backup, volume, parts }: StoredArchive,
-  visit: Visit,
+  visit: ArchiveVisitOptions,
   work: OperationContext,
 ): Promise<void> {
   const asDamage = (error: unknown) =>
-    damaged(backup, `the data of PVC ${volume.claim}`, `cannot be read: ${errorMessage(error)}`);
+    damagedBackupError(
+      backup,
+      `the data of PVC ${volume.claim}`,
+      `cannot be read: ${errorMessage(error)}`,
+    );
   const archive = volume.kind === 'raw' ? undefined : archiveVisitor(visit);
   const sink = archive ?? visit.begin(rawEntry(visit.root));
   if (!sink) return;

@@ -2,14 +2,20 @@
 import { isJsonObject } from '../../../core/api/meta/object.ts';
 import { parseYaml } from '../../../core/api/meta/parse-yaml.ts';
 import {
-  damaged,
+  damagedBackupError,
   INFO_FILE,
   parseSums,
   SUMS_FILE,
   ignoreDamaged,
   RELEASED_NAMESPACES_FILE,
 } from './backup-format.ts';
-import { isArchived, RELEASE_FILE, sha256, type BackupInfo, type Sums } from './backup-format.ts';
+import {
+  isArchived,
+  RELEASE_FILE,
+  sha256,
+  type BackupInfo,
+  type FileChecksums,
+} from './backup-format.ts';
 import { scopeOf } from './backup-format.ts';
 import type { BackupLocation } from '../storage/backup-place.ts';
 import { readVerifications, type Verification } from './verifications.ts';
@@ -20,9 +26,9 @@ import { hasValidHistory } from './volume-record.ts';
  */
 const DESCRIBED_AT_ONCE = 4;
 
-export interface Description {
+export interface BackupDescription {
   readonly info: BackupInfo;
-  readonly sums: Sums;
+  readonly sums: FileChecksums;
 }
 
 export interface DescribedBackup {
@@ -54,16 +60,16 @@ const parsedInfos = new WeakMap<BackupLocation, Map<string, BackupInfo>>();
 export async function readDescription(
   place: BackupLocation,
   name: string,
-): Promise<Description | undefined> {
+): Promise<BackupDescription | undefined> {
   const sumsFile = await place.read(name, SUMS_FILE);
   if (!sumsFile) return undefined;
   const sums = parseSums(sumsFile.toString(), name);
   const text = await place.read(name, INFO_FILE);
   const digest = sums.get(INFO_FILE);
-  if (!text || sha256(text) !== digest) throw damaged(name, INFO_FILE);
+  if (!text || sha256(text) !== digest) throw damagedBackupError(name, INFO_FILE);
   const parsed = parsedInfos.get(place) ?? new Map<string, BackupInfo>();
   const info = parsed.get(digest) ?? parseInfo(text);
-  if (!info) throw damaged(name, INFO_FILE, 'is not a valid description');
+  if (!info) throw damagedBackupError(name, INFO_FILE, 'is not a valid description');
   parsedInfos.set(place, parsed.set(digest, info));
   return { info, sums };
 }

@@ -48,7 +48,7 @@ export const FORMATS = [FORMAT, RAW_FORMAT, ENCRYPTED_FORMAT, EXTENDED_FORMAT];
  * itself.
  */
 export const RESTIC_FORMAT = 5;
-export const ENCRYPTED = '.age';
+export const ENCRYPTED_SUFFIX = '.age';
 
 export const isEncrypted = ({ format, recipients }: BackupInfo) =>
   format === ENCRYPTED_FORMAT || (format === EXTENDED_FORMAT && recipients !== undefined);
@@ -168,7 +168,7 @@ export interface VolumeFiles {
 export type VolumeName = Omit<VolumeFiles, 'files' | 'bytes'>;
 
 /** Digests by file. */
-export type Sums = ReadonlyMap<string, string>;
+export type FileChecksums = ReadonlyMap<string, string>;
 
 export const sha256 = (bytes: Buffer | string) => createHash('sha256').update(bytes).digest('hex');
 
@@ -230,7 +230,7 @@ export function partFile(
 export const indexFile = ({ namespace, claim }: Pick<VolumeName, 'namespace' | 'claim'>) =>
   `index/${namespace}/${claim}.json`;
 
-export function volumesOf(sums: Sums): VolumeFiles[] {
+export function volumesOf(sums: FileChecksums): VolumeFiles[] {
   const volumes = new Map<string, VolumeFiles & { files: string[] }>();
   // Part 1000000 has a longer name than part 999999.
   const inOrder = [...sums.keys()].toSorted().toSorted((one, other) => one.length - other.length);
@@ -251,7 +251,13 @@ export function volumesOf(sums: Sums): VolumeFiles[] {
 }
 
 /** The volumes of a backup in either format. */
-export function storedVolumes({ info, sums }: { info: BackupInfo; sums: Sums }): VolumeFiles[] {
+export function storedVolumes({
+  info,
+  sums,
+}: {
+  info: BackupInfo;
+  sums: FileChecksums;
+}): VolumeFiles[] {
   const snapshots = info.snapshots?.map(({ claim: key, id, kind }): VolumeFiles => {
     const [namespace = '', claim = ''] = key.split('/');
     return { namespace, claim, kind, compression: 'zst', files: [id] };
@@ -260,16 +266,17 @@ export function storedVolumes({ info, sums }: { info: BackupInfo; sums: Sums }):
 }
 
 /** As `sha256sum` writes and reads them. */
-export function formatSums(sums: Sums): string {
+export function formatSums(sums: FileChecksums): string {
   return [...sums].map(([file, digest]) => `${digest}  ${file}\n`).join('');
 }
 
 /** Throws OrdinalError `ORD_BACKUP_DAMAGED`. */
-export function parseSums(text: string, name: string): Sums {
+export function parseSums(text: string, name: string): FileChecksums {
   const sums = new Map<string, string>();
   for (const [line] of text.matchAll(/[^\n]+/g)) {
     const [, digest, file] = /^([0-9a-f]{64}) [ *](.{1,1024})$/.exec(line) ?? [];
-    if (!digest || !file || file.split('/').includes('..')) throw damaged(name, SUMS_FILE);
+    if (!digest || !file || file.split('/').includes('..'))
+      throw damagedBackupError(name, SUMS_FILE);
     sums.set(file, digest);
   }
   return sums;
@@ -287,11 +294,11 @@ export class DamagedBackup extends OrdinalError {
   }
 }
 
-export const damaged = (name: string, file: string, fault = 'is not what was written') =>
+export const damagedBackupError = (name: string, file: string, fault = 'is not what was written') =>
   new DamagedBackup(name, file, fault);
 
-export const tooLarge = (name: string, file: string) =>
-  damaged(name, file, `is larger than the limit of ${bytesMaxOf(file) / MIB} MiB`);
+export const fileTooLargeError = (name: string, file: string) =>
+  damagedBackupError(name, file, `is larger than the limit of ${bytesMaxOf(file) / MIB} MiB`);
 
 export const isArchived = (error: unknown) =>
   error instanceof OrdinalError && error.code === 'ORD_BACKUP_ARCHIVED';

@@ -9,13 +9,13 @@ export interface ChunkedContent {
   pieces(): Iterable<Buffer> | AsyncIterable<Buffer>;
 }
 
-export type Content = Buffer | ChunkedContent;
+export type FileContent = Buffer | ChunkedContent;
 
-export const piecesOf = (content: Content) =>
+export const piecesOf = (content: FileContent) =>
   Buffer.isBuffer(content) ? [content] : content.pieces();
 
 /** Reads the content once for both digests. */
-export async function digestsOf(content: Content) {
+export async function digestsOf(content: FileContent) {
   const [sha256, md5] = [createHash('sha256'), createHash('md5')];
   for await (const piece of piecesOf(content)) for (const hash of [sha256, md5]) hash.update(piece);
   return { sha256: sha256.digest('hex'), md5: md5.digest('base64') };

@@ -5,10 +5,10 @@ import type { Client } from '../../../core/client/client.ts';
 import { objectsOf } from '../../../core/client/manifest-objects.ts';
 import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
 import { describeBackups, readDescription } from './backup-description.ts';
-import type { DescribedBackup, Description } from './backup-description.ts';
+import type { DescribedBackup, BackupDescription } from './backup-description.ts';
 import {
-  damaged,
-  ENCRYPTED,
+  damagedBackupError,
+  ENCRYPTED_SUFFIX,
   FORMATS,
   isEncrypted,
   isInFuture,
@@ -30,7 +30,7 @@ import { keyError, openDecryption, type DecryptionOptions } from './encryption.t
 import { withFieldOwners, type FieldOwners } from './field-owners.ts';
 import { checkHistoryBreaks } from '../retention/holds.ts';
 import { describeRelatedBackups } from '../retention/read-history.ts';
-import { failureText, lastBackup, type Preferences } from '../retention/last-backup.ts';
+import { failureText, lastBackup, type BackupChoiceOptions } from '../retention/last-backup.ts';
 import { parseNamespaceFacts, type NamespaceFacts } from '../objects/namespace-facts.ts';
 import type { OpenedLocation } from '../storage/open-place.ts';
 import { scopeText, backupViewsWithScope, backupViewForScope } from './scope-view.ts';
@@ -51,7 +51,8 @@ export interface ReadBackup {
   data(volume: VolumeFiles): AsyncIterable<Buffer>;
 }
 
-export interface ReadOptions extends DecryptionOptions, Omit<Preferences, 'here' | 'scope'> {
+export interface ReadOptions
+  extends DecryptionOptions, Omit<BackupChoiceOptions, 'here' | 'scope'> {
   /** The backups of this client's cluster are preferred. */
   readonly client?: Client;
   /** Whether the scope names an operator's object, or a set whose name contains a dot. */
@@ -72,7 +73,7 @@ export async function readBackup(
   scope: string | undefined,
   options: ReadOptions = {},
 ): Promise<ReadBackup> {
-  const name = backup ?? (await lastName(place, scope, options));
+  const name = backup ?? (await latestBackupName(place, scope, options));
   const description = await readDescription(place, name);
   if (!description) throw missing(`the backup ${name} does not exist or was never finished`);
   const { info, sums } = description;
@@ -89,7 +90,7 @@ export async function readBackup(
   const failure = failureText(scope ? backupViewForScope(described, scope) : described);
   if (failure) options.warn?.(`the backup ${failure}`);
   const read = await readerOf(place, { ...description, name }, options);
-  const suffix = isEncrypted(info) ? ENCRYPTED : '';
+  const suffix = isEncrypted(info) ? ENCRYPTED_SUFFIX : '';
   const objects = parseObjects((await read(OBJECTS_FILE + suffix)).toString(), name);
   const owners = sums.has(OWNERS_FILE + suffix) ? await read(OWNERS_FILE + suffix) : '{}';
   const facts = sums.has(NAMESPACE_FILE + suffix) ? await read(NAMESPACE_FILE + suffix) : undefined;
@@ -113,7 +114,7 @@ export async function readBackup(
 
 async function readerOf(
   place: BackupLocation,
-  { name, info, sums }: Description & { readonly name: string },
+  { name, info, sums }: BackupDescription & { readonly name: string },
   { identityFiles = [], warn }: ReadOptions,
 ): Promise<(file: string) => Promise<Buffer>> {
   const read = async (file: string) => {
@@ -122,8 +123,8 @@ async function readerOf(
       const action = 'retention or `backup prune` may have run; run the command again';
       throw missing(`the backup ${name} was deleted while it was being read`, action);
     }
-    if (!content) throw damaged(name, file, 'is missing');
-    if (sha256(content) !== sums.get(file)) throw damaged(name, file);
+    if (!content) throw damagedBackupError(name, file, 'is missing');
+    if (sha256(content) !== sums.get(file)) throw damagedBackupError(name, file);
     return content;
   };
   if (!isEncrypted(info)) {
@@ -135,7 +136,7 @@ async function readerOf(
   const decrypt = await openDecryption(identityFiles);
   return async (file) => {
     const content = await decrypt(await read(file)).catch((error: unknown) => {
-      throw damaged(name, file, `cannot be decrypted: ${errorMessage(error)}`);
+      throw damagedBackupError(name, file, `cannot be decrypted: ${errorMessage(error)}`);
     });
     if (content) return content;
     throw keyError(
@@ -165,10 +166,10 @@ function parseObjects(text: string, name: string): KubernetesObject[] {
   let lengthLeft = 2 * text.length + DOCUMENT_LENGTH_MAX;
   for (const document of text.split(/^---(?=\s|$)/m)) {
     if (document.length > DOCUMENT_LENGTH_MAX)
-      throw damaged(name, OBJECTS_FILE, 'has an object of more than 16 MiB');
+      throw damagedBackupError(name, OBJECTS_FILE, 'has an object of more than 16 MiB');
     const found = objectsOf(document, `${name}/${OBJECTS_FILE}`);
     lengthLeft -= JSON.stringify(found).length;
-    if (lengthLeft < 0) throw damaged(name, OBJECTS_FILE, 'has excessive aliasing');
+    if (lengthLeft < 0) throw damagedBackupError(name, OBJECTS_FILE, 'has excessive aliasing');
     for (const object of found) objects.push(object);
   }
   return objects;
@@ -178,7 +179,7 @@ function parseOwners(text: string, name: string): FieldOwners {
   try {
     return { ...(JSON.parse(text) as FieldOwners) };
   } catch {
-    throw damaged(name, OWNERS_FILE, 'is not valid JSON');
+    throw damagedBackupError(name, OWNERS_FILE, 'is not valid JSON');
   }
 }
 
@@ -201,7 +202,7 @@ export async function listBackups(place: BackupLocation): Promise<ListedBackup[]
  * The name of the latest backup to use for `scope`. For the scope `all`, the caller still has to
  * choose a backup for each namespace with `chooseForNamespaces`.
  */
-export async function lastName(
+export async function latestBackupName(
   place: BackupLocation,
   scope: string | undefined,
   options: ReadOptions,

@@ -8,7 +8,7 @@ import type { UserIds } from '../../../core/volume-copy/plan/member.ts';
 import type { WithWritablePath } from '../../../core/volume-copy/volume-archive.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import type { LossReason } from '../../../core/volume-guard/plan/reason.ts';
-import type { Visit } from '../files/visit-archive.ts';
+import type { ArchiveVisitOptions } from '../files/visit-archive.ts';
 import type { BackupInfo, OmittedItem, VolumeFiles } from './backup-format.ts';
 import type { VolumeMeasure } from './volume-record.ts';
 
@@ -82,7 +82,7 @@ export interface VolumeReader {
   ownerOf(volume: VolumeFiles, fsGroup: number | undefined): Promise<UserIds | undefined>;
   /** Reads all of the volume on this machine. */
   check(volume: VolumeFiles, work: OperationContext): Promise<void>;
-  visit(volume: VolumeFiles, visit: Visit, work: OperationContext): Promise<void>;
+  visit(volume: VolumeFiles, visit: ArchiveVisitOptions, work: OperationContext): Promise<void>;
   /** Throws if this helper pod could not write the volumes. They need not be mounted. */
   open(helper: OpenedHelper, work: OperationContext): Promise<VolumeTarget>;
 }
@@ -94,7 +94,7 @@ interface OpenedHelper {
   readonly volumes: readonly VolumeFiles[];
 }
 
-export interface Destination {
+export interface RestoreDestination {
   readonly volume: VolumeFiles;
   readonly path: string;
   /** For messages. */
@@ -105,9 +105,12 @@ export interface VolumeTarget {
   /** Reads all of the volume, and writes nothing. */
   check(volume: VolumeFiles): Promise<void>;
   /** Fills an empty volume. `checkUnused` runs before a broken attempt is repeated. */
-  fill(destination: WithWritablePath<Destination>, checkUnused: () => Promise<void>): Promise<void>;
+  fill(
+    destination: WithWritablePath<RestoreDestination>,
+    checkUnused: () => Promise<void>,
+  ): Promise<void>;
   /** Checks that the data can be read, fits and may be written. The volume may be in use. */
-  planReplacement(destination: Destination): Promise<PlannedReplacement>;
+  planReplacement(destination: RestoreDestination): Promise<PlannedReplacement>;
 }
 
 export interface PlannedReplacement {

@@ -1,7 +1,13 @@
 // The index of a volume tells the next backup which parts it can reuse. It is not encrypted, since
 // a nightly job has only the public key, so all digests in it are keyed with the UID of the PVC.
 import { createHmac } from 'node:crypto';
-import { ENCRYPTED, indexFile, partFile, type Sums, type VolumeName } from './backup-format.ts';
+import {
+  ENCRYPTED_SUFFIX,
+  indexFile,
+  partFile,
+  type FileChecksums,
+  type VolumeName,
+} from './backup-format.ts';
 import { readIntact, type BackupLocation, type StoredFile } from '../storage/backup-place.ts';
 
 /** The last backup of the same scope. */
@@ -12,7 +18,7 @@ export interface PreviousBackup {
    * When the backup began, shortly before its snapshots, by the clock of the command that wrote it.
    */
   readonly createdMs: number;
-  readonly sums: Sums;
+  readonly sums: FileChecksums;
   /** The earlier backup's files by digest. */
   readonly files: ReadonlyMap<string, string>;
 }
@@ -67,7 +73,7 @@ export async function readIndex(
   const { backup, sums } = earlier;
   let count = 0;
   const located = (part: IndexedPart) => {
-    const file = partFile(volume, count++) + (isEncrypted ? ENCRYPTED : '');
+    const file = partFile(volume, count++) + (isEncrypted ? ENCRYPTED_SUFFIX : '');
     return { id: part.id, bytes: Number(part.bytes), backup, file, digest: sums.get(file) ?? '' };
   };
   const segments = await storedSegments(earlier, indexFile(volume));

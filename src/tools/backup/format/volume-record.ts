@@ -44,7 +44,7 @@ export interface VolumeRecord {
   readonly measure?: VolumeMeasure;
 }
 
-export interface Loss {
+export interface VolumeDataLoss {
   readonly claim: string;
   /** `unknown`: the earlier backup records no volumes, and may be of other data. */
   readonly cause: 'replaced' | 'shrunk' | 'reinitialized' | 'gone' | 'unknown';
@@ -62,7 +62,7 @@ export interface HistoryBreak {
   readonly after: string;
   readonly group: string;
   readonly scopes: readonly string[];
-  readonly losses: readonly Loss[];
+  readonly losses: readonly VolumeDataLoss[];
   /**
    * `total`: no member has the earlier data. `settled`: the earlier data has since been restored or
    * has reappeared.

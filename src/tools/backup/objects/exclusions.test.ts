@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { EXCLUDE } from '../plan/excluded-claims.ts';
+import { EXCLUDE_ANNOTATION } from '../plan/excluded-claims.ts';
 import { excludedPaths } from './exclusions.ts';
 
 const pathsOf = (value: string) =>
   excludedPaths({
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
-    metadata: { annotations: { [EXCLUDE]: value } },
+    metadata: { annotations: { [EXCLUDE_ANNOTATION]: value } },
   });
 
 test('paths are separated by commas or lines', () => {

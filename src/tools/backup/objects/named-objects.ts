@@ -9,7 +9,7 @@ import { scopeName } from '../format/backup-format.ts';
 import { templateOf } from './claim-users.ts';
 import { isHelmRecordOf, isRenderedBy } from './helm-release.ts';
 import { groupKindOf, isClaim } from './stored-objects.ts';
-import { isOperated, namedObjects, operatedObjects } from './operated-objects.ts';
+import { isOperated, objectWithDependents, operatedObjects } from './operated-objects.ts';
 import { CLAIM_SUBJECT, setKeyOf, type SetName } from './set-name.ts';
 import { isSet, setObjects, workloadObjects } from './set-objects.ts';
 
@@ -38,7 +38,7 @@ export function subjectObjects(
       return near.filter((object) => own.has(object));
     }
     default:
-      return namedObjects(objects, subject);
+      return objectWithDependents(objects, subject);
   }
 }
 

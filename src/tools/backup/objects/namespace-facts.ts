@@ -23,7 +23,7 @@ import type { ResourceDefinition } from '../../../core/api/resource-definition.t
 import { deployments, namespaces, statefulSets } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { listAll } from '../../../core/client/list-all.ts';
-import { damaged, NAMESPACE_FILE } from '../format/backup-format.ts';
+import { damagedBackupError, NAMESPACE_FILE } from '../format/backup-format.ts';
 import { isBackedUp } from './stored-objects.ts';
 
 export interface NamespaceFacts {
@@ -77,7 +77,11 @@ async function labelsOfNamespace(client: Client, name: string) {
  * Returns the objects and labels that the namespace had at backup time but lacks now, as far as
  * this user can see.
  */
-export async function missingFrom(client: Client, namespace: string, facts: NamespaceFacts) {
+export async function missingFromNamespace(
+  client: Client,
+  namespace: string,
+  facts: NamespaceFacts,
+) {
   const objects = facts.others.length > 0 ? await notedObjects(client, namespace) : [];
   const present = new Set(objects.map(wordFor));
   const labels = await labelsOfNamespace(client, namespace);
@@ -93,7 +97,7 @@ export function parseNamespaceFacts(text: string, backup: string): NamespaceFact
     const { labels, others } = JSON.parse(text) as NamespaceFacts;
     return { labels: labels && storedLabels(labels), others: others.map(String) };
   } catch {
-    throw damaged(backup, NAMESPACE_FILE, 'is not valid');
+    throw damagedBackupError(backup, NAMESPACE_FILE, 'is not valid');
   }
 }
 

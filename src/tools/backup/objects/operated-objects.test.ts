@@ -5,7 +5,7 @@ import { controllerReference, type KubernetesObject } from '../../../core/api/me
 import { claimGroups } from '../create/claim-groups.ts';
 import {
   isRestoredWithOwner,
-  namedObjects,
+  objectWithDependents,
   ownerOfSets,
   renameOperated,
 } from './operated-objects.ts';
@@ -43,7 +43,7 @@ const all = [
   set('b'),
   ...claims,
 ];
-const kept = namedObjects(all, { kind: 'Db', custom, namespace: 'default', name: 'shop' });
+const kept = objectWithDependents(all, { kind: 'Db', custom, namespace: 'default', name: 'shop' });
 const namesOf = (objects: KubernetesObject[]) => objects.map(({ metadata }) => metadata.name);
 
 test('the backup of a custom resource includes the objects that it controls, and those of its sets', () => {
@@ -78,6 +78,11 @@ test('Secrets that the operator reads without owning them belong to its object',
   ];
   const foreign = object('Secret', 'shop-2-user-app', {}, { labels: { db: 'shop-2' } });
   const objects = [{ ...owner, spec }, set('a'), ...own, foreign];
-  const found = namedObjects(objects, { kind: 'Db', custom, namespace: 'default', name: 'shop' });
+  const found = objectWithDependents(objects, {
+    kind: 'Db',
+    custom,
+    namespace: 'default',
+    name: 'shop',
+  });
   expect(found).toEqual(objects.slice(0, -1));
 });

@@ -19,7 +19,7 @@ import { isSet, memberClaimParts, setObjects } from './set-objects.ts';
  * Returns the named object and all objects that belong to it, or an empty list if it is missing. An
  * operator's object comes first in the list; a set need not.
  */
-export function namedObjects(
+export function objectWithDependents(
   objects: readonly KubernetesObject[],
   named: SetName,
 ): KubernetesObject[] {

@@ -110,7 +110,7 @@ function changesTemplate(set: AnySet, pod: Pod, stored: ControllerRevision | und
 }
 
 /** The set as it is to be restored, and as it was before its rollout if one is in progress. */
-export function versionsOf(
+export function setVersionsToRestore(
   set: AnySet,
   objects: readonly KubernetesObject[],
 ): { readonly wanted: AnySet; readonly earlier?: AnySet } {

@@ -51,12 +51,12 @@ const OTHER_SUBJECTS: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** A set, `deploy/web`, `release/shop` or `namespace/shop`. */
-export async function readSubject(word: string, cluster: OpenCluster): Promise<SetName> {
-  return otherSubject(word, cluster.namespace) ?? (await readSetName(word, cluster));
+export async function readBackupSubject(word: string, cluster: OpenCluster): Promise<SetName> {
+  return parseNonSetSubject(word, cluster.namespace) ?? (await readSetName(word, cluster));
 }
 
 /** Undefined for a set or an operator's object. */
-export function otherSubject(word: string, namespace: string): SetName | undefined {
+export function parseNonSetSubject(word: string, namespace: string): SetName | undefined {
   const [, type = '', name = ''] = /^([a-z]+)(?:\.apps)?\/([a-z0-9][a-z0-9.-]*)$/.exec(word) ?? [];
   const [kind] = Object.entries(OTHER_SUBJECTS).find(([, words]) => words.includes(type)) ?? [];
   if (kind === undefined) return undefined;

@@ -1,17 +1,17 @@
 // The record that a restore in place leaves on the pods that keep the application down, so that
-// other commands can explain how to continue it. Earlier versions record only `FILLED_FROM`.
+// other commands can explain how to continue it. Earlier versions record only `FILLED_FROM_ANNOTATION`.
 import type { Pod } from '../../../core/api/generated/types.ts';
 
 /**
  * The annotation that names the backup being restored. The volumes are incomplete until that backup
  * has been written to them.
  */
-export const FILLED_FROM = 'ordinal.dev/filled-from';
+export const FILLED_FROM_ANNOTATION = 'ordinal.dev/filled-from';
 /**
  * The annotation that marks volumes which may contain a directory of unpacked backup files beside
  * their data.
  */
-export const UNPACKING = 'ordinal.dev/unpacking';
+export const UNPACKING_ANNOTATION = 'ordinal.dev/unpacking';
 export const RESTORE_RECORD = 'ordinal.dev/restore-record';
 /**
  * The PVC annotation that says where the data replaced by the last restore is stored. It is empty
@@ -36,7 +36,7 @@ export const restoreArguments = ({ source, set, flags }: RestoreRecord, namespac
   ...flags,
 ];
 
-export const isSource = (text: unknown): text is string =>
+export const isValidBackupSource = (text: unknown): text is string =>
   typeof text === 'string' && /^[^-\p{Cc}]\P{Cc}*$/u.test(text);
 
 const FLAG = /^--(in-place|suspend|ordinal=\d+|identity=\P{Cc}+)$/u;
@@ -52,7 +52,7 @@ export function recordOf({ metadata }: Pod): RestoreRecord | undefined {
     ) as RestoreRecord;
     const [, type = '', name] = set.match(/^(?:([a-z][a-z0-9.-]*)\/)?([a-z0-9][a-z0-9.-]*)$/) ?? [];
     const isElsewhere = /^(ns|namespaces?)(\.|$)/.test(type) && name !== metadata.namespace;
-    if (!isSource(source) || !name || isElsewhere) return undefined;
+    if (!isValidBackupSource(source) || !name || isElsewhere) return undefined;
     return { source, set, flags: flags.filter((flag) => flag.match(FLAG)) };
   } catch {
     return undefined;

@@ -22,13 +22,13 @@ import {
   RESTORED_BY_ANNOTATION,
 } from '../restore/plan/blocker-pod.ts';
 import {
-  FILLED_FROM,
-  isSource,
+  FILLED_FROM_ANNOTATION,
+  isValidBackupSource,
   recordOf,
   REPLACED_DATA,
   restoreArguments,
   type RestoreRecord,
-  UNPACKING,
+  UNPACKING_ANNOTATION,
   RESTORE_RECORD,
 } from './restore-record.ts';
 import { type Owner, resumeArguments } from '../../owners/plan/suspension.ts';
@@ -89,20 +89,22 @@ export const backupBeingWritten = (
   claims: readonly PersistentVolumeClaim[],
 ) =>
   [
-    ...pods.map((pod) => annotationOf(pod, FILLED_FROM)),
+    ...pods.map((pod) => annotationOf(pod, FILLED_FROM_ANNOTATION)),
     ...claims.map((claim) => annotationOf(claim, INCOMPLETE_RESTORE_ANNOTATION)),
   ].find(Boolean);
 
 /** True if the volumes may have a directory with unpacked files beside their data. */
 export function mayHaveUnpackedFiles({ metadata: { annotations = {} } }: Pod): boolean {
   return (
-    UNPACKING in annotations ||
+    UNPACKING_ANNOTATION in annotations ||
     (RESTORED_BY_ANNOTATION in annotations && !(RESTORE_RECORD in annotations))
   );
 }
 
 const backupOf = (pod: Pod) =>
-  annotationOf(pod, RESTORING_ANNOTATION) ?? annotationOf(pod, FILLED_FROM) ?? 'an unknown backup';
+  annotationOf(pod, RESTORING_ANNOTATION) ??
+  annotationOf(pod, FILLED_FROM_ANNOTATION) ??
+  'an unknown backup';
 
 function restoreOf(pods: readonly Pod[], all: Objects): UnfinishedRestore {
   const first = pods[0]!;
@@ -231,4 +233,4 @@ function wayBack({
 }
 
 export const replacedDataOf = (claims: readonly PersistentVolumeClaim[]) =>
-  claims.map((claim) => annotationOf(claim, REPLACED_DATA)).find(isSource);
+  claims.map((claim) => annotationOf(claim, REPLACED_DATA)).find(isValidBackupSource);

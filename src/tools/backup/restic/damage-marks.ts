@@ -4,7 +4,12 @@
 // versions ignore it.
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { timeoutOf } from '../../../core/volume-copy/operation-context.ts';
-import { lastErrorsOf, withLockRetries, succeeded, type Snapshot } from './outcome.ts';
+import {
+  lastErrorsOf,
+  withLockRetries,
+  stdoutOrThrow,
+  type ListedResticSnapshot,
+} from './outcome.ts';
 import { dumpSnapshotArguments, type LocalRestic, type Repositories } from './repositories.ts';
 
 /** `namespace` is undefined for the main repository. */
@@ -15,7 +20,7 @@ export const repairAdvice = (repository: string) =>
 
 export class DamageMarks {
   /** The snapshots of the main repository, as they were last listed. */
-  snapshots: readonly Snapshot[] = [];
+  snapshots: readonly ListedResticSnapshot[] = [];
   readonly #repositories: Repositories;
 
   constructor(repositories: Repositories) {
@@ -29,7 +34,7 @@ export class DamageMarks {
   async add(namespace: string | undefined): Promise<void> {
     if (this.has(namespace)) return;
     const tags = [this.#repositories.tag, tagOf(namespace)].map((tag) => `--tag=${tag}`);
-    succeeded(
+    stdoutOrThrow(
       await this.#run(['backup', '--stdin', '--stdin-filename=damaged', '--host=ordinal', ...tags]),
       'record that it is damaged',
     );
@@ -37,7 +42,10 @@ export class DamageMarks {
 
   async remove(namespace: string | undefined): Promise<void> {
     if (!this.has(namespace)) return;
-    succeeded(await this.#run(['forget', ...this.#idsOf(namespace)]), 'record that it is repaired');
+    stdoutOrThrow(
+      await this.#run(['forget', ...this.#idsOf(namespace)]),
+      'record that it is repaired',
+    );
   }
 
   #idsOf(namespace: string | undefined): string[] {

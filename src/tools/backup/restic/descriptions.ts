@@ -7,16 +7,22 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import { timeoutOf } from '../../../core/volume-copy/operation-context.ts';
 import {
   AMENDED_FILES,
-  damaged,
+  damagedBackupError,
   INFO_FILE,
   SUMS_FILE,
   ignoreDamaged,
 } from '../format/backup-format.ts';
 import { verifySnapshotReadable, DamageMarks } from './damage-marks.ts';
 import { backupOf, tagsOf } from './leftovers.ts';
-import { withLockRetries, parseSnapshots, succeeded, summaryOf, type Snapshot } from './outcome.ts';
+import {
+  withLockRetries,
+  parseSnapshots,
+  stdoutOrThrow,
+  summaryOf,
+  type ListedResticSnapshot,
+} from './outcome.ts';
 import { isDamaged, type Repositories } from './repositories.ts';
-import { piecesOf, type Content } from '../format/content.ts';
+import { piecesOf, type FileContent } from '../format/content.ts';
 
 const ARCHIVE = 'backup.tar';
 /**
@@ -27,7 +33,7 @@ const INDEX = 'index.json';
 const SMALL_FILES = [SUMS_FILE, INFO_FILE, ...AMENDED_FILES];
 
 type Files = ReadonlyMap<string, Buffer>;
-type Entries = ReadonlyMap<string, Content>;
+type Entries = ReadonlyMap<string, FileContent>;
 
 /** The size of each file in a snapshot, and the text of a small one. */
 type Contents = Readonly<Record<string, { readonly bytes: number; readonly text?: string }>>;
@@ -74,7 +80,7 @@ export class DescriptionSnapshots {
   async read(backup: string, file: string): Promise<Buffer | undefined> {
     for (const { id, contents, ...one } of (await this.list()).toReversed()) {
       if (one.backup !== backup) continue;
-      if (contents === 'damaged') throw damaged(backup, `the restic snapshot ${id}`);
+      if (contents === 'damaged') throw damagedBackupError(backup, `the restic snapshot ${id}`);
       const { text, bytes } = contents[file] ?? {};
       if (text !== undefined) return Buffer.from(text);
       if (bytes !== undefined) return (await this.#filesOf(id, backup)).get(`${backup}/${file}`);
@@ -95,7 +101,7 @@ export class DescriptionSnapshots {
       waitMs: timeoutOf(work),
     });
     const words = ['backup', '--stdin', `--stdin-filename=${ARCHIVE}`, ...tagsOf(tag, backup)];
-    const summary = summaryOf(succeeded(await restic(words), `store the backup ${backup}`));
+    const summary = summaryOf(stdoutOrThrow(await restic(words), `store the backup ${backup}`));
     const id = String(summary?.['snapshot_id']);
     if (this.damage.has()) {
       await verifySnapshotReadable(main, base, id).catch(async (error: unknown) => {
@@ -112,7 +118,7 @@ export class DescriptionSnapshots {
     if (ids.length === 0) return;
     const { main, work } = this.#repositories;
     const restic = withLockRetries(main, { ...work, waitMs: timeoutOf(work) });
-    succeeded(await restic(['forget', ...ids]), `forget the backup ${backup}`);
+    stdoutOrThrow(await restic(['forget', ...ids]), `forget the backup ${backup}`);
     this.#listing = undefined;
     // restic exits with 0 even if the storage has refused to delete the snapshots.
     if ((await this.list()).some(({ id }) => ids.includes(id)))
@@ -136,9 +142,12 @@ export class DescriptionSnapshots {
     return stored;
   }
 
-  async #noteSkipped(loaded: readonly Snapshot[]): Promise<void> {
+  async #noteSkipped(loaded: readonly ListedResticSnapshot[]): Promise<void> {
     const { main, base, work } = this.#repositories;
-    const listing = succeeded(await main(['list', 'snapshots', '--no-lock']), 'list its snapshots');
+    const listing = stdoutOrThrow(
+      await main(['list', 'snapshots', '--no-lock']),
+      'list its snapshots',
+    );
     const ids = listing.toString().match(/[0-9a-f]{64}/g) ?? [];
     const skipped = ids.find((id) => !loaded.some((one) => one.id === id));
     this.isWhole = skipped === undefined;
@@ -164,8 +173,8 @@ export class DescriptionSnapshots {
       const { main } = this.#repositories;
       const outcome = await main(['dump', '--no-lock', id, `/${ARCHIVE}`]);
       if (outcome.exitCode !== 0 && (await isDamaged(main, id)))
-        throw damaged(backup, `the restic snapshot ${id}`);
-      return unpack(succeeded(outcome, `read the backup ${backup}`));
+        throw damagedBackupError(backup, `the restic snapshot ${id}`);
+      return unpack(stdoutOrThrow(outcome, `read the backup ${backup}`));
     };
     if (this.#last?.id !== id) this.#last = { id, files: download() };
     return this.#last.files;

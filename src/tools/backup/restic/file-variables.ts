@@ -17,7 +17,7 @@ export const FILE_VARIABLES = [
 const isContent = (value = '') => /-----BEGIN |^\s*\{/.test(value);
 
 /** The variables with contents in place of paths. */
-export async function withContents(variables: Variables): Promise<Variables> {
+export async function withInlinedFileContents(variables: Variables): Promise<Variables> {
   const result = { ...variables };
   for (const name of FILE_VARIABLES) {
     const value = variables[name];
@@ -32,7 +32,7 @@ export async function withContents(variables: Variables): Promise<Variables> {
  * Writes inline contents to temporary files that only this user can read, and calls `use` with
  * variables that name those files.
  */
-export async function withFiles<T>(
+export async function withTemporaryCredentialFiles<T>(
   environment: Environment,
   use: (withPaths: Environment) => Promise<T>,
 ): Promise<T> {

@@ -14,9 +14,9 @@ import { NAMESPACE_ACCESS_NAME, RESTIC_IMAGE, RESTIC_LABELS } from '../plan/rest
 import { scriptWaitingForFile } from './gate.ts';
 import { FILE_VARIABLES, type Variables } from './file-variables.ts';
 import { expiryError, HelperKeys } from './helper-keys.ts';
-import { helperVariables, proxyVariables, type Access } from './helper-variables.ts';
-import { checkVersion, lastErrorsOf, EXIT, lineReader, messageOf } from './outcome.ts';
-import { withLockRetries, succeeded } from './outcome.ts';
+import { helperVariables, proxyVariables, type HelperAccessRequest } from './helper-variables.ts';
+import { checkVersion, lastErrorsOf, RESTIC_EXIT_CODES, lineReader, messageOf } from './outcome.ts';
+import { withLockRetries, stdoutOrThrow } from './outcome.ts';
 import type { Repositories } from './repositories.ts';
 import { isOrdinalCluster } from '../../../core/client/is-ordinal-cluster.ts';
 
@@ -147,7 +147,11 @@ function resticWith(shell: Shell, variables: Variables, work: OperationContext):
  */
 export async function connectHelper(
   repositories: Repositories,
-  { shell, writes, ...access }: Access & { readonly shell: Shell; readonly writes: boolean },
+  {
+    shell,
+    writes,
+    ...access
+  }: HelperAccessRequest & { readonly shell: Shell; readonly writes: boolean },
   work: OperationContext,
 ): Promise<HelperKeys> {
   // The pods of the embedded cluster run this machine's programs, but have a PATH of their own.
@@ -171,12 +175,17 @@ export async function connectHelper(
   const listing = ['key', 'list', ...(writes ? [] : ['--no-lock'])];
   const probe = () => restic(listing, { seconds: PROBE_SECONDS });
   const isAnswer = ({ exitCode }: ExecOutcome) =>
-    [0, EXIT.noRepository, EXIT.locked, EXIT.wrongPassword].includes(exitCode);
+    [
+      0,
+      RESTIC_EXIT_CODES.noRepository,
+      RESTIC_EXIT_CODES.locked,
+      RESTIC_EXIT_CODES.wrongPassword,
+    ].includes(exitCode);
   let outcome = await probe();
   if (!isAnswer(outcome)) {
     // Checks the storage from this machine. If it is down for everybody, this call waits until it
     // returns.
-    succeeded(
+    stdoutOrThrow(
       await repositories.main(['cat', 'config', '--no-lock']),
       `reach ${repositories.base}`,
     );
@@ -189,14 +198,14 @@ export async function connectHelper(
     const proxied = await probe();
     if (isAnswer(proxied)) outcome = proxied;
   }
-  const isNew = outcome.exitCode === EXIT.noRepository;
-  if (isNew ? writes : outcome.exitCode === EXIT.wrongPassword) {
+  const isNew = outcome.exitCode === RESTIC_EXIT_CODES.noRepository;
+  if (isNew ? writes : outcome.exitCode === RESTIC_EXIT_CODES.wrongPassword) {
     await repositories.admit(access.owner, { isNew }).catch(withDepthAdvice(repositories.base));
     outcome = await probe();
   }
-  if (outcome.exitCode === EXIT.locked) {
+  if (outcome.exitCode === RESTIC_EXIT_CODES.locked) {
     outcome = await withLockRetries(restic, { ...work, waitMs: timeoutOf(work) })(listing);
-    succeeded(outcome, 'lock its repository');
+    stdoutOrThrow(outcome, 'lock its repository');
   }
   if (outcome.exitCode === 0) {
     repositories.noteKeys(access.owner, outcome.stdout);

@@ -5,7 +5,7 @@ import type { Client } from '../../../core/client/client.ts';
 import { operationContextOf } from '../../../core/volume-copy/operation-context.ts';
 import { startS3Server } from '../testing/s3-server.ts';
 import { startStsServer } from '../testing/sts-server.ts';
-import { withContents, withFiles } from './file-variables.ts';
+import { withInlinedFileContents, withTemporaryCredentialFiles } from './file-variables.ts';
 import { helperVariables } from './helper-variables.ts';
 
 /** `existing` is the kind of the object `ordinal-restic` that the namespace has. */
@@ -68,11 +68,14 @@ test('--share-credentials cannot share a workload identity, so the advice is to 
 
 test('inline CA contents become a temporary file, and a list of CA files is joined into one inline value', async () => {
   const pem = '-----BEGIN CERTIFICATE-----';
-  const path = await withFiles({ RESTIC_CACERT: pem }, async ({ RESTIC_CACERT: file = '' }) => {
-    expect(await withContents({ RESTIC_CACERT: `${file},${file}` })).toEqual({
-      RESTIC_CACERT: `${pem}\n${pem}`,
-    });
-    return file;
-  });
+  const path = await withTemporaryCredentialFiles(
+    { RESTIC_CACERT: pem },
+    async ({ RESTIC_CACERT: file = '' }) => {
+      expect(await withInlinedFileContents({ RESTIC_CACERT: `${file},${file}` })).toEqual({
+        RESTIC_CACERT: `${pem}\n${pem}`,
+      });
+      return file;
+    },
+  );
   expect(existsSync(path)).toBe(false);
 });

@@ -6,11 +6,11 @@ import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { Environment } from '../../../core/client/connection/proxy.ts';
 import { NAMESPACE_ACCESS_NAME, RESTIC } from '../plan/restic-names.ts';
-import { s3Settings, type Keys } from '../storage/s3/s3-settings.ts';
+import { s3Settings, type S3AccessKeys } from '../storage/s3/s3-settings.ts';
 import { requestTemporaryKeys } from './limited-keys.ts';
 import { bucketOf, parseLocation, volumeRepository } from './location.ts';
 import type { Repositories } from './repositories.ts';
-import { withContents, type Variables } from './file-variables.ts';
+import { withInlinedFileContents, type Variables } from './file-variables.ts';
 
 const SETTINGS =
   /^(AWS_(DEFAULT_)?REGION|AZURE_(ACCOUNT_NAME|ENDPOINT_SUFFIX)|GOOGLE_PROJECT_ID|RESTIC_(CACERT|COMPRESSION|PACK_SIZE|READ_CONCURRENCY))$/;
@@ -29,7 +29,7 @@ const CREDENTIALS: Readonly<Record<string, RegExp>> = {
 const COMPANIONS = /^RESTIC_(TLS_CLIENT_CERT|AWS_ASSUME_ROLE_[A-Z_]+)$/;
 const PROXIES = /^(HTTPS?|NO)_PROXY$/i;
 
-export interface Access {
+export interface HelperAccessRequest {
   readonly client: Client;
   /** The namespace of the helper pod. */
   readonly namespace: string;
@@ -51,13 +51,13 @@ type Location = Pick<Repositories, 'base' | 'environment' | 'work' | 'keyOf'>;
  */
 export async function helperVariables(
   location: Location,
-  access: Access,
+  access: HelperAccessRequest,
 ): Promise<HelperVariables> {
   const { base, environment } = location;
   const inPods = environment['ORDINAL_RESTIC_IN_PODS'];
   const { variables: credentials, advice } = await credentialsFor(location, access);
   const variables = {
-    ...(await withContents(picked(environment, SETTINGS))),
+    ...(await withInlinedFileContents(picked(environment, SETTINGS))),
     // If this command runs in a pod, it shares the network with its helper pods, so they get its
     // proxy settings.
     ...(environment['KUBERNETES_SERVICE_HOST'] && proxyVariables(location)),
@@ -80,7 +80,7 @@ export function proxyVariables({ environment, work }: Location): Variables | und
 
 async function credentialsFor(
   { base, environment, work }: Location,
-  { client, namespace, owner }: Access,
+  { client, namespace, owner }: HelperAccessRequest,
 ): Promise<HelperVariables> {
   const credentials = CREDENTIALS[base.split(':')[0]!]!;
   const unlessHidden = ignoring(isNotFoundOrForbidden);
@@ -111,7 +111,7 @@ async function credentialsFor(
   const keys = s3 && { ...(await s3.credentials()), region: s3.region };
   const own = { ...picked(environment, credentials), ...(keys && variablesOf(keys)) };
   const companions = work.shareCredentials
-    ? await withContents(picked(environment, COMPANIONS))
+    ? await withInlinedFileContents(picked(environment, COMPANIONS))
     : {};
   // There are no keys to pass on, so this machine uses a cloud identity. The nodes may have such an
   // identity too.
@@ -122,11 +122,13 @@ async function credentialsFor(
       : { variables: { ...own, ...companions }, advice: ofNode };
   }
   if (work.shareCredentials) {
-    const variables = { ...(await withContents(own)), ...companions };
+    const variables = { ...(await withInlinedFileContents(own)), ...companions };
     return { variables, advice: 'check that your credentials reach that repository' };
   }
   if (!prefix || !keys) throw notShared(namespace, 'they cannot be limited to its repository');
-  const tls = await withContents(picked(environment, /^RESTIC_(CACERT|TLS_CLIENT_CERT)$/));
+  const tls = await withInlinedFileContents(
+    picked(environment, /^RESTIC_(CACERT|TLS_CLIENT_CERT)$/),
+  );
   const limited = await requestTemporaryKeys(prefix, {
     keys,
     environment: { ...environment, ...tls },
@@ -143,7 +145,7 @@ function notShared(namespace: string, reason: string): OrdinalError {
   return new OrdinalError('ORD_RESTIC', message, { action });
 }
 
-const variablesOf = (keys: Keys): Variables => ({
+const variablesOf = (keys: S3AccessKeys): Variables => ({
   AWS_ACCESS_KEY_ID: keys.accessKeyId,
   AWS_SECRET_ACCESS_KEY: keys.secretAccessKey,
   ...(keys.sessionToken && { AWS_SESSION_TOKEN: keys.sessionToken }),

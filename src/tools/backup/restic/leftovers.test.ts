@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { rewrittenSnapshotHost, leftovers } from './leftovers.ts';
+import { rewrittenSnapshotHost, leftoverSnapshotIds } from './leftovers.ts';
 
 const [OLD, DAMAGED, DONE, RUNNING] = ['01', '02', '20', '21'].map(
   (day) => `202612${day}T000000.000Z-shop.web`,
@@ -29,6 +29,6 @@ test('only restic snapshots that Ordinal created, and that no backup can need, a
   ]);
   const nowMs = Date.parse('2026-12-22');
   const accounts = { tag: 'ordinal=1', needed, isWhole: true, nowMs };
-  expect(leftovers(all, accounts)).toEqual(['of a killed run', 'first pass']);
-  expect(leftovers(all, { ...accounts, isWhole: false })).toEqual(['first pass']);
+  expect(leftoverSnapshotIds(all, accounts)).toEqual(['of a killed run', 'first pass']);
+  expect(leftoverSnapshotIds(all, { ...accounts, isWhole: false })).toEqual(['first pass']);
 });

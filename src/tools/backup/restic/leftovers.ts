@@ -1,6 +1,6 @@
 // How snapshots are tagged, and which of those in a namespace's repository may be forgotten. Pure.
 import { isBackupName, timeOfName } from '../format/backup-format.ts';
-import type { Snapshot } from './outcome.ts';
+import type { ListedResticSnapshot } from './outcome.ts';
 
 /**
  * How long the snapshots of a backup without a description are kept. A concurrent backup has no
@@ -21,12 +21,12 @@ export const tagsOf = (location: string, backup: string) => [
  */
 export const rewrittenSnapshotHost = (backup: string, unique: string) => `${backup}_${unique}`;
 
-export function backupOf({ hostname = '', tags }: Snapshot): string | undefined {
+export function backupOf({ hostname = '', tags }: ListedResticSnapshot): string | undefined {
   const tagged = tags?.find((tag) => tag.startsWith(BACKUP))?.slice(BACKUP.length);
   return [hostname.split('_')[0], tagged].find((name) => name && isBackupName(name));
 }
 
-export interface SnapshotNeeds {
+export interface LeftoverCriteria {
   /** The tag of the location. Any other snapshot is somebody else's. */
   readonly tag: string;
   /**
@@ -39,9 +39,12 @@ export interface SnapshotNeeds {
   readonly nowMs: number;
 }
 
-export function leftovers(all: readonly Snapshot[], accounts: SnapshotNeeds): string[] {
+export function leftoverSnapshotIds(
+  all: readonly ListedResticSnapshot[],
+  accounts: LeftoverCriteria,
+): string[] {
   const { tag, needed, isWhole, nowMs } = accounts;
-  const isLeftOver = (snapshot: Snapshot) => {
+  const isLeftOver = (snapshot: ListedResticSnapshot) => {
     const backup = backupOf(snapshot);
     if (backup === undefined || !snapshot.tags?.includes(tag)) return false;
     if (!needed.has(backup)) return isWhole && nowMs - timeOfName(backup) > UNFINISHED_MS_MAX;

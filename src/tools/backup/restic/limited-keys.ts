@@ -1,24 +1,24 @@
 // Asks the security token service for temporary S3 keys that reach only one repository.
 import { rootCertificates } from 'node:tls';
 import { systemClock } from '../../../core/base/clock.ts';
-import { createDispatcher, valuesOf } from '../storage/s3/s3-client.ts';
+import { createDispatcher, xmlValuesOf } from '../storage/s3/s3-client.ts';
 import { readUpTo } from '../storage/bounded-read.ts';
 import { encodeS3, signS3, type S3Credentials } from '../storage/s3/s3-signature.ts';
 import type { Environment } from '../../../core/client/connection/proxy.ts';
-import type { Keys } from '../storage/s3/s3-settings.ts';
+import type { S3AccessKeys } from '../storage/s3/s3-settings.ts';
 
 /** The lifetime of the keys, which is the longest that all supported services grant. */
 const VALID_SECONDS = 12 * 3600;
 const REQUEST_MS_MAX = 30_000;
 const RESPONSE_BYTES_MAX = 2 ** 20;
 
-export interface Prefix {
+export interface BucketPrefix {
   readonly endpoint: string;
   readonly bucket: string;
   readonly prefix: string;
 }
 
-function policyFor({ bucket, prefix }: Prefix, partition: string) {
+function policyFor({ bucket, prefix }: BucketPrefix, partition: string) {
   const arn = `arn:${partition}:s3:::${bucket}`;
   const allow = (Action: string[], Resource: string) => ({ Effect: 'Allow', Action, Resource });
   const Statement = [
@@ -41,9 +41,9 @@ function tlsOf({ RESTIC_CACERT: ca, RESTIC_TLS_CLIENT_CERT: own }: Environment) 
  * paths. Throws an Error with the service's reason.
  */
 export async function requestTemporaryKeys(
-  wanted: Prefix,
+  wanted: BucketPrefix,
   { keys, environment }: { keys: S3Credentials; environment: Environment },
-): Promise<Keys> {
+): Promise<S3AccessKeys> {
   const amazon = /\.(amazonaws\.com(\.cn)?)$/.exec(wanted.endpoint);
   const own = amazon ? `https://sts.${keys.region}.${amazon[1]}` : wanted.endpoint;
   const url = new URL(environment['AWS_ENDPOINT_URL_STS'] || own);
@@ -77,7 +77,7 @@ export async function requestTemporaryKeys(
       'SessionToken',
       'Expiration',
       'Message',
-    ].map((name) => valuesOf(xml, name)[0]);
+    ].map((name) => xmlValuesOf(xml, name)[0]);
     if (accessKeyId && secretAccessKey && sessionToken)
       return {
         accessKeyId,

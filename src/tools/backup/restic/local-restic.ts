@@ -5,7 +5,7 @@ import { pipeline } from 'node:stream/promises';
 import { systemErrorCode } from '../../../core/base/errors.ts';
 import type { Environment } from '../../../core/client/connection/proxy.ts';
 import type { ExecOutcome } from '../../../core/client/exec.ts';
-import { withFiles } from './file-variables.ts';
+import { withTemporaryCredentialFiles } from './file-variables.ts';
 
 export interface LocalCall {
   readonly environment: Environment;
@@ -27,7 +27,9 @@ const STDOUT_BYTES_MAX = 2 ** 30;
 const STDERR_BYTES_MAX = 16_384;
 
 export const runRestic = (words: readonly string[], call: LocalCall) =>
-  withFiles(call.environment, (environment) => run(words, { ...call, environment }));
+  withTemporaryCredentialFiles(call.environment, (environment) =>
+    run(words, { ...call, environment }),
+  );
 
 async function run(words: readonly string[], call: LocalCall): Promise<ExecOutcome> {
   const { environment, signal, stdin, onStdout, timeoutMs } = call;

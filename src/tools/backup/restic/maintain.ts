@@ -4,7 +4,7 @@ import { errorMessage } from '../../../core/base/errors.ts';
 import { timeoutOf } from '../../../core/volume-copy/operation-context.ts';
 import type { MaintenanceResult } from '../format/volume-data.ts';
 import { volumeRepository } from './location.ts';
-import { withLockRetries, succeeded, summaryOf } from './outcome.ts';
+import { withLockRetries, stdoutOrThrow, summaryOf } from './outcome.ts';
 import { forgetLeftovers, type ResticStore } from './restic-store.ts';
 
 /** Daily runs read all data in this many days. */
@@ -15,7 +15,7 @@ const DAY_MS = 24 * 3600 * 1000;
  * Checks and prunes the repositories. A failure in one repository does not stop the work on the
  * others.
  */
-export async function maintain(
+export async function checkAndPruneRepositories(
   store: ResticStore,
   only: string | undefined,
 ): Promise<MaintenanceResult[]> {
@@ -54,9 +54,9 @@ async function checkAndPrune(
     isDamaged = Number(summaryOf(checked.stdout)?.['num_errors']) > 0;
     if (isDamaged) await damage.add(namespace);
     // A repository with errors is not pruned, because its unused data may help to repair it.
-    succeeded(checked, 'confirm that it is intact');
+    stdoutOrThrow(checked, 'confirm that it is intact');
     await damage.remove(namespace);
-    succeeded(await restic(['prune']), 'prune it');
+    stdoutOrThrow(await restic(['prune']), 'prune it');
     return { repository, share };
   } catch (error) {
     work.signal.throwIfAborted();

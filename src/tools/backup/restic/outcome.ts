@@ -4,24 +4,29 @@ import { isJsonObject } from '../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { ExecOutcome } from '../../../core/client/exec.ts';
 
-export const EXIT = { incomplete: 3, noRepository: 10, locked: 11, wrongPassword: 12 } as const;
+export const RESTIC_EXIT_CODES = {
+  incomplete: 3,
+  noRepository: 10,
+  locked: 11,
+  wrongPassword: 12,
+} as const;
 /** The first version that reports errors and the result of `check` as JSON. */
 const MINOR_VERSION_MIN = 18;
 
 /** Runs restic with these arguments on one repository. */
 export type Restic = (words: readonly string[]) => Promise<ExecOutcome>;
 
-export interface Snapshot {
+export interface ListedResticSnapshot {
   readonly id: string;
   readonly time: string;
   readonly hostname?: string;
   readonly tags?: readonly string[] | null;
 }
 
-export type Message = Readonly<Record<string, unknown>>;
+export type ResticMessage = Readonly<Record<string, unknown>>;
 
 /** Undefined for a line of text. */
-export function messageOf(line: string): Message | undefined {
+export function messageOf(line: string): ResticMessage | undefined {
   try {
     const value: unknown = JSON.parse(line);
     return isJsonObject(value) ? value : undefined;
@@ -66,14 +71,14 @@ export function lastErrorsOf({ exitCode, stderr }: ExecOutcome): string {
 }
 
 const ACTIONS: Readonly<Record<number, string>> = {
-  [EXIT.noRepository]: 'check the location',
-  [EXIT.locked]:
+  [RESTIC_EXIT_CODES.noRepository]: 'check the location',
+  [RESTIC_EXIT_CODES.locked]:
     'wait for the other command; the lock of one that was killed is removed after 30 minutes',
-  [EXIT.wrongPassword]: 'set RESTIC_PASSWORD to the password of this location',
+  [RESTIC_EXIT_CODES.wrongPassword]: 'set RESTIC_PASSWORD to the password of this location',
 };
 
 /** Returns the standard output. Throws OrdinalError `ORD_RESTIC` if restic has failed. */
-export function succeeded(outcome: ExecOutcome, what: string): Buffer {
+export function stdoutOrThrow(outcome: ExecOutcome, what: string): Buffer {
   if (outcome.exitCode === 0) return outcome.stdout;
   const action = ACTIONS[outcome.exitCode];
   const message = `restic cannot ${what}: ${lastErrorsOf(outcome)}`;
@@ -94,8 +99,10 @@ export async function listSnapshots(restic: Restic, filter: readonly string[] = 
   return parseSnapshots(await restic(['snapshots', '--no-lock', ...filter]));
 }
 
-export function parseSnapshots(outcome: ExecOutcome): Snapshot[] {
-  const all = JSON.parse(succeeded(outcome, 'list its snapshots').toString()) as Snapshot[];
+export function parseSnapshots(outcome: ExecOutcome): ListedResticSnapshot[] {
+  const all = JSON.parse(
+    stdoutOrThrow(outcome, 'list its snapshots').toString(),
+  ) as ListedResticSnapshot[];
   return all.toSorted((one, other) => Date.parse(one.time) - Date.parse(other.time));
 }
 
@@ -109,7 +116,7 @@ export function withLockRetries(
 ): Restic {
   return async (words) => {
     const outcome = await restic(words);
-    if (outcome.exitCode !== EXIT.locked) return outcome;
+    if (outcome.exitCode !== RESTIC_EXIT_CODES.locked) return outcome;
     await restic(['unlock']);
     warn(`waiting up to ${humanDuration(waitMs)} for a lock on a restic repository`);
     return await restic([`--retry-lock=${Math.ceil(waitMs / 1000)}s`, ...words]);

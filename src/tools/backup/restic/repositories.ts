@@ -7,7 +7,13 @@ import type { ExecOutcome } from '../../../core/client/exec.ts';
 import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { runRestic, TIMED_OUT, type LocalCall } from './local-restic.ts';
 import { volumeRepository } from './location.ts';
-import { checkVersion, lastErrorsOf, EXIT, succeeded, summaryOf } from './outcome.ts';
+import {
+  checkVersion,
+  lastErrorsOf,
+  RESTIC_EXIT_CODES,
+  stdoutOrThrow,
+  summaryOf,
+} from './outcome.ts';
 
 export type LocalRestic = (
   words: readonly string[],
@@ -70,21 +76,21 @@ export class Repositories {
   async #readMasterKey(): Promise<boolean> {
     const timeoutMs = Math.min(timeoutOf(this.work), FIRST_CONTACT_MS_MAX);
     const outcome = await this.main(['cat', 'masterkey', '--no-lock'], { timeoutMs });
-    if (outcome.exitCode === EXIT.noRepository) return false;
+    if (outcome.exitCode === RESTIC_EXIT_CODES.noRepository) return false;
     if (outcome.exitCode === TIMED_OUT) {
       const message = `restic cannot reach ${this.base}: ${lastErrorsOf(outcome)}`;
       throw new OrdinalError('ORD_RESTIC', message, {
         action: 'check the location, and the credentials of the storage',
       });
     }
-    if (outcome.exitCode === EXIT.wrongPassword) {
+    if (outcome.exitCode === RESTIC_EXIT_CODES.wrongPassword) {
       const action = this.#hasNewline
         ? 'RESTIC_PASSWORD ends with a newline; remove that'
         : `set RESTIC_PASSWORD to the password of this location; if a Secret had it with a trailing newline, use RESTIC_PASSWORD=$'PASSWORD\\n'`;
       const message = `restic cannot open ${this.base}: ${lastErrorsOf(outcome)}`;
       throw new OrdinalError('ORD_RESTIC', message, { action });
     }
-    const key = JSON.parse(succeeded(outcome, `open ${this.base}`).toString()) as {
+    const key = JSON.parse(stdoutOrThrow(outcome, `open ${this.base}`).toString()) as {
       encrypt: string;
     };
     this.#masterKey = key.encrypt;
@@ -101,7 +107,7 @@ export class Repositories {
     // A failure of `init` is ignored if the repository exists afterwards, because a concurrent
     // command may have created it.
     const outcome = await this.main(['init']);
-    if (!(await this.#readMasterKey())) succeeded(outcome, `create ${this.base}`);
+    if (!(await this.#readMasterKey())) stdoutOrThrow(outcome, `create ${this.base}`);
   }
 
   /** The tag of the volume snapshots that belong to the backups in this main repository. */
@@ -143,7 +149,7 @@ export class Repositories {
     return async (words, streams) => {
       if (!this.#withOtherPassword.has(namespace)) {
         const outcome = await admin(words, streams);
-        if (outcome.exitCode !== EXIT.wrongPassword) return outcome;
+        if (outcome.exitCode !== RESTIC_EXIT_CODES.wrongPassword) return outcome;
         this.#withOtherPassword.add(namespace);
         this.work.warn(
           `warning: your password does not open ${address}, so restic alone could not restore these volumes; if you have changed it, run \`restic -r ${address} key passwd\` with the old password`,
@@ -163,7 +169,7 @@ export class Repositories {
     if (isNew) await restic(['init']);
     const stdin = `${this.keyOf(namespace)}\n`;
     const words = ['key', 'add', '--host=ordinal', `--user=${namespace}`];
-    succeeded(await restic(words, { stdin }), `add a key to ${address}`);
+    stdoutOrThrow(await restic(words, { stdin }), `add a key to ${address}`);
   }
 
   #derive(purpose: string): string {

@@ -2,10 +2,15 @@
 import { posix } from 'node:path';
 import type { TarEntryType } from '../../../core/archive/tar-entry.ts';
 import type { ExecOutcome } from '../../../core/client/exec.ts';
-import { archiveVisitor, rawEntry, type StoredEntry, type Visit } from '../files/visit-archive.ts';
+import {
+  archiveVisitor,
+  rawEntry,
+  type StoredEntry,
+  type ArchiveVisitOptions,
+} from '../files/visit-archive.ts';
 import { bytesOf, isWithin } from '../files/file-paths.ts';
 import { RAW_FILE, type ResticSnapshot } from '../format/restic-snapshot.ts';
-import { lineReader, messageOf, type Message } from './outcome.ts';
+import { lineReader, messageOf, type ResticMessage } from './outcome.ts';
 import type { LocalRestic } from './repositories.ts';
 
 interface Source {
@@ -23,7 +28,7 @@ const TYPES: Readonly<Record<string, TarEntryType>> = {
   chardev: 'character-device',
 };
 
-export async function visitSnapshot(source: Source, visit: Visit): Promise<void> {
+export async function visitSnapshot(source: Source, visit: ArchiveVisitOptions): Promise<void> {
   const { restic, snapshot, check } = source;
   const { root, begin, needsData } = visit;
   const dump = async (path: string, onStdout: (piece: Buffer) => void) =>
@@ -35,7 +40,7 @@ export async function visitSnapshot(source: Source, visit: Visit): Promise<void>
   };
   if (snapshot.kind === 'raw') return await copy(rawEntry(root, snapshot.bytes), `/${RAW_FILE}`);
   const paths = outermost(visit);
-  const nodes: Message[] = [];
+  const nodes: ResticMessage[] = [];
   const onNode = lineReader((line) => {
     const node = messageOf(line);
     if (node?.['message_type'] !== 'node') return;
@@ -65,14 +70,14 @@ export async function visitSnapshot(source: Source, visit: Visit): Promise<void>
 }
 
 /** The wanted paths as restic names them, without those that are within another. */
-function outermost({ root, paths }: Visit): string[] {
+function outermost({ root, paths }: ArchiveVisitOptions): string[] {
   const own = [...new Set(paths.map((path) => (isWithin(root, path) ? root : path)))];
   return own
     .filter((path) => !own.some((other) => other !== path && isWithin(path, other)))
     .map((path) => Buffer.from(path.slice(root.length) || '/', 'latin1').toString());
 }
 
-function entryOf(node: Message, root: string): StoredEntry {
+function entryOf(node: ResticMessage, root: string): StoredEntry {
   const mtime = `${Date.parse(String(node['mtime'])) / 1000}`;
   return {
     root,

@@ -7,12 +7,12 @@ import { SUMS_FILE, ignoreDamaged } from '../format/backup-format.ts';
 import { namespaceOfSnapshot } from '../format/restic-snapshot.ts';
 import type { BackupDraft, BackupLocation } from '../storage/backup-place.ts';
 import { DescriptionSnapshots } from './descriptions.ts';
-import { maintain } from './maintain.ts';
+import { checkAndPruneRepositories } from './maintain.ts';
 import { Repositories } from './repositories.ts';
 import { resticReader } from './restic-reader.ts';
 import { forgetLeftovers, type ResticStore } from './restic-store.ts';
 import { ResticWriter } from './restic-writer.ts';
-import type { Content } from '../format/content.ts';
+import type { FileContent } from '../format/content.ts';
 
 /** Throws OrdinalError `ORD_RESTIC`. The repository is created with the first backup. */
 export async function resticLocation(
@@ -66,7 +66,7 @@ export async function resticLocation(
     engine: {
       writer: (backup, tally, cluster) => new ResticWriter(store, { backup, tally, cluster }),
       reader: (backup) => resticReader(store, backup),
-      maintain: (namespace) => maintain(store, namespace),
+      maintain: (namespace) => checkAndPruneRepositories(store, namespace),
     },
   };
   const store: ResticStore = { place, repositories, descriptions };
@@ -75,7 +75,7 @@ export async function resticLocation(
 
 /** The files stay in memory, so that no Secret is ever on this machine's disk. */
 function draftOf(descriptions: DescriptionSnapshots, backup: string): BackupDraft {
-  const files = new Map<string, Content>();
+  const files = new Map<string, FileContent>();
   return {
     write: async (file, content) => void files.set(file, content),
     reuse: async () => false,

@@ -10,12 +10,12 @@ import { ownersWarning, listOf } from '../../../core/volume-copy/plan/tar-messag
 import type { WithWritablePath } from '../../../core/volume-copy/volume-archive.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { writable } from '../../../core/volume-guard/plan/reason.ts';
-import { damaged, type BackupInfo, type VolumeFiles } from '../format/backup-format.ts';
+import { damagedBackupError, type BackupInfo, type VolumeFiles } from '../format/backup-format.ts';
 import { RAW_FILE, type ResticSnapshot } from '../format/restic-snapshot.ts';
-import type { Destination, VolumeReader, VolumeTarget } from '../format/volume-data.ts';
+import type { RestoreDestination, VolumeReader, VolumeTarget } from '../format/volume-data.ts';
 import { connectHelper, helperNeeds, helperRestic, type HelperRestic } from './helper-restic.ts';
 import type { HelperKeys } from './helper-keys.ts';
-import { listSnapshots, succeeded } from './outcome.ts';
+import { listSnapshots, stdoutOrThrow } from './outcome.ts';
 import { isDamaged, dumpSnapshotArguments } from './repositories.ts';
 import { visitSnapshot } from './restic-files.ts';
 import type { ResticStore } from './restic-store.ts';
@@ -33,10 +33,10 @@ export function resticReader(
   const judge: Judge = async (outcome, volume, what) => {
     if (outcome.exitCode === 0) return;
     const [restic, { id }] = [repositories.volumes(volume.namespace), snapshotOf(volume)];
-    const fault = (text: string) => damaged(name, id, `(PVC ${volume.claim}) ${text}`);
+    const fault = (text: string) => damagedBackupError(name, id, `(PVC ${volume.claim}) ${text}`);
     if (!(await listSnapshots(restic)).some((one) => one.id === id)) throw fault('is missing');
     if (await isDamaged(restic, id)) throw fault('cannot be read; see `restic check`');
-    succeeded(outcome, what);
+    stdoutOrThrow(outcome, what);
   };
   return {
     helper: helperNeeds(repositories),
@@ -125,7 +125,12 @@ function targetOf(connection: Connection, work: OperationContext): VolumeTarget 
  */
 async function write(
   { shell, resticIn, snapshotOf, judge }: Connection,
-  { volume, path, claim, mayEmpty }: WithWritablePath<Destination> & { readonly mayEmpty: boolean },
+  {
+    volume,
+    path,
+    claim,
+    mayEmpty,
+  }: WithWritablePath<RestoreDestination> & { readonly mayEmpty: boolean },
   work: OperationContext,
 ): Promise<void> {
   const [restic, snapshot] = [resticIn(shell), snapshotOf(volume)];
@@ -187,7 +192,11 @@ const SPARSE_SHARE = 0.95;
  * Throws OrdinalError `ORD_VOLUME_DATA` if the snapshot does not fit into the volume. It changes
  * nothing.
  */
-async function checkFits(shell: Shell, { path, claim }: Destination, snapshot: ResticSnapshot) {
+async function checkFits(
+  shell: Shell,
+  { path, claim }: RestoreDestination,
+  snapshot: ResticSnapshot,
+) {
   const script =
     snapshot.kind === 'raw'
       ? `blockdev --getsize64 ${path}`

@@ -4,9 +4,14 @@ import { describeBackups } from '../format/backup-description.ts';
 import type { ResticSnapshot } from '../format/restic-snapshot.ts';
 import type { BackupLocation } from '../storage/backup-place.ts';
 import type { DescriptionSnapshots } from './descriptions.ts';
-import { leftovers } from './leftovers.ts';
+import { leftoverSnapshotIds } from './leftovers.ts';
 import { volumeRepository } from './location.ts';
-import { lastErrorsOf, EXIT, listSnapshots, type Snapshot } from './outcome.ts';
+import {
+  lastErrorsOf,
+  RESTIC_EXIT_CODES,
+  listSnapshots,
+  type ListedResticSnapshot,
+} from './outcome.ts';
 import type { Repositories } from './repositories.ts';
 
 export interface ResticStore {
@@ -29,7 +34,7 @@ export interface LeftoverCleanup {
    */
   readonly own: ReadonlyMap<string, readonly ResticSnapshot[]>;
   /** The snapshots of the repository, if they have just been listed. */
-  readonly snapshots?: readonly Snapshot[];
+  readonly snapshots?: readonly ListedResticSnapshot[];
 }
 
 /** Forgets what no backup needs. If that fails, a later command does it. */
@@ -41,15 +46,16 @@ export async function forgetLeftovers(store: ResticStore, tidying: LeftoverClean
   const all = [...(await storedSnapshots(store)), ...own];
   const needed = new Map(all.map(([name, some]) => [name, some?.map(({ id }) => id)]));
   const { isWhole } = store.descriptions;
-  const ids = leftovers(snapshots, { tag, needed, isWhole, nowMs: systemClock.now() });
+  const ids = leftoverSnapshotIds(snapshots, { tag, needed, isWhole, nowMs: systemClock.now() });
   if (ids.length === 0) return;
   let outcome = await restic(['forget', ...ids]);
-  if (outcome.exitCode === EXIT.locked) {
+  if (outcome.exitCode === RESTIC_EXIT_CODES.locked) {
     await restic(['unlock']);
     outcome = await restic(['forget', ...ids]);
   }
   if (outcome.exitCode === 0) return;
-  const reason = outcome.exitCode === EXIT.locked ? 'it is in use' : lastErrorsOf(outcome);
+  const reason =
+    outcome.exitCode === RESTIC_EXIT_CODES.locked ? 'it is in use' : lastErrorsOf(outcome);
   work.warn(
     `unneeded snapshots stay in ${volumeRepository(base, namespace)} until a later backup or prune: ${reason}`,
   );

@@ -31,8 +31,14 @@ import type { HelperCall, HelperRestic } from './helper-restic.ts';
 import type { HelperKeys } from './helper-keys.ts';
 import { rewrittenSnapshotHost, tagsOf } from './leftovers.ts';
 import { volumeRepository } from './location.ts';
-import { lastErrorsOf, EXIT, listSnapshots, withLockRetries, type Snapshot } from './outcome.ts';
-import { succeeded, summaryOf } from './outcome.ts';
+import {
+  lastErrorsOf,
+  RESTIC_EXIT_CODES,
+  listSnapshots,
+  withLockRetries,
+  type ListedResticSnapshot,
+} from './outcome.ts';
+import { stdoutOrThrow, summaryOf } from './outcome.ts';
 import { forgetLeftovers, storedSnapshots, type ResticStore } from './restic-store.ts';
 import { parseFileSurvey, fileSurveyScript, type FileSurvey } from './survey.ts';
 
@@ -86,7 +92,7 @@ export class ResticWriter implements VolumeWriter {
   readonly #lastPasses = new Map<string, ResticSnapshot>();
   readonly #written = new Map<string, ResticSnapshot>();
   /** The snapshots of each namespace, as this machine has listed them after the last write. */
-  readonly #listings = new Map<string, Promise<Snapshot[]>>();
+  readonly #listings = new Map<string, Promise<ListedResticSnapshot[]>>();
   readonly #confirmed = new Set<string>();
 
   constructor(store: ResticStore, wanted: NewBackup) {
@@ -169,7 +175,7 @@ export class ResticWriter implements VolumeWriter {
     return { format: RESTIC_FORMAT, snapshots };
   }
 
-  #listed(namespace: string): Promise<Snapshot[]> {
+  #listed(namespace: string): Promise<ListedResticSnapshot[]> {
     const listing =
       this.#listings.get(namespace) ?? listSnapshots(this.#store.repositories.volumes(namespace));
     this.#listings.set(namespace, listing);
@@ -319,8 +325,8 @@ export class ResticWriter implements VolumeWriter {
       const standIn = (await outputOf(shell, standInScript(path, excluded))).trim();
       if (standIn !== '') outcome = await runIn(standIn);
     }
-    const isIncomplete = outcome.exitCode === EXIT.incomplete;
-    if (!isIncomplete) succeeded(outcome, `store PVC ${keyOf(claim)}`);
+    const isIncomplete = outcome.exitCode === RESTIC_EXIT_CODES.incomplete;
+    if (!isIncomplete) stdoutOrThrow(outcome, `store PVC ${keyOf(claim)}`);
     const unread = isIncomplete ? lastErrorsOf(outcome) : undefined;
     return { summary: summaryOf(outcome.stdout) ?? {}, unread };
   }

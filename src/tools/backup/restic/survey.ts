@@ -1,7 +1,7 @@
 // Looks at the files of a volume inside the helper pod, and reports only a summary. It works with
 // BusyBox, which restic's image has. Pure.
 import { findPruneExpression } from '../../../core/volume-copy/archive-scripts.ts';
-import { WRITTEN_ONCE } from '../../catalog/plan/file-names.ts';
+import { INITIALIZATION_FILE_PATTERN } from '../../catalog/plan/file-names.ts';
 import { ContentsCounter } from '../create/volume-contents.ts';
 import type { ResticSnapshot, SecondsRange } from '../format/restic-snapshot.ts';
 
@@ -42,7 +42,7 @@ find . -xdev ${findPruneExpression(excluded)} -exec stat -c '%f %Z %Y %b %h %u %
   $6 > 0 { owners[$6 " " $7]++ }
   $1 !~ /^8/ || $5 < 1 { blocks += $4; next }
   { blocks += $4 / $5 }
-  /\\/(${WRITTEN_ONCE})\\/\\/$/ && markers++ < 1000 { print "marker " $0 }
+  /\\/(${INITIALIZATION_FILE_PATTERN})\\/\\/$/ && markers++ < 1000 { print "marker " $0 }
   $2 >= ${from} && $2 <= ${to} && doubtful++ <= ${DOUBTFUL_MAX} { print "doubtful " $0 }
   END {
     for (one in owners) if (owners[one] > most) { most = owners[one]; user = one }

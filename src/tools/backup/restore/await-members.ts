@@ -14,11 +14,11 @@ import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { isActive } from '../../../core/workload/plan/pod-state.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
-import { leads } from '../create/plan-stop.ts';
+import { isLeaderPod } from '../create/plan-stop.ts';
 import { activeOrdinalsOf } from '../objects/claim-users.ts';
 import type { SetName } from '../objects/set-name.ts';
 import { isSet } from '../objects/set-objects.ts';
-import { awaitWorking, type ExpectedPod } from './await-working.ts';
+import { awaitWorkingPods, type ExpectedPod } from './await-working.ts';
 import { claimWorkloads, isPodOf, listWorkloads } from './blockers/claim-workloads.ts';
 import { liveSet, type RestoredMember } from './in-place/restored-members.ts';
 import { operatorObstacles } from './operators/await-operators.ts';
@@ -41,7 +41,7 @@ export async function awaitWorkloads(
         );
   const find = (pods: readonly Pod[]) =>
     Promise.resolve(workloads.flatMap((one) => podsOf(one, pods)));
-  return await awaitWorking(cluster, { subject, find }, work);
+  return await awaitWorkingPods(cluster, { subject, find }, work);
 }
 
 /**
@@ -81,7 +81,7 @@ export async function awaitApplication(
         : live.find((other) => isDeployment(other) && nameOf(other) === nameOf(one));
       if (present) found.push(...expectedOf(present, { claims, pods }));
       else found.push(`${one.kind} ${nameOf(one)} does not exist`);
-      // `awaitWorking` reads an owner that the user has named.
+      // `awaitWorkingPods` reads an owner that the user has named.
       if (present && !subject.custom)
         found.push(...(await operatorObstacles(client, present, kinds)));
     }
@@ -94,7 +94,7 @@ export async function awaitApplication(
     }
     return found;
   };
-  return await awaitWorking(cluster, { subject, find }, work);
+  return await awaitWorkingPods(cluster, { subject, find }, work);
 }
 
 function expectedOf(
@@ -104,7 +104,7 @@ function expectedOf(
   if (isSet(workload)) {
     const names = memberNames(workload);
     const isLeader = (pod: Pod) =>
-      isControlledBy(pod, workload) && isUp(pod) && leads(workload, pod);
+      isControlledBy(pod, workload) && isUp(pod) && isLeaderPod(workload, pod);
     const lacksLeader = workload.spec?.leader && names.length > 0 && !pods.some(isLeader);
     return [...named(names, pods), ...(lacksLeader ? [`${nameOf(workload)} has no leader`] : [])];
   }

@@ -35,7 +35,7 @@ interface Awaited {
 }
 
 /** Returns the pods. Throws OrdinalError `ORD_TIMEOUT`, also early if they keep crashing. */
-export async function awaitWorking(
+export async function awaitWorkingPods(
   { client }: OpenCluster,
   { subject, find }: Awaited,
   work: OperationContext,

@@ -14,7 +14,7 @@ import { isSet } from '../objects/set-objects.ts';
 import { titleOf } from '../objects/stored-objects.ts';
 import { restoreArguments } from '../plan/restore-record.ts';
 import { storedSubject } from './in-place/in-place-plan.ts';
-import { recordFor, type ReplaceOptions } from './in-place/previous-data.ts';
+import { restoreRecordFor, type ReplaceOptions } from './in-place/previous-data.ts';
 import { liveSet } from './in-place/restored-members.ts';
 
 interface Restore {
@@ -42,7 +42,7 @@ export async function warnOfFewerMembers(
     const absent = ordinalsOf(stored)
       .slice(now)
       .map((ordinal) => `${nameOf(live)}-${ordinal}`);
-    const record = { ...recordFor({ options, backup }), set: options.set ?? set };
+    const record = { ...restoreRecordFor({ options, backup }), set: options.set ?? set };
     const again = `ordinal ${restoreArguments(record, namespace).map(shellWord).join(' ')}`;
     const owner = controllerOf(live);
     const how = owner

@@ -1,7 +1,7 @@
 // The options of a restore that are invalid by themselves or together. Pure.
 import { validateDns1123Label, validateDns1123Subdomain } from '../../../core/api/meta/names.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
-import { CLAIM_SUBJECT, otherSubject } from '../objects/set-name.ts';
+import { CLAIM_SUBJECT, parseNonSetSubject } from '../objects/set-name.ts';
 import type { Exclusions } from './objects/excluded-objects.ts';
 
 interface Options extends Exclusions {
@@ -45,7 +45,7 @@ function refuseMemberElsewhere(options: Options): void {
     const action = 'restore a copy with --new-name or --new-namespace';
     throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
   }
-  if (ordinal !== undefined && otherSubject(set ?? '', '')?.kind === CLAIM_SUBJECT) {
+  if (ordinal !== undefined && parseNonSetSubject(set ?? '', '')?.kind === CLAIM_SUBJECT) {
     const action = 'name the set, or replace the data of this PVC with --in-place';
     throw new OrdinalError('ORD_RESTORE_IN_PLACE', 'a PVC has no ordinals', { action });
   }

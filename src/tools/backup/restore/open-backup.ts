@@ -28,7 +28,7 @@ import { readBackup, type ReadBackup } from '../format/read-backup.ts';
 import {
   CLAIM_SUBJECT,
   isSetName,
-  readSubject,
+  readBackupSubject,
   setKeyOf,
   type SetName,
 } from '../objects/set-name.ts';
@@ -72,7 +72,7 @@ export async function openBackup(
   cluster: OpenCluster,
   source: BackupSource & { readonly isRehearsal?: boolean; readonly mayContinue?: boolean },
 ): Promise<OpenBackup> {
-  const set = source.set === undefined ? undefined : await readSubject(source.set, cluster);
+  const set = source.set === undefined ? undefined : await readBackupSubject(source.set, cluster);
   const open = await openLocation(
     source.from,
     source.environment ?? {},

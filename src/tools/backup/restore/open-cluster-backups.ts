@@ -5,7 +5,12 @@ import type { Client } from '../../../core/client/client.ts';
 import { type DescribedBackup, describeBackups } from '../format/backup-description.ts';
 import { type OmittedItem, scopeOf } from '../format/backup-format.ts';
 import { namespaceOfOmission } from '../format/gaps.ts';
-import { type ReadBackup, readBackup, lastName, type ReadOptions } from '../format/read-backup.ts';
+import {
+  type ReadBackup,
+  readBackup,
+  latestBackupName,
+  type ReadOptions,
+} from '../format/read-backup.ts';
 import { homeNamespaceOf } from '../objects/home-namespace.ts';
 import { restoreHookWarnings } from '../objects/restore-hooks.ts';
 import { chooseForNamespaces } from '../retention/cluster-choice.ts';
@@ -21,7 +26,7 @@ interface ClusterSource extends ReadOptions {
 
 /** Throws if no namespace with data can be restored. */
 export async function openClusterBackups(place: BackupLocation, source: ClusterSource) {
-  const name = await lastName(place, 'all', source);
+  const name = await latestBackupName(place, 'all', source);
   const all = await describeBackups(place, await place.list());
   const described = all.find((one) => one.name === name)!;
   const { exceptions, warnings } = chooseForNamespaces(

@@ -23,7 +23,7 @@ import { listVolumes } from '../../../core/volume-guard/guard.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
 import { CLAIM_SUBJECT, type SetName } from '../objects/set-name.ts';
 import { checkFreeSpace, oversizeWarningOf } from './in-place/foresee-space.ts';
-import { userAdditionsPatch, differs } from './objects/existing-objects.ts';
+import { userAdditionsPatch, differsFromLiveObject } from './objects/existing-objects.ts';
 import { groupKindOf, isClaim, titleOf } from '../objects/stored-objects.ts';
 import { collectionOf } from './objects/create-objects.ts';
 import { dependsOnMissing } from './objects/object-needs.ts';
@@ -159,7 +159,10 @@ async function verdictOn(
     const live = reply as unknown as KubernetesObject;
     if (userAdditionsPatch(live, object))
       return { action: 'extend', remark: 'missing fields are added' };
-    return { action: 'keep', remark: differs(live, object) ? 'it differs from the backup' : '' };
+    return {
+      action: 'keep',
+      remark: differsFromLiveObject(live, object) ? 'it differs from the backup' : '',
+    };
   } catch (error) {
     if (error instanceof OrdinalError && error.code === 'ORD_RESTORE') {
       return { action: 'refuse', remark: error.message };

@@ -10,10 +10,10 @@ import {
   type OperationContext,
 } from '../../../core/volume-copy/operation-context.ts';
 import { isClaim } from '../objects/stored-objects.ts';
-import { missingFrom } from '../objects/namespace-facts.ts';
+import { missingFromNamespace } from '../objects/namespace-facts.ts';
 import { warnOfFewerMembers } from './fewer-members.ts';
 import { openBackup, warnOfGaps } from './open-backup.ts';
-import { namedObjects } from '../objects/operated-objects.ts';
+import { objectWithDependents } from '../objects/operated-objects.ts';
 import type { ReplaceOptions } from './in-place/previous-data.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
 import { warnOfMissingRelease } from './objects/release-hint.ts';
@@ -29,7 +29,7 @@ import { objectsToRestore } from './isolated/isolated-objects.ts';
 import type { SetName } from '../objects/set-name.ts';
 import { isSet, memberClaimParts } from '../objects/set-objects.ts';
 import { retryIfHelperLost } from '../../../core/volume-copy/start-again.ts';
-import { awaitOperators, readOperated } from './operators/await-operators.ts';
+import { awaitOperators, readOperatorManagedObjects } from './operators/await-operators.ts';
 import { withoutExcluded, type Exclusions } from './objects/excluded-objects.ts';
 import { finishedJobsOf } from '../objects/stored-jobs.ts';
 import { refuseInvalidOptions } from './invalid-options.ts';
@@ -237,7 +237,7 @@ async function restoreMissing(
   const objects = selected.flatMap(({ object, skipped }) =>
     skipped?.by === 'isolation' ? [] : object,
   );
-  const before = await readOperated(cluster.client, objects);
+  const before = await readOperatorManagedObjects(cluster.client, objects);
   const counts = await restoreObjects(
     cluster,
     { backup, wanted, ignorePlacement, suspend, isOriginal: !isCopy },
@@ -268,7 +268,8 @@ async function restoreMissing(
     claims: [...counts.claims, ...created, ...kept],
     volumes,
     hasWritten,
-    toApplyAgain: namespace && facts ? await missingFrom(cluster.client, namespace, facts) : [],
+    toApplyAgain:
+      namespace && facts ? await missingFromNamespace(cluster.client, namespace, facts) : [],
   };
 }
 
@@ -278,7 +279,7 @@ async function restoreMissing(
  */
 export function setOfMember(backup: ReadBackup, named: SetName, ordinal: number): SetName {
   if (!named.custom) return named;
-  const objects = namedObjects(backup.objects, named);
+  const objects = objectWithDependents(backup.objects, named);
   const claims = objects.filter(isClaim).map(nameOf);
   const sets = objects
     .filter(isSet)

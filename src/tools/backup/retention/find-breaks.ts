@@ -5,10 +5,15 @@ import { isPartial, type DescribedBackup } from '../format/backup-description.ts
 import { scopeOf, timeOfName, type BackupInfo } from '../format/backup-format.ts';
 import { groupByCluster, originOf, recordedIdentity } from '../format/cluster-id.ts';
 import { mayLackClaimData } from '../format/gaps.ts';
-import type { HistoryBreak, Loss, VolumeMeasure, VolumeRecord } from '../format/volume-record.ts';
+import type {
+  HistoryBreak,
+  VolumeDataLoss,
+  VolumeMeasure,
+  VolumeRecord,
+} from '../format/volume-record.ts';
 import { isReleasedFor } from './holds.ts';
 import {
-  continuesVolume,
+  sharesVolumeId,
   hasData,
   hasShrunk,
   isRestoredSince,
@@ -16,7 +21,7 @@ import {
   lossSinceLegacyBackup,
 } from './volume-loss.ts';
 
-export interface History {
+export interface BackupHistoryInput {
   readonly name: string;
   /** The description of the new backup, with its volumes. */
   readonly info: BackupInfo;
@@ -36,7 +41,7 @@ interface Recorded {
   readonly info: BackupInfo;
 }
 
-export function findHistoryBreaks(history: History): HistoryBreak[] {
+export function findHistoryBreaks(history: BackupHistoryInput): HistoryBreak[] {
   const { name, info, earlier } = history;
   const recorded = comparable(history).filter((one) => one.info.volumes);
   const ofScope = recorded.filter((one) => scopeOf(one.name) === scopeOf(name));
@@ -72,7 +77,9 @@ export function findHistoryBreaks(history: History): HistoryBreak[] {
  * Returns the backups whose descriptions list no volumes, unless a later backup has already been
  * compared with them.
  */
-export function unrecordedBackups(history: Pick<History, 'name' | 'info' | 'earlier'>): string[] {
+export function unrecordedBackups(
+  history: Pick<BackupHistoryInput, 'name' | 'info' | 'earlier'>,
+): string[] {
   const all = comparable(history);
   const isSuperseded = ({ name }: Recorded) =>
     all.some(
@@ -91,7 +98,10 @@ export function unrecordedBackups(history: Pick<History, 'name' | 'info' | 'earl
  * The earlier backups that the new one can be compared with. Replaced data is excluded, and so are
  * the other clusters of a divided set, which have different members.
  */
-function comparable({ info: own, earlier }: Pick<History, 'info' | 'earlier'>): Recorded[] {
+function comparable({
+  info: own,
+  earlier,
+}: Pick<BackupHistoryInput, 'info' | 'earlier'>): Recorded[] {
   const part = own.divided?.[0]?.cluster;
   return earlier.flatMap(({ name, info }) => {
     const isOtherPart = part !== undefined && (info?.divided?.[0]?.cluster ?? part) !== part;
@@ -149,13 +159,13 @@ function groupsOf(info: BackupInfo): ReadonlyMap<string, readonly VolumeRecord[]
 const recordsOf = (info: BackupInfo | undefined, group: string) =>
   (info && groupsOf(info).get(group)) ?? [];
 
-const infoOf = (name: string | undefined, { earlier }: History) =>
+const infoOf = (name: string | undefined, { earlier }: BackupHistoryInput) =>
   earlier.find((one) => one.name === name)?.info;
 
 /** The PVC that has the same volume or has received its data, or else the one of the same name. */
 function successorOf(old: VolumeRecord, { volumes = [] }: BackupInfo): VolumeRecord | undefined {
   return (
-    volumes.find((now) => continuesVolume(now, old)) ??
+    volumes.find((now) => sharesVolumeId(now, old)) ??
     volumes.find((now) => now.claim === old.claim)
   );
 }
@@ -164,17 +174,21 @@ function successorOf(old: VolumeRecord, { volumes = [] }: BackupInfo): VolumeRec
  * Carries over the group's breaks from the baseline. A break becomes settled once a user has
  * restored the volumes, or once the earlier data is back.
  */
-function inheritedFrom(baseline: Recorded, group: string, history: History): HistoryBreak[] {
+function inheritedFrom(
+  baseline: Recorded,
+  group: string,
+  history: BackupHistoryInput,
+): HistoryBreak[] {
   const breaks = (baseline.info.breaks ?? []).filter((one) => one.group === group);
   const [records, last] = [recordsOf(history.info, group), recordsOf(baseline.info, group)];
   return breaks.map((one) => {
     const earlier = recordsOf(infoOf(one.before, history), group);
-    const isBack = ({ claim }: Loss) => {
+    const isBack = ({ claim }: VolumeDataLoss) => {
       const isNamed = (record: VolumeRecord) => record.claim === claim;
       const [now, old] = [records.find(isNamed), earlier.find(isNamed)];
       if (!now?.measure) return false;
       if (isRestoredSince(now, last.find(isNamed) ?? old)) return true;
-      return !!old && continuesVolume(now, old) && !lossOfContents(old.measure, now.measure);
+      return !!old && sharesVolumeId(now, old) && !lossOfContents(old.measure, now.measure);
     };
     const isSettled = one.state === 'total' ? one.losses.some(isBack) : one.losses.every(isBack);
     return isSettled ? { ...one, state: 'settled' } : one;
@@ -184,7 +198,7 @@ function inheritedFrom(baseline: Recorded, group: string, history: History): His
 function compare(
   baseline: Recorded,
   { group, inherited }: { group: string; inherited: readonly HistoryBreak[] },
-  history: History,
+  history: BackupHistoryInput,
 ): HistoryBreak[] {
   const { name, info } = history;
   const olds = recordsOf(baseline.info, group);
@@ -212,11 +226,15 @@ function compare(
   return [{ ...found, scopes, losses, state: hasSurvivor ? 'partial' : 'total' }];
 }
 
-function lossOf(old: VolumeRecord, now: VolumeRecord, history: History): Loss | undefined {
+function lossOf(
+  old: VolumeRecord,
+  now: VolumeRecord,
+  history: BackupHistoryInput,
+): VolumeDataLoss | undefined {
   const { claim, measure } = old;
   if (!measure || !hasData(measure)) return undefined;
   if (isRestoredSince(now, old) && !lossSinceRestore(now, history)) return undefined;
-  const cause = continuesVolume(now, old) ? lossOfContents(measure, now.measure) : 'replaced';
+  const cause = sharesVolumeId(now, old) ? lossOfContents(measure, now.measure) : 'replaced';
   return cause && { claim, cause, measure };
 }
 
@@ -224,7 +242,10 @@ function lossOf(old: VolumeRecord, now: VolumeRecord, history: History): Loss | 
  * Compares a restored volume with the backup that it was restored from, because its data may have
  * been lost again since.
  */
-function lossSinceRestore(now: VolumeRecord, history: History): Loss | undefined {
+function lossSinceRestore(
+  now: VolumeRecord,
+  history: BackupHistoryInput,
+): VolumeDataLoss | undefined {
   const source = recordsOf(infoOf(now.restore?.backup, history), now.group);
   const measure = source.find(({ claim }) => claim === now.claim)?.measure;
   const cause = lossOfContents(measure, now.measure);
@@ -234,7 +255,7 @@ function lossSinceRestore(now: VolumeRecord, history: History): Loss | undefined
 function sinceRestore(
   group: string,
   baselines: readonly Recorded[],
-  history: History,
+  history: BackupHistoryInput,
 ): HistoryBreak[] {
   const records = recordsOf(history.info, group);
   const last = recordsOf(baselines[0]?.info, group);
@@ -257,10 +278,10 @@ function sinceRestore(
 function isOfNeighbour(
   { name, info }: Recorded,
   pairs: readonly { old: VolumeRecord; now: VolumeRecord }[],
-  history: History,
+  history: BackupHistoryInput,
 ): boolean {
   if (originOf(info, recordedIdentity(history.info)) !== 'other') return false;
-  if (pairs.some(({ old, now }) => continuesVolume(now, old))) return false;
+  if (pairs.some(({ old, now }) => sharesVolumeId(now, old))) return false;
   const ofGroup = pairs.map(({ now }) => history.createdMs.get(now.claim) ?? Infinity);
   const times = pairs.length > 0 ? ofGroup : [...history.createdMs.values()];
   return times.some((createdMs) => existedAt(createdMs, name));
@@ -282,7 +303,7 @@ function whenGone(
   info: BackupInfo,
 ): HistoryBreak[] {
   const olds = recordsOf(baseline.info, found.group);
-  const losses = olds.flatMap(({ claim, measure }): Loss[] =>
+  const losses = olds.flatMap(({ claim, measure }): VolumeDataLoss[] =>
     measure && hasData(measure) ? [{ claim, cause: 'gone', measure }] : [],
   );
   if (losses.length === 0 || olds.some(({ claim }) => mayLackClaimData(info, claim))) return [];
@@ -291,7 +312,7 @@ function whenGone(
   const isSubstitute = (now: VolumeRecord) =>
     !now.restore &&
     now.scopes.some((scope) => workloads.includes(scope)) &&
-    !baseline.info.volumes?.some((old) => continuesVolume(now, old) || old.group === now.group);
+    !baseline.info.volumes?.some((old) => sharesVolumeId(now, old) || old.group === now.group);
   return [
     { ...found, scopes, losses, state: info.volumes?.some(isSubstitute) ? 'total' : 'partial' },
   ];
@@ -301,12 +322,12 @@ function whenGone(
  * Finds breaks against older backups that have no volume records. Such a backup is known to have
  * the same data only if the PVC was created before it.
  */
-function withUnrecorded(group: string, history: History): HistoryBreak[] {
+function withUnrecorded(group: string, history: BackupHistoryInput): HistoryBreak[] {
   const records = recordsOf(history.info, group);
   const breaks = [...history.unrecorded].flatMap(([before, measures]): HistoryBreak[] => {
     const isOwn = originOf(infoOf(before, history), recordedIdentity(history.info)) !== 'other';
     const compared = records.filter(({ claim }) => measures.has(claim));
-    const losses = compared.flatMap((now): Loss[] => {
+    const losses = compared.flatMap((now): VolumeDataLoss[] => {
       const [{ claim, restore }, measure] = [now, measures.get(now.claim)!];
       const isSame = existedAt(history.createdMs.get(claim) ?? Infinity, before);
       const change = lossSinceLegacyBackup(before, measure, now.measure);

@@ -6,12 +6,12 @@ import { isUsableBackup, type DescribedBackup } from '../format/backup-descripti
 import { scopeOf, namespaceIn, type BackupInfo } from '../format/backup-format.ts';
 import { clusterLabels, originOf, recordedIdentity } from '../format/cluster-id.ts';
 import { backupViewsWithScope, scopesIn, backupViewForScope } from '../format/scope-view.ts';
-import type { HistoryBreak, Loss } from '../format/volume-record.ts';
+import type { HistoryBreak, VolumeDataLoss } from '../format/volume-record.ts';
 import { candidateLines } from './candidates.ts';
-import type { Preferences } from './last-backup.ts';
+import type { BackupChoiceOptions } from './last-backup.ts';
 
 /** The phrases for each cause, in the singular and the plural. */
-const CAUSES: Readonly<Record<Loss['cause'], readonly [string, string]>> = {
+const CAUSES: Readonly<Record<VolumeDataLoss['cause'], readonly [string, string]>> = {
   replaced: [
     'was replaced by one that no restore has filled',
     'were replaced by ones that no restore has filled',
@@ -144,7 +144,11 @@ export function historyBreakText(one: HistoryBreak, all: readonly DescribedBacku
 export function checkHistoryBreaks(
   backup: DescribedBackup,
   all: readonly DescribedBackup[],
-  { scope, isRehearsal, commandFor }: Pick<Preferences, 'scope' | 'isRehearsal' | 'commandFor'>,
+  {
+    scope,
+    isRehearsal,
+    commandFor,
+  }: Pick<BackupChoiceOptions, 'scope' | 'isRehearsal' | 'commandFor'>,
 ): string[] {
   const breaks = unresolvedBreaks(backup, all, scope);
   const total = breaks.filter(({ state }) => state === 'total');

@@ -12,12 +12,12 @@ import { groupByCluster, originOf } from '../format/cluster-id.ts';
 import { backupViewForScope } from '../format/scope-view.ts';
 import { candidateLines, type CommandForBackup } from './candidates.ts';
 
-export interface Choice {
+export interface ChosenBackup {
   readonly name: string;
   readonly warnings: readonly string[];
 }
 
-export interface Preferences {
+export interface BackupChoiceOptions {
   readonly here: ClusterIdentity;
   /** `shop.web`, if one set is wanted. */
   readonly scope?: string | undefined;
@@ -40,8 +40,8 @@ const NAME_ONE = 'add the name of the backup that you want to the source';
  */
 export function lastBackup(
   all: readonly DescribedBackup[],
-  preferences: Preferences,
-): Choice | undefined {
+  preferences: BackupChoiceOptions,
+): ChosenBackup | undefined {
   const { here, scope, allowFailed, isRehearsal } = preferences;
   const backups = all
     .filter(({ info }) => !info?.previous)
@@ -121,7 +121,7 @@ function unreadable(last: DescribedBackup, complete: DescribedBackup | undefined
 /** Nothing in a location tells production from a rehearsal that was restored from it. */
 function refuseSeveralClusters(
   backups: readonly DescribedBackup[],
-  { here, allowFailed, commandFor }: Preferences,
+  { here, allowFailed, commandFor }: BackupChoiceOptions,
 ): void {
   const names = groupByCluster(backups).map(
     (own) => (own.findLast((one) => allowFailed || !failureOf(one)) ?? own.at(-1)!).name,

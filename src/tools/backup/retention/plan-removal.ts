@@ -21,7 +21,7 @@ import {
 } from './retention.ts';
 import { inOrderOfTime } from '../format/future-backups.ts';
 
-export interface Retention {
+export interface RetentionInput {
   /**
    * The name of the backup that was just written or verified. All its parts are therefore known to
    * be intact.
@@ -54,7 +54,7 @@ export const isOfSameSeries = (
  * policy would delete it.
  */
 export async function planRemoval(
-  { name: newest, info: own, here, policy }: Retention,
+  { name: newest, info: own, here, policy }: RetentionInput,
   { related, nowMs, isIntact }: Location,
 ) {
   if (isInFuture(newest, nowMs)) return { removable: [], remarks: [] };

@@ -6,7 +6,7 @@ import { describeBackups, isUsableBackup } from '../format/backup-description.ts
 import { type BackupInfo, isInFuture, scopeOf } from '../format/backup-format.ts';
 import { recordedIdentity } from '../format/cluster-id.ts';
 import { backupViewForScope } from '../format/scope-view.ts';
-import { otherSubject, setKeyOf } from '../objects/set-name.ts';
+import { parseNonSetSubject, setKeyOf } from '../objects/set-name.ts';
 import type { OpenedLocation } from '../storage/open-place.ts';
 import { isOfSameSeries } from './plan-removal.ts';
 import { isIntact, removeOld } from './remove-old.ts';
@@ -68,7 +68,7 @@ function selectedNames(all: readonly string[], options: PruneOptions): string[] 
   const isListed = scopeFilter(set, namespace);
   // The filter for listings is loose (`sts/db` may match `mongodb/db` too), but a deletion needs an
   // exact match.
-  const other = set && otherSubject(set, '');
+  const other = set && parseNonSetSubject(set, '');
   const exact = other
     ? setKeyOf(other).split('/')[1]
     : set?.replace(/^(sts|statefulsets?|oset|ordinalsets?)(\.[^/]+)?\//, '').replace('/', '.');

@@ -14,9 +14,9 @@ import {
   type VolumeFiles,
 } from '../format/backup-format.ts';
 import { readIntact, type BackupLocation } from '../storage/backup-place.ts';
-import { planRemoval, type Retention } from './plan-removal.ts';
+import { planRemoval, type RetentionInput } from './plan-removal.ts';
 import { describeRelatedBackups } from './read-history.ts';
-import { hasRules, PREVIOUS_DAYS } from './retention.ts';
+import { hasRules, REPLACED_DATA_RETENTION_DAYS } from './retention.ts';
 
 /**
  * Deletes the expired backups. `refused` in the result lists those that the bucket still protects
@@ -24,7 +24,7 @@ import { hasRules, PREVIOUS_DAYS } from './retention.ts';
  */
 export async function removeOld(
   place: BackupLocation,
-  retention: Retention & { readonly isDryRun?: boolean | undefined },
+  retention: RetentionInput & { readonly isDryRun?: boolean | undefined },
   work: OperationContext,
 ) {
   const [deleted, refused]: [string[], string[]] = [[], []];
@@ -34,7 +34,7 @@ export async function removeOld(
       if (!isDryRun) await place.remove(name);
       deleted.push(name);
       const reason = info?.previous
-        ? `whose data a restore replaced more than ${PREVIOUS_DAYS} days ago`
+        ? `whose data a restore replaced more than ${REPLACED_DATA_RETENTION_DAYS} days ago`
         : 'which no --keep option keeps';
       work.warn(`${isDryRun ? 'would delete' : 'deleted'} the backup ${name}, ${reason}`);
     } catch (error) {
@@ -52,7 +52,7 @@ const isUnreachable = (error: unknown) =>
 
 async function removable(
   place: BackupLocation,
-  retention: Retention,
+  retention: RetentionInput,
   { warn, signal }: OperationContext,
 ) {
   const plan = await planRemoval(retention, {

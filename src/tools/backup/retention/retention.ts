@@ -95,7 +95,7 @@ export function lastBackupsWithData(
 }
 
 /** How many days replaced data is kept. A mistaken restore may go unnoticed for a week. */
-export const PREVIOUS_DAYS = 7;
+export const REPLACED_DATA_RETENTION_DAYS = 7;
 
 interface Moment {
   /** The name of a backup that is known to be intact. */
@@ -125,7 +125,7 @@ export function expiredReplacedData(
     scopesIn(later).includes(scope) &&
     isUsableBackup(backupViewForScope(later, scope)) &&
     unresolvedBreaks(later, all, scope).length === 0;
-  const beforeMs = nowMs - Math.max(PREVIOUS_DAYS * DAY_MS, policy.keepWithin ?? 0);
+  const beforeMs = nowMs - Math.max(REPLACED_DATA_RETENTION_DAYS * DAY_MS, policy.keepWithin ?? 0);
   return all.filter(
     ({ name, info }) =>
       info?.previous?.isKept === false &&

@@ -1,9 +1,9 @@
 // Selects backups by what they were taken of, without a cluster.
-import { otherSubject, setKeyOf } from '../objects/set-name.ts';
+import { parseNonSetSubject, setKeyOf } from '../objects/set-name.ts';
 
 /** Whether a scope such as `shop.web` is that of `sts/web`. */
 export function scopeFilter(set: string | undefined, namespace: string | undefined) {
-  const other = set === undefined ? undefined : otherSubject(set, '');
+  const other = set === undefined ? undefined : parseNonSetSubject(set, '');
   const ending = other ? setKeyOf(other).split('/')[1] : set?.split('/').at(-1);
   const isSetWord =
     set !== undefined && /^((sts|statefulsets?|oset|ordinalsets?)(\.[^/]+)?\/)?[^/]+$/.test(set);

@@ -1,6 +1,6 @@
 // Whether a volume still has the data that an earlier backup has of it. Pure.
 import { timeOfName } from '../format/backup-format.ts';
-import type { Loss, VolumeMeasure, VolumeRecord } from '../format/volume-record.ts';
+import type { VolumeDataLoss, VolumeMeasure, VolumeRecord } from '../format/volume-record.ts';
 
 /**
  * A volume counts as shrunk if less than this share of its data is left. Compactions seldom free so
@@ -16,7 +16,7 @@ const STORED_BYTES_MIN = 64 * 1024;
 
 export const hasData = ({ files, storedBytes }: VolumeMeasure) => (files ?? storedBytes) > 0;
 
-export const continuesVolume = (now: VolumeRecord, old: VolumeRecord) =>
+export const sharesVolumeId = (now: VolumeRecord, old: VolumeRecord) =>
   now.ids.some((id) => old.ids.includes(id));
 
 export function hasShrunk(old: VolumeMeasure, now: VolumeMeasure): boolean {
@@ -41,7 +41,7 @@ export function hasShrunk(old: VolumeMeasure, now: VolumeMeasure): boolean {
 export function lossOfContents(
   old: VolumeMeasure | undefined,
   now: VolumeMeasure | undefined,
-): Loss['cause'] | undefined {
+): VolumeDataLoss['cause'] | undefined {
   if (!old || !now) return undefined;
   if (hasShrunk(old, now)) return 'shrunk';
   const { databases: before = [] } = old;
@@ -59,7 +59,7 @@ export function lossSinceLegacyBackup(
   backup: string,
   old: VolumeMeasure,
   now: VolumeMeasure | undefined,
-): Loss['cause'] | undefined {
+): VolumeDataLoss['cause'] | undefined {
   if (!now) return undefined;
   const isEmptied = now.fileBytes === 0 && old.storedBytes > now.storedBytes + FILE_BYTES_MIN;
   if (isEmptied || hasShrunk(old, now)) return 'shrunk';

@@ -21,10 +21,10 @@ import { s3Client } from './s3/s3-client.ts';
 import { s3Location } from './s3/s3-place.ts';
 import {
   DATA,
-  FIRST,
+  FIRST_BACKUP,
   PART,
-  placeConformance,
-  SECOND,
+  testLocationConformance,
+  SECOND_BACKUP,
   write,
 } from '../testing/place-conformance.ts';
 import { startS3Server, type S3Server } from '../testing/s3-server.ts';
@@ -61,41 +61,41 @@ describe.each(kinds)('%s', (kind, open) => {
   beforeEach(() => s3.objects.clear());
   const leftovers = () => [
     ...readdirSync(root).filter((name) => name.endsWith('.part')),
-    ...[...s3.objects.keys()].filter((key) => key.includes(SECOND)),
+    ...[...s3.objects.keys()].filter((key) => key.includes(SECOND_BACKUP)),
   ];
-  placeConformance({ open, leftovers, holdsOnlyOne: kind === 'a file' });
+  testLocationConformance({ open, leftovers, holdsOnlyOne: kind === 'a file' });
 });
 
 it('a folder does not reuse a part that is damaged on its disk', async () => {
   const folder = join(root, 'damaged');
   const place = folderLocation(folder, Date.now);
-  await write(place, FIRST);
-  writeFileSync(join(folder, FIRST, PART), 'data of a valume');
-  expect(await write(place, SECOND, FIRST)).toBe(false);
-  expect(await place.read(SECOND, PART)).toEqual(DATA);
+  await write(place, FIRST_BACKUP);
+  writeFileSync(join(folder, FIRST_BACKUP, PART), 'data of a valume');
+  expect(await write(place, SECOND_BACKUP, FIRST_BACKUP)).toBe(false);
+  expect(await place.read(SECOND_BACKUP, PART)).toEqual(DATA);
 });
 
 it.for([true, false])('a bucket reuses no damaged part (server checksums: %s)', async (has) => {
   s3.hasChecksums = has;
   s3.downloads.length = 0;
   const place = bucket(`checked-${has}`);
-  await write(place, FIRST);
-  expect(await write(place, SECOND, FIRST)).toBe(true);
+  await write(place, FIRST_BACKUP);
+  expect(await write(place, SECOND_BACKUP, FIRST_BACKUP)).toBe(true);
   expect(s3.downloads).toHaveLength(has ? 0 : 1);
   const content = Buffer.from('data of a valume');
-  s3.objects.set(`checked-${has}/${SECOND}/${PART}`, { content, modified: '' });
+  s3.objects.set(`checked-${has}/${SECOND_BACKUP}/${PART}`, { content, modified: '' });
   const third = '20261221T030000.000Z-shop.web';
-  expect(await write(place, third, SECOND)).toBe(false);
+  expect(await write(place, third, SECOND_BACKUP)).toBe(false);
   expect(await place.read(third, PART)).toEqual(DATA);
 });
 
 it.skipIf(process.platform !== 'linux')('devices and FIFOs are refused, not read', async () => {
-  const folder = join(root, 'special', FIRST);
+  const folder = join(root, 'special', FIRST_BACKUP);
   mkdirSync(folder, { recursive: true });
   symlinkSync('/dev/zero', join(folder, 'zero'));
   execFileSync('mkfifo', [join(folder, 'fifo')]);
   for (const file of ['zero', 'fifo']) {
-    const read = folderLocation(join(root, 'special'), Date.now).read(FIRST, file);
+    const read = folderLocation(join(root, 'special'), Date.now).read(FIRST_BACKUP, file);
     await expect(read).rejects.toThrow('is not a regular file');
     await expect(fileLocation(join(folder, file), Date.now).list()).rejects.toThrow(
       'not a regular',
@@ -105,10 +105,10 @@ it.skipIf(process.platform !== 'linux')('devices and FIFOs are refused, not read
 
 it('a folder deletes unfinished backups that are a day old', async () => {
   const folder = join(root, 'left');
-  const [old, young] = [FIRST, SECOND].map((name) => join(folder, `.${name}.part`));
+  const [old, young] = [FIRST_BACKUP, SECOND_BACKUP].map((name) => join(folder, `.${name}.part`));
   for (const path of [old ?? '', young ?? '']) mkdirSync(path, { recursive: true });
   utimesSync(old ?? '', 0, 0);
-  const file = join(folder, `.web.tar.${FIRST}.part`);
+  const file = join(folder, `.web.tar.${FIRST_BACKUP}.part`);
   writeFileSync(file, '');
   utimesSync(file, 0, 0);
   await write(folderLocation(folder, Date.now), '20261221T030000.000Z-all');
@@ -119,21 +119,21 @@ it('a bucket deletes unfinished backups that are a day old', async () => {
   s3.objects.clear();
   const place = bucket('b', () => DAY_MS * 3);
   for (const [name, day] of [
-    [FIRST, 1],
-    [SECOND, 2.5],
+    [FIRST_BACKUP, 1],
+    [SECOND_BACKUP, 2.5],
   ] as const) {
     const modified = new Date(DAY_MS * day).toISOString();
     s3.objects.set(`b/${name}/backup.yaml`, { content: Buffer.alloc(0), modified });
   }
   await write(place, '20261221T030000.000Z-all');
   const names = [...s3.objects.keys()].map((key) => key.split('/')[1]);
-  expect(names).not.toContain(FIRST);
-  expect(names).toContain(SECOND);
+  expect(names).not.toContain(FIRST_BACKUP);
+  expect(names).toContain(SECOND_BACKUP);
 });
 
 it('a failed request to a bucket is retried, and a refusal is reported', async () => {
   s3.failures = 2;
-  expect(await write(bucket('again'), FIRST)).toBe(false);
+  expect(await write(bucket('again'), FIRST_BACKUP)).toBe(false);
   const wrong = { ...s3.environment, AWS_SECRET_ACCESS_KEY: 'other' };
   const place = s3Location(s3Client('bucket', await s3Settings(wrong)), '', Date.now);
   await expect(place.list()).rejects.toThrow('SignatureDoesNotMatch');
@@ -142,10 +142,12 @@ it('a failed request to a bucket is retried, and a refusal is reported', async (
 it('a file that is not a backup is never overwritten, and a backup file has mode 0600', async () => {
   const path = join(root, 'thesis.tar');
   writeFileSync(path, 'years of work');
-  await expect(write(fileLocation(path, Date.now), FIRST)).rejects.toThrow('is not a backup');
+  await expect(write(fileLocation(path, Date.now), FIRST_BACKUP)).rejects.toThrow(
+    'is not a backup',
+  );
   const backup = join(root, 'own.tar');
-  await write(fileLocation(backup, Date.now), FIRST);
-  await write(fileLocation(backup, Date.now), SECOND);
-  expect(await fileLocation(backup, Date.now).list()).toEqual([SECOND]);
+  await write(fileLocation(backup, Date.now), FIRST_BACKUP);
+  await write(fileLocation(backup, Date.now), SECOND_BACKUP);
+  expect(await fileLocation(backup, Date.now).list()).toEqual([SECOND_BACKUP]);
   expect(statSync(backup).mode & 0o777).toBe(0o600);
 });

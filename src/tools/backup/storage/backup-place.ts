@@ -2,7 +2,7 @@
 // a restic repository.
 import { sha256, ignoreDamaged } from '../format/backup-format.ts';
 import type { ExternalVolumeStore } from '../format/volume-data.ts';
-import type { Content } from '../format/content.ts';
+import type { FileContent } from '../format/content.ts';
 
 export interface BackupLocation {
   /** The names of the finished backups, the oldest first. */
@@ -42,7 +42,7 @@ export interface StoredFile {
 
 /** A backup that is being written. It is not listed until it is finished. */
 export interface BackupDraft {
-  write(file: string, content: Content): Promise<void>;
+  write(file: string, content: FileContent): Promise<void>;
   /** Takes a file from another backup. Returns false if that is missing or damaged. */
   reuse(file: string, from: StoredFile): Promise<boolean>;
   /** Takes back a file, so that its name can be used again. */

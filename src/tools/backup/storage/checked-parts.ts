@@ -22,7 +22,7 @@ const BACKUPS_PER_ROUND = 30;
 const READ_BYTES_MIN = 32 * 2 ** 20;
 const STATS_AT_ONCE = 64;
 
-export interface Check {
+export interface PartCheck {
   readonly digest: string;
   readonly bytes: number;
   /** The file's stamp at a time when it had this digest. Empty for a symbolic link. */
@@ -32,7 +32,7 @@ export interface Check {
 }
 
 /** The check of each file, by file name. */
-export type Checks = ReadonlyMap<string, Check>;
+export type PartChecks = ReadonlyMap<string, PartCheck>;
 
 /** Undefined unless it is a regular file. A new or removed hard link changes the stamp, too. */
 export async function fileStampOf(path: string) {
@@ -46,10 +46,10 @@ export async function fileStampOf(path: string) {
 export const isSameFile = (one: string, other: string) =>
   one.replace(/\d+$/, '') === other.replace(/\d+$/, '');
 
-export function parseChecks(content: Buffer | undefined): Checks {
+export function parseChecks(content: Buffer | undefined): PartChecks {
   try {
-    const entries = JSON.parse(content?.toString() ?? '[]') as [string, Check][];
-    const isValid = ([file, { bytes, readMs, stamp }]: [string, Check]) =>
+    const entries = JSON.parse(content?.toString() ?? '[]') as [string, PartCheck][];
+    const isValid = ([file, { bytes, readMs, stamp }]: [string, PartCheck]) =>
       /^volumes\/[^/]+\/[^/]+$/.test(file) &&
       bytes >= 0 &&
       readMs >= 0 &&
@@ -64,13 +64,14 @@ export function parseChecks(content: Buffer | undefined): Checks {
  * Serializes the checks. Undefined if the parts are so small that the next backup would read them
  * all anyway.
  */
-export const formatChecks = (checks: Checks) =>
+export const formatChecks = (checks: PartChecks) =>
   bytesOf(checks) > READ_BYTES_MIN ? Buffer.from(JSON.stringify([...checks])) : undefined;
 
-const bytesOf = (checks: Checks) => [...checks.values()].reduce((sum, one) => sum + one.bytes, 0);
+const bytesOf = (checks: PartChecks) =>
+  [...checks.values()].reduce((sum, one) => sum + one.bytes, 0);
 
 /** Drops the parts that have not been read for the longest time, so that they are read now. */
-function withoutDue(checks: Checks): Checks {
+function withoutDue(checks: PartChecks): PartChecks {
   let bytesLeft = Math.max(bytesOf(checks) / BACKUPS_PER_ROUND, READ_BYTES_MIN);
   const trusted = new Map(checks);
   for (const [file, { bytes }] of [...checks].toSorted(([, a], [, b]) => a.readMs - b.readMs)) {
@@ -84,10 +85,10 @@ function withoutDue(checks: Checks): Checks {
 /** Returns a function that checks a stored file once, and gives undefined if it is damaged. */
 export function partChecker(
   root: string,
-  { checksOf, nowMs }: { checksOf: (backup: string) => Promise<Checks>; nowMs: () => number },
-): (stored: StoredFile) => Promise<Check | undefined> {
-  const trusted = new Map<string, Promise<Checks>>();
-  const results = new Map<string, Promise<Check | undefined>>();
+  { checksOf, nowMs }: { checksOf: (backup: string) => Promise<PartChecks>; nowMs: () => number },
+): (stored: StoredFile) => Promise<PartCheck | undefined> {
+  const trusted = new Map<string, Promise<PartChecks>>();
+  const results = new Map<string, Promise<PartCheck | undefined>>();
   const check = async ({ backup, file, digest }: StoredFile) => {
     if (!trusted.has(backup)) trusted.set(backup, checksOf(backup).then(withoutDue));
     const path = join(root, backup, file);
@@ -108,10 +109,10 @@ export function partChecker(
  */
 export async function withCurrentStamps(
   folder: string,
-  checks: Checks,
+  checks: PartChecks,
   isValid: (old: string, now: string) => boolean,
-): Promise<Checks> {
-  const valid = new Map<string, Check>();
+): Promise<PartChecks> {
+  const valid = new Map<string, PartCheck>();
   const entries = [...checks];
   while (entries.length > 0) {
     const some = entries.splice(0, STATS_AT_ONCE).map(async ([file, check]) => {

@@ -11,14 +11,14 @@ import {
   INFO_FILE,
   isBackupName,
   SUMS_FILE,
-  tooLarge,
+  fileTooLargeError,
 } from '../format/backup-format.ts';
 import { AMENDED_FILES } from '../format/backup-format.ts';
 import { readIntact, type BackupDraft, type BackupLocation } from './backup-place.ts';
 import { readFileOf, removeLeftDrafts, replaceFile, syncFolder } from './folder-place.ts';
 import { openRegularFile, readRange } from './bounded-read.ts';
 import { removeOnExit } from './cleanup/unfinished-files.ts';
-import { piecesOf, type Content } from '../format/content.ts';
+import { piecesOf, type FileContent } from '../format/content.ts';
 
 interface Part {
   readonly position: number;
@@ -56,7 +56,7 @@ export function fileLocation(path: string, nowMs: () => number): BackupLocation 
       if (AMENDED_FILES.includes(file)) return await readFileOf('', '', besideOf(backup, file));
       const part = (await parts()).get(`${backup}/${file}`);
       if (!part) return undefined;
-      if (part.size > bytesMaxOf(file)) throw tooLarge(backup, file);
+      if (part.size > bytesMaxOf(file)) throw fileTooLargeError(backup, file);
       const handle = await openArchive(path);
       try {
         return await readRange(handle, part);
@@ -98,7 +98,7 @@ async function createDraft(
   const attributes = { mode: 0o600, uid: 0, gid: 0, mtime };
   // Writes to the archive are queued, because callers may write several files at once.
   let last = Promise.resolve();
-  const write = (file: string, content: Content) => {
+  const write = (file: string, content: FileContent) => {
     const name = `${backup}/${file}`;
     const header = encodeEntry({ name, type: 'file', attributes, size: content.length });
     last = last.then(async () => {

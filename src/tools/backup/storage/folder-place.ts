@@ -4,8 +4,14 @@ import { link, mkdir, open, readdir, realpath, rename, rm, stat, utimes } from '
 import { dirname, join } from 'node:path';
 import { systemErrorCode } from '../../../core/base/errors.ts';
 import { exists } from '../../../core/base/path-exists.ts';
-import { bytesMaxOf, damaged, isBackupName, SUMS_FILE, tooLarge } from '../format/backup-format.ts';
-import { parseSums, scopeOf, type Sums } from '../format/backup-format.ts';
+import {
+  bytesMaxOf,
+  damagedBackupError,
+  isBackupName,
+  SUMS_FILE,
+  fileTooLargeError,
+} from '../format/backup-format.ts';
+import { parseSums, scopeOf, type FileChecksums } from '../format/backup-format.ts';
 import {
   readIntact,
   type BackupDraft,
@@ -20,9 +26,9 @@ import {
   parseChecks,
   partChecker,
 } from './checked-parts.ts';
-import { withCurrentStamps, fileStampOf, type Check } from './checked-parts.ts';
+import { withCurrentStamps, fileStampOf, type PartCheck } from './checked-parts.ts';
 import { removeOnExit } from './cleanup/unfinished-files.ts';
-import { piecesOf, type Content } from '../format/content.ts';
+import { piecesOf, type FileContent } from '../format/content.ts';
 
 /**
  * Matches a backup that is being written or removed: `.NAME.part` for a folder, or
@@ -94,7 +100,7 @@ interface DraftOptions {
   readonly root: string;
   readonly backup: string;
   readonly folder: string;
-  readonly check: (stored: StoredFile) => Promise<Check | undefined>;
+  readonly check: (stored: StoredFile) => Promise<PartCheck | undefined>;
   readonly nowMs: () => number;
 }
 
@@ -112,15 +118,15 @@ function folderDraft({ place, root, backup, folder, check, nowMs }: DraftOptions
     }
     return path;
   };
-  const checks = new Map<string, Check>();
-  const write = async (file: string, content: Content) => {
+  const checks = new Map<string, PartCheck>();
+  const write = async (file: string, content: FileContent) => {
     const path = await prepare(file);
     await writeDurably(path, content);
     const now = file.startsWith('volumes/') && (await fileStampOf(path));
     if (now) checks.set(file, { ...now, digest: '', readMs: nowMs() });
   };
   /** Parts with the same content share an inode, so the stamps are taken after the last link. */
-  const writeChecks = async (sums: Sums) => {
+  const writeChecks = async (sums: FileChecksums) => {
     const stored = [...checks].flatMap(([file, one]) => {
       const digest = sums.get(file);
       return digest === undefined ? [] : [[file, { ...one, digest }] as const];
@@ -165,9 +171,9 @@ export async function readFileOf(
 ): Promise<Buffer | undefined> {
   try {
     const opened = await openRegularFile(join(root, backup, file));
-    if (!opened) throw damaged(backup, file, 'is not a regular file');
+    if (!opened) throw damagedBackupError(backup, file, 'is not a regular file');
     try {
-      if (opened.size > bytesMaxOf(file)) throw tooLarge(backup, file);
+      if (opened.size > bytesMaxOf(file)) throw fileTooLargeError(backup, file);
       return await readRange(opened.handle, { position: 0, size: opened.size });
     } finally {
       await opened.handle.close();
@@ -175,7 +181,8 @@ export async function readFileOf(
   } catch (error) {
     const code = systemErrorCode(error);
     if (code === 'ENOENT' || code === 'ENOTDIR') return undefined;
-    if (code === 'EIO' || code === 'ELOOP') throw damaged(backup, file, `cannot be read (${code})`);
+    if (code === 'EIO' || code === 'ELOOP')
+      throw damagedBackupError(backup, file, `cannot be read (${code})`);
     throw error;
   }
 }
@@ -208,7 +215,7 @@ export async function removeLeftDrafts(root: string, nowMs: number): Promise<voi
 }
 
 /** Writes and syncs a new file. Only its owner may read it, because backups contain Secrets. */
-async function writeDurably(path: string, content: Content): Promise<void> {
+async function writeDurably(path: string, content: FileContent): Promise<void> {
   const file = await open(path, 'wx', 0o600);
   try {
     for await (const piece of piecesOf(content)) await file.writeFile(piece);

@@ -21,7 +21,7 @@ import { unstageScript } from '../../../core/volume-copy/replace-scripts.ts';
 import { type OperationContext, timeoutOf } from '../../../core/volume-copy/operation-context.ts';
 import { resumeOwners } from '../../owners/suspend-owners.ts';
 import { claimUsers, type ClaimUser, dataKindOf, mountsOf } from '../objects/claim-users.ts';
-import { otherSubject } from '../objects/set-name.ts';
+import { parseNonSetSubject } from '../objects/set-name.ts';
 import {
   restoreAffects,
   type UnfinishedRestore,
@@ -45,7 +45,8 @@ export async function abortRestores(
   work: OperationContext,
 ): Promise<UnfinishedRestore[]> {
   const { client } = cluster;
-  const { kind, namespace = cluster.namespace } = otherSubject(set ?? '', cluster.namespace) ?? {};
+  const { kind, namespace = cluster.namespace } =
+    parseNonSetSubject(set ?? '', cluster.namespace) ?? {};
   const name = kind === 'Namespace' ? undefined : set?.split('/').at(-1);
   const read = async () =>
     (await readUnfinished(client, await viewNamespace(client, namespace))).filter(

@@ -20,7 +20,7 @@ import { pollUntilDefined } from '../../../core/client/until-seen.ts';
 import { createHelper, type Helper } from '../../../core/volume-copy/helper-job.ts';
 import type { Member } from '../../../core/volume-copy/plan/member.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
-import type { Scratch } from './scratch-namespace.ts';
+import type { ScratchNamespace } from './scratch-namespace.ts';
 import { repeatIfBroken } from '../../../core/volume-copy/broken-script.ts';
 import { sha256 } from '../format/backup-format.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
@@ -57,7 +57,7 @@ const DNS_RULES: NetworkPolicyEgressRule[] = [
 export const NOT_ENFORCED = 'this cluster does not enforce NetworkPolicies';
 
 export interface Isolation {
-  readonly scratch: Pick<Scratch, 'name' | 'owner'>;
+  readonly scratch: Pick<ScratchNamespace, 'name' | 'owner'>;
   /** The name of the main NetworkPolicy, with which the names of the others begin. */
   readonly policy: string;
   /** The probes run where this member may run. */

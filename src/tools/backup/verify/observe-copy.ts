@@ -30,7 +30,7 @@ const LOG_LIMITS = { tailLines: '200', limitBytes: `${2 ** 20}` };
 /** A node that is lost does not answer. */
 const LOG_MS_MAX = 10_000;
 
-export interface Copy extends VerificationScope {
+export interface RestoredCopy extends VerificationScope {
   readonly original: SetName;
   readonly namespace: string;
   readonly run?: string | undefined;
@@ -39,7 +39,7 @@ export interface Copy extends VerificationScope {
 
 export async function observeCopy(
   cluster: OpenCluster,
-  copy: Copy,
+  copy: RestoredCopy,
   work: OperationContext,
 ): Promise<Observation> {
   const { original, namespace, workloads, checked, run } = copy;
@@ -88,7 +88,7 @@ async function runIn(
   }
 }
 
-async function lookAt(client: Client, { original, namespace, workloads, wanted }: Copy) {
+async function lookAt(client: Client, { original, namespace, workloads, wanted }: RestoredCopy) {
   const objects = wanted.map(({ object }) => object);
   const [all, nowMs] = [await listPods(client, namespace), systemClock.now()];
   const [recorded, near, originals] = await Promise.all([

@@ -105,7 +105,7 @@ export interface ScratchRequest {
   readonly dispose: (claim: PersistentVolumeClaim) => Promise<boolean>;
 }
 
-export interface Scratch {
+export interface ScratchNamespace {
   readonly name: string;
   /** An object with this owner is deleted even if the command is killed. */
   readonly owner: OwnerReference;
@@ -119,7 +119,7 @@ export const newScratchName = () => `ordinal-verify-${nameSuffix(systemRandom)}`
 export async function withScratchNamespace<T>(
   client: Client,
   { request, work }: { readonly request: ScratchRequest; readonly work: OperationContext },
-  use: (scratch: Scratch) => Promise<T>,
+  use: (scratch: ScratchNamespace) => Promise<T>,
 ): Promise<T> {
   const { name } = request;
   await deleteAbandoned(client, request);

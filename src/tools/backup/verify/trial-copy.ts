@@ -42,7 +42,7 @@ const ACTIVE_ANNOTATION = /^[^/]*(reflector|replicator|kubed\.|argoproj\.io|flux
 export const isWorkload = (object: KubernetesObject): object is AnySet =>
   isSet(object) || groupKindOf(object) === 'apps/Deployment';
 
-export interface Trial {
+export interface TrialCopyOptions {
   /** Deletes the copy if the command is killed. */
   readonly owner: OwnerReference;
   /** The group and kind of the operator's object, if that is what is verified. */
@@ -51,7 +51,10 @@ export interface Trial {
   readonly cluster: string | undefined;
 }
 
-export function trialCopy(wanted: readonly ObjectToRestore[], trial: Trial): ObjectToRestore[] {
+export function trialCopy(
+  wanted: readonly ObjectToRestore[],
+  trial: TrialCopyOptions,
+): ObjectToRestore[] {
   const claims = wanted.filter(({ volume }) => volume).map(({ object }) => nameOf(object));
   const isCopied = ({ object }: ObjectToRestore) =>
     isWorkload(object) || [...COPIED_KINDS, trial.customKind].includes(groupKindOf(object));
@@ -88,7 +91,7 @@ function withOwner(object: KubernetesObject, owner: OwnerReference): KubernetesO
 /** Removes what would let the object affect anything outside its namespace. */
 export function confineToNamespace<T extends KubernetesObject>(
   object: T,
-  { claims, cluster }: Pick<Trial, 'cluster'> & { readonly claims: readonly string[] },
+  { claims, cluster }: Pick<TrialCopyOptions, 'cluster'> & { readonly claims: readonly string[] },
 ): T {
   const local = isSet(object) ? unfenced(withLocalMembers(object, claims, cluster)) : object;
   const others = Object.entries(object.metadata.annotations ?? {}).filter(

@@ -20,12 +20,12 @@ import { restoreObjects } from '../restore/objects/restore-objects.ts';
 import type { ObjectToRestore } from '../restore/objects/restore-selection.ts';
 import { refuseExistingVolumes, withProvisioningClasses } from './fresh-volumes.ts';
 import { isolate, isolateAndCheck, labelFetchingHelpers, type Isolation } from './isolation.ts';
-import { observeCopy, type Copy } from './observe-copy.ts';
+import { observeCopy, type RestoredCopy } from './observe-copy.ts';
 import type { Observation } from './plan/verdict.ts';
-import { withScratchNamespace, type Scratch } from './scratch-namespace.ts';
+import { withScratchNamespace, type ScratchNamespace } from './scratch-namespace.ts';
 import { isolationLeakOf, trialCopy } from './trial-copy.ts';
 
-interface Attempt extends Copy {
+interface Attempt extends RestoredCopy {
   readonly backup: ReadBackup;
   readonly withoutIsolation?: boolean | undefined;
   readonly storageClass?: string | undefined;
@@ -33,7 +33,7 @@ interface Attempt extends Copy {
   readonly onSeen: (seen: Observation) => void;
 }
 
-export async function tryCopy(
+export async function runTrialCopy(
   cluster: OpenCluster,
   attempt: Attempt,
   work: OperationContext,
@@ -125,7 +125,7 @@ async function cutOff(
  */
 async function dropVolumesAfterwards(
   { client }: OpenCluster,
-  { scratch, wanted }: { scratch: Scratch; wanted: readonly ObjectToRestore[] },
+  { scratch, wanted }: { scratch: ScratchNamespace; wanted: readonly ObjectToRestore[] },
   work: OperationContext,
 ): Promise<void> {
   const list = await client

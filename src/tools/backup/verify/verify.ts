@@ -16,7 +16,7 @@ import { recordedIdentity } from '../format/cluster-id.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
 import { commandFailureOf, storeFailure, storeSuccess } from '../format/verifications.ts';
 import { ownerOfSets } from '../objects/operated-objects.ts';
-import { CLAIM_SUBJECT, otherSubject, setKeyOf, type SetName } from '../objects/set-name.ts';
+import { CLAIM_SUBJECT, parseNonSetSubject, setKeyOf, type SetName } from '../objects/set-name.ts';
 import { isSet } from '../objects/set-objects.ts';
 import { groupOf } from '../objects/stored-objects.ts';
 import { missingProbeCaveat } from '../restore/await-working.ts';
@@ -30,7 +30,7 @@ import type { ObservedPod } from './plan/server-crash.ts';
 import { verdictOf, type MemberResult, type Observation, type Verdict } from './plan/verdict.ts';
 import { newScratchName } from './scratch-namespace.ts';
 import { verificationScopeOf } from './trial-parts.ts';
-import { tryCopy } from './try-copy.ts';
+import { runTrialCopy } from './try-copy.ts';
 
 export interface VerifyOptions extends BackupSource, RetentionPolicy {
   /** A shell command that has to succeed in every pod that has restored data. */
@@ -195,7 +195,7 @@ async function examine(
     options.onLogs?.(failing.length > 0 ? failing : seen.pods);
     throw errorOf(report);
   };
-  await tryCopy(cluster, { ...options, ...parts, namespace, onSeen }, work);
+  await runTrialCopy(cluster, { ...options, ...parts, namespace, onSeen }, work);
 }
 
 function errorOf({ backup, result, reason }: VerifyResult): OrdinalError {
@@ -246,7 +246,7 @@ function checkSubject(set: SetName, { name, info }: ReadBackup, policy: Retentio
 /** What was backed up, or the only set in the backup of a cluster. */
 async function subjectOf({ client }: OpenCluster, backup: ReadBackup): Promise<SetName> {
   const [namespace = '', word = ''] = backup.info.set?.split('/') ?? [];
-  const other = backup.info.covers && otherSubject(word.replace('.', '/'), namespace);
+  const other = backup.info.covers && parseNonSetSubject(word.replace('.', '/'), namespace);
   if (other) return other;
   const sets = backup.objects.filter(isSet);
   const owner = ownerOfSets(backup.objects);

@@ -37,7 +37,7 @@ import { VALKEY } from './databases/valkey.ts';
 import { VAULT } from './databases/vault.ts';
 import { ZOOKEEPER } from './databases/zookeeper.ts';
 import type { Database, Protocol } from './database.ts';
-import { CLIENT_IMAGE, COMPANION, parseImage, PROXY } from './image.ts';
+import { CLIENT_IMAGE, COMPANION_NAME_PATTERN, parseImage, PROXY_NAME_PATTERN } from './image.ts';
 import { ANY_HTTP_SERVER } from './servers/http.ts';
 import { REGISTRY } from './servers/registry.ts';
 import { VICTORIAMETRICS } from './servers/victoriametrics.ts';
@@ -104,7 +104,9 @@ const ENTRIES = new WeakMap<HasImage, Database | undefined>();
 
 function findIn(entries: readonly Database[], { image }: HasImage): Database | undefined {
   const { owner, name } = parseImage(image);
-  const isOtherProgram = [COMPANION, PROXY, CLIENT_IMAGE].some((pattern) => pattern.test(name));
+  const isOtherProgram = [COMPANION_NAME_PATTERN, PROXY_NAME_PATTERN, CLIENT_IMAGE].some(
+    (pattern) => pattern.test(name),
+  );
   return entries.find(
     (entry) =>
       entry.repository?.test(`${owner}/${name}`) || (!isOtherProgram && entry.image?.test(name)),

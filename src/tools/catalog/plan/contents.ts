@@ -4,18 +4,20 @@ import type { Database } from './database.ts';
 import { imageNameOf } from './image.ts';
 
 /** A `log` is that of a message broker, whose members have copies of each other's data. */
-export type Content = 'database' | 'cache' | 'metrics' | 'log';
+export type DataCategory = 'database' | 'cache' | 'metrics' | 'log';
 
 const CACHES = /^(redis|valkey|keydb|dragonfly|memcached|varnish)(-|$)/;
 const METRICS =
   /^(prometheus|alertmanager|thanos|victoria-(metrics|logs)|vm(storage|select|agent)|mimir|cortex|loki|tempo|pyroscope|netdata)$/;
 const BROKERS = new Set(['Kafka', 'Redpanda', 'NATS', 'RabbitMQ', 'ZooKeeper']);
 
-export const contentOfDatabase = ({ name }: Database): Content =>
+export const contentOfDatabase = ({ name }: Database): DataCategory =>
   BROKERS.has(name) ? 'log' : 'database';
 
 /** Undefined for an unknown program. */
-export function contentOf(container: { readonly image?: string | undefined }): Content | undefined {
+export function contentOf(container: {
+  readonly image?: string | undefined;
+}): DataCategory | undefined {
   const [name, database] = [imageNameOf(container), databaseOf(container)];
   if (METRICS.test(name)) return 'metrics';
   if (CACHES.test(name)) return 'cache';

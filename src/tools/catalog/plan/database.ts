@@ -14,10 +14,10 @@ export interface Database {
    * Docker's official images, and images whose owner and name are equal, need no pattern.
    */
   readonly official?: RegExp;
-  readonly versions?: Versions;
-  readonly files?: Files;
-  readonly backends?: Backends;
-  readonly members?: Members;
+  readonly versions?: VersionRules;
+  readonly files?: DataFileLayout;
+  readonly backends?: StorageBackends;
+  readonly members?: MembershipRules;
   /** Why the server may outlast its grace period, and what helps. */
   readonly shutdown?: string;
   /**
@@ -52,7 +52,7 @@ export interface Database {
   readonly application?: 'with-pvc' | 'with-database';
 }
 
-export interface Versions {
+export interface VersionRules {
   /**
    * Patterns that capture the version from `NAME:TAG`. The first match is used. By default, the
    * version is at the start of the tag.
@@ -105,7 +105,7 @@ export interface Versions {
 /** Who has built an image. The families differ in their directories, users and variables. */
 export type ImageFamily = 'official' | 'Bitnami' | 'Red Hat' | 'Percona' | 'Spilo' | 'Crunchy Data';
 
-export interface Files {
+export interface DataFileLayout {
   /** Where the images keep the files unless a setting moves them. */
   readonly directories?: Partial<Record<ImageFamily, string | ((major: number) => string)>>;
   /** The volume that the official image declares for the data files. */
@@ -146,7 +146,7 @@ export interface Files {
 }
 
 /** The storage backends of a server. No backend can read the data of another. */
-export interface Backends {
+export interface StorageBackends {
   /** Captures the name of the backend in the configuration. It has the flag `g`. */
   readonly setting: RegExp;
   /** Captures the directory of a backend that keeps files. It has the flag `g`. */
@@ -167,7 +167,7 @@ export interface PersistenceOption {
   readonly isOffByDefault?: true;
 }
 
-export interface Members {
+export interface MembershipRules {
   /**
    * The database needs a majority of the members in its stored membership. If this is a pattern,
    * only the members of sets whose settings match it vote.

@@ -4,12 +4,12 @@
  * PostgreSQL, MySQL and MongoDB write these files once, when they initialize their data. It is a
  * pattern that awk reads too.
  */
-export const WRITTEN_ONCE = String.raw`PG_VERSION|auto\.cnf|WiredTiger`;
+export const INITIALIZATION_FILE_PATTERN = String.raw`PG_VERSION|auto\.cnf|WiredTiger`;
 
 /** Matches the paths of the write-ahead logs of etcd, PostgreSQL and MySQL. */
 export const WRITE_AHEAD_LOG = /\.wal$|\/([\dA-F]{24}|ib_logfile\d+|#ib_redo\d+)$/;
 
 /** Matches the paths of files that only a database writes. */
 export const DATABASE_FILE = new RegExp(
-  String.raw`/(${WRITTEN_ONCE}|pg_control|ibdata1|aria_log_control|WiredTiger[^/]+|meta\.properties|MANIFEST-\d+|segments_\w+|[^/]+\.(rdb|aof|wal|sst|ibd|wt))$`,
+  String.raw`/(${INITIALIZATION_FILE_PATTERN}|pg_control|ibdata1|aria_log_control|WiredTiger[^/]+|meta\.properties|MANIFEST-\d+|segments_\w+|[^/]+\.(rdb|aof|wal|sst|ibd|wt))$`,
 );

@@ -24,12 +24,12 @@ export const imageNameOf = ({ image }: { readonly image?: string | undefined }) 
 const anyWord = (words: string) => new RegExp(`(^|[-_])(${words.replaceAll(' ', '|')})([-_]|$)`);
 
 /** Programs that stand between a database and its clients. */
-export const PROXY = anyWord(
+export const PROXY_NAME_PATTERN = anyWord(
   '\\w*proxy\\w* pgpool2? pgbouncer pgcat pooler odyssey maxscale router',
 );
 
 /** Programs that are named after a database, or that run beside it from its image. */
-export const COMPANION = anyWord(
+export const COMPANION_NAME_PATTERN = anyWord(
   'exporter metrics monitor(ing)? operator backups? \\w*backrest console dashboards? ui admin ' +
     'express commander insight browser cli shell tools toolbox box connect registry rest ' +
     'reloader sidecar agent init curator manager mirror-?maker2? cruise-control',

@@ -2,15 +2,17 @@
 import { isJsonObject } from '../../../core/api/meta/object.ts';
 import type { Json, JsonObject, KubernetesObject } from '../../../core/api/meta/object.ts';
 import { applyMergePatch } from '../../../core/api/meta/patch/merge-patch.ts';
-import { OTHER_ACTIONS, RECOVERIES } from './recoveries.ts';
-import type { Match, Path } from './recovery.ts';
+import { ONE_TIME_ACTION_PATTERNS, OPERATOR_RECOVERIES } from './recoveries.ts';
+import type { FieldMatch, Path } from './recovery.ts';
 
 type Typed = Pick<KubernetesObject, 'apiVersion' | 'kind'>;
 
 export const isCustom = ({ apiVersion }: Typed) => /\..*(?<!\.k8s\.io)\//.test(apiVersion);
 export const operatorRecoveryOf = ({ apiVersion }: Typed) =>
-  RECOVERIES.find(({ groups }) => groups.some((group) => apiVersion.startsWith(`${group}/`)));
-export const storeOf = (object: Typed) =>
+  OPERATOR_RECOVERIES.find(({ groups }) =>
+    groups.some((group) => apiVersion.startsWith(`${group}/`)),
+  );
+export const databaseKindOf = (object: Typed) =>
   operatorRecoveryOf(object)?.stores?.find(({ kind }) => kind === object.kind);
 
 export const statusOf = (object: KubernetesObject) => (object as { status?: JsonObject }).status;
@@ -26,15 +28,15 @@ export function valuesAt(value: unknown, [key, ...rest]: Path): Json[] {
 export const patchAt = (path: Path, value: Json) =>
   path.reduceRight<Json>((inner, key) => ({ [key]: inner }), value);
 
-export const isMatch = (object: unknown, { path, value }: Match) =>
+export const isMatch = (object: unknown, { path, value }: FieldMatch) =>
   valuesAt(object, path).some((one) => !value || (typeof one !== 'object' && value.test(`${one}`)));
 
 /** True for an object of an unknown operator whose name suggests a one-time action. */
 export const looksLikeOneTimeAction = (object: KubernetesObject) =>
   isCustom(object) &&
   !operatorRecoveryOf(object) &&
-  OTHER_ACTIONS.kind.test(object.kind) &&
-  !OTHER_ACTIONS.schedules.some((path) => isMatch(object, { path }));
+  ONE_TIME_ACTION_PATTERNS.kind.test(object.kind) &&
+  !ONE_TIME_ACTION_PATTERNS.schedules.some((path) => isMatch(object, { path }));
 
 /**
  * Whether the object is a one-time action that has already run. An action of a known kind counts in
@@ -57,11 +59,11 @@ export function isFinishedAction(object: KubernetesObject): boolean {
  */
 export function statusToBackUp(object: KubernetesObject): JsonObject | undefined {
   if (looksLikeOneTimeAction(object)) {
-    const { states, end } = OTHER_ACTIONS;
+    const { states, end } = ONE_TIME_ACTION_PATTERNS;
     const ended = states.filter((path) => isMatch(statusOf(object), { path, value: end }));
     return partOfStatus(object, ended, (type) => end.test(type));
   }
-  const { status = [], conditions = [] } = storeOf(object) ?? {};
+  const { status = [], conditions = [] } = databaseKindOf(object) ?? {};
   if (status.length + conditions.length === 0) return undefined;
   return partOfStatus(object, status, (type) => conditions.includes(type));
 }
@@ -81,6 +83,6 @@ function partOfStatus(
 
 /** True if the operator of this live object has yet to find its PVCs, and will then own them. */
 export function adoptsClaims(live: KubernetesObject): boolean {
-  const until = storeOf(live)?.adoptsClaimsUntil;
+  const until = databaseKindOf(live)?.adoptsClaimsUntil;
   return !!until && !isMatch(live, until);
 }

@@ -61,15 +61,15 @@ export interface Operator {
   readonly endings: readonly string[];
 }
 
-export const REJECTS: OperatorReaction = {
+export const OPERATOR_REJECTS: OperatorReaction = {
   severity: 'error',
   effect: 'rejects that, so the upgrade fails',
 };
-export const CANNOT_APPLY: OperatorReaction = {
+export const OPERATOR_CANNOT_APPLY: OperatorReaction = {
   severity: 'error',
   effect: 'cannot apply that to the existing PVCs, and reports an error',
 };
-export const IGNORES: OperatorReaction = {
+export const OPERATOR_IGNORES: OperatorReaction = {
   severity: 'warning',
   effect: 'leaves the existing PVCs as they are',
 };

@@ -1,9 +1,15 @@
 // What each known operator and backup tool needs from a restore, according to its source.
-import { annotation, field, type Match, type Recovery, type Store } from './recovery.ts';
+import {
+  annotation,
+  field,
+  type FieldMatch,
+  type OperatorRecovery,
+  type DatabaseKind,
+} from './recovery.ts';
 
-const isTrue = (path: string): Match => ({ path: field(path), value: /^true$/ });
+const isTrue = (path: string): FieldMatch => ({ path: field(path), value: /^true$/ });
 
-const percona = (kind: string): Store => ({
+const percona = (kind: string): DatabaseKind => ({
   kind,
   health: { path: field('status.state'), value: /^ready$/ },
   stopped: [isTrue('spec.pause'), isTrue('spec.unmanaged')],
@@ -18,7 +24,7 @@ const CRUNCHY_REQUESTS = [
   annotation('postgres-operator.crunchydata.com/trigger-switchover'),
 ];
 
-export const RECOVERIES: readonly Recovery[] = [
+export const OPERATOR_RECOVERIES: readonly OperatorRecovery[] = [
   {
     name: 'CloudNativePG',
     groups: ['postgresql.cnpg.io'],
@@ -196,7 +202,7 @@ export const RECOVERIES: readonly Recovery[] = [
 ];
 
 /** A kind of another operator is a finished action only if both its name and its status say so. */
-export const OTHER_ACTIONS = {
+export const ONE_TIME_ACTION_PATTERNS = {
   kind: /^(?!.*(Schedule|Cron|Recurring)).*(Backup|Restore|Recovery|Migration|Upgrade|Switchover|Job|Run|Task|OpsRequest)(Session|Request)?$/,
   schedules: [field('spec.schedule'), field('spec.cron')],
   /** The fields below `status` that may hold the state. */

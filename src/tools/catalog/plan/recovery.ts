@@ -7,28 +7,28 @@ export const field = (path: string): Path => path.split('.');
 export const annotation = (key: string): Path => ['metadata', 'annotations', key];
 
 /** A condition that holds if the field is set, and matches `value` if there is one. */
-export interface Match {
+export interface FieldMatch {
   readonly path: Path;
   readonly value?: RegExp;
 }
 
 /** Kinds whose objects run once. Only their status says that they have run. */
-export interface Actions {
+export interface OneTimeActionKinds {
   readonly kinds: readonly string[];
-  readonly if?: Match;
-  readonly unless?: Match;
+  readonly if?: FieldMatch;
+  readonly unless?: FieldMatch;
 }
 
 /** A kind whose objects describe a running database, or a part of one. */
-export interface Store {
+export interface DatabaseKind {
   readonly kind: string;
   /** `Ready` is the condition of that type. */
-  readonly health?: Match | 'Ready';
+  readonly health?: FieldMatch | 'Ready';
   /**
    * The conditions under which the user has stopped the database, so that it will not become
    * healthy.
    */
-  readonly stopped?: readonly Match[];
+  readonly stopped?: readonly FieldMatch[];
   /** The fields below `status` that the operator cannot work out again. */
   readonly status?: readonly Path[];
   /** The types of the conditions that record a finished step. */
@@ -49,7 +49,7 @@ export interface Store {
    * Until this condition holds, the operator adopts restored PVCs. It recognizes them by their lack
    * of an owner reference.
    */
-  readonly adoptsClaimsUntil?: Match;
+  readonly adoptsClaimsUntil?: FieldMatch;
 }
 
 /** The commands with which users stop an operator's pods when a restore cannot stop them itself. */
@@ -62,10 +62,10 @@ export interface ManualStop {
   readonly start: readonly string[];
 }
 
-export interface Recovery {
+export interface OperatorRecovery {
   readonly name: string;
   readonly groups: readonly string[];
-  readonly actions?: readonly Actions[];
-  readonly stores?: readonly Store[];
+  readonly actions?: readonly OneTimeActionKinds[];
+  readonly stores?: readonly DatabaseKind[];
   readonly manualStop?: ManualStop;
 }

@@ -1,11 +1,11 @@
 // Reads the version of a database from an image, and decides whether another one opens its files.
-import type { Database, Versions } from './database.ts';
+import type { Database, VersionRules } from './database.ts';
 import { parseImage } from './image.ts';
 
 /** `[8, 4]`. A short tag has fewer numbers than the release that it stands for. */
 export type Version = readonly number[];
 
-export interface Verdict {
+export interface UpgradeVerdict {
   readonly kind: 'downgrade' | 'incompatible' | 'skip' | 'unprepared' | 'one-way' | 'unknown';
   /** A phrase that follows "which", as in "which cannot open the existing files". */
   readonly effect: string;
@@ -27,7 +27,7 @@ export function versionOf(image: string | undefined, { versions }: Database): Ve
 }
 
 /** For a tag that follows the releases, as `latest` does: its name, and its earliest version. */
-function floatingTagOf(image: string | undefined, { latest, floating = {} }: Versions) {
+function floatingTagOf(image: string | undefined, { latest, floating = {} }: VersionRules) {
   const { tag } = parseImage(image);
   const [name, least] = Object.entries(floating).find(([one]) => one === tag.split('-')[0]) ?? [];
   if (name === undefined && !NEWEST_TAG.test(tag)) return undefined;
@@ -44,7 +44,10 @@ function compareVersions(left: Version, right: Version): number {
   return differences.find((difference) => difference !== 0) ?? 0;
 }
 
-function digitsOf({ digits, longerBefore = 0, longerFrom }: Versions, version: Version): number {
+function digitsOf(
+  { digits, longerBefore = 0, longerFrom }: VersionRules,
+  version: Version,
+): number {
   const isLate =
     longerFrom !== undefined && compareVersions(version, parseVersion(longerFrom)) >= 0;
   return isLate || (version[0] ?? 0) < longerBefore ? digits + 1 : digits;
@@ -54,7 +57,7 @@ function digitsOf({ digits, longerBefore = 0, longerFrom }: Versions, version: V
  * Returns the release series of both versions. If their series have different lengths, `from` is
  * cut to the longer one.
  */
-function seriesOf(versions: Versions, from: Version, to: Version): [Version, Version] {
+function seriesOf(versions: VersionRules, from: Version, to: Version): [Version, Version] {
   const digits = digitsOf(versions, to);
   return [from.slice(0, Math.max(digitsOf(versions, from), digits)), to.slice(0, digits)];
 }
@@ -63,7 +66,7 @@ export const isBefore = (version: Version | undefined, limit: string | undefined
   version !== undefined && limit !== undefined && compareVersions(version, parseVersion(limit)) < 0;
 
 /** Both versions, with as many numbers as it takes to show the difference. */
-export function versionTexts(versions: Versions, from: Version, to: Version): [string, string] {
+export function versionTexts(versions: VersionRules, from: Version, to: Version): [string, string] {
   const differing = from.findIndex((number, index) => number !== to[index]) + 1;
   const shorten = (version: Version) =>
     version.slice(0, Math.max(digitsOf(versions, version), differing)).join('.');
@@ -71,7 +74,7 @@ export function versionTexts(versions: Versions, from: Version, to: Version): [s
 }
 
 /** The releases that a short tag such as `mysql:8` has stood for, the newest last. */
-function releasesOf({ series = [], formats = [] }: Versions, version: Version): Version[] {
+function releasesOf({ series = [], formats = [] }: VersionRules, version: Version): Version[] {
   const known = [...series, ...formats].map(parseVersion);
   const meant = known.filter(
     (one) => one.length > version.length && compareVersions(one, version) === 0,
@@ -80,7 +83,11 @@ function releasesOf({ series = [], formats = [] }: Versions, version: Version): 
 }
 
 /** Undefined if the files need no attention. */
-export function judgeVersions(versions: Versions, from: Version, to: Version): Verdict | undefined {
+export function judgeVersions(
+  versions: VersionRules,
+  from: Version,
+  to: Version,
+): UpgradeVerdict | undefined {
   if (from.join() === to.join()) return undefined;
   // The new tag resolves to its latest release, but the old tag was pulled at an unknown time.
   const target = releasesOf(versions, to).at(-1) ?? to;
@@ -100,7 +107,11 @@ export function judgeVersions(versions: Versions, from: Version, to: Version): V
 
 const CANNOT_OPEN = 'cannot open the existing data';
 
-function judgeReleases(versions: Versions, from: Version, to: Version): Verdict | undefined {
+function judgeReleases(
+  versions: VersionRules,
+  from: Version,
+  to: Version,
+): UpgradeVerdict | undefined {
   if (compareVersions(from, to) > 0) return judgeDowngrade(versions, from, to);
   const { opens, series, oldestOpened } = versions;
   const [old, next] = seriesOf(versions, from, to);
@@ -124,18 +135,22 @@ function judgeReleases(versions: Versions, from: Version, to: Version): Verdict 
   return { kind: 'one-way', effect, isCertain: false };
 }
 
-const NOT_IN_CATALOG: Verdict = {
+const NOT_IN_CATALOG: UpgradeVerdict = {
   kind: 'unknown',
   effect: 'is a change that the catalog does not cover, and may need steps in between',
   isCertain: false,
 };
 
-const isBeyondTable = ({ opens, series, latest }: Versions, version: Version) =>
+const isBeyondTable = ({ opens, series, latest }: VersionRules, version: Version) =>
   opens !== 'any' &&
   series !== undefined &&
   [...series, latest ?? '0'].every((known) => compareVersions(parseVersion(known), version) < 0);
 
-function judgeDowngrade(versions: Versions, from: Version, to: Version): Verdict | undefined {
+function judgeDowngrade(
+  versions: VersionRules,
+  from: Version,
+  to: Version,
+): UpgradeVerdict | undefined {
   const { refusesLater = 0, mayRefuseLater = 0, formats = [] } = versions;
   const differsIn = (digits: number) => compareVersions(from.slice(0, digits), to) > 0;
   const crossesFormat = formats
@@ -148,7 +163,7 @@ function judgeDowngrade(versions: Versions, from: Version, to: Version): Verdict
   return { kind: 'downgrade', effect: 'may refuse the data of a later release', isCertain: false };
 }
 
-function skippedSeries({ series }: Versions, from: Version, to: Version): Version | undefined {
+function skippedSeries({ series }: VersionRules, from: Version, to: Version): Version | undefined {
   const following = [...from.slice(0, -1), (from.at(-1) ?? 0) + 1];
   // Across major versions, a skipped series cannot be found by counting, because the last minor
   // version is unknown.
@@ -158,7 +173,7 @@ function skippedSeries({ series }: Versions, from: Version, to: Version): Versio
   );
 }
 
-export const adviceFor = ({ kind }: Verdict, versions: Versions | undefined) =>
+export const adviceFor = ({ kind }: UpgradeVerdict, versions: VersionRules | undefined) =>
   kind === 'downgrade' || !versions
     ? 'If the newer version has never opened the data, as after a failed upgrade, accept this finding. Otherwise only a dump or a backup can take the data back.'
     : versions.advice;
@@ -169,7 +184,7 @@ interface Side {
 }
 
 /** A verdict, with a clause such as "MySQL changes from 5.7 to 8.4". */
-export type ImageVerdict = Verdict & { readonly change: string };
+export type ImageVerdict = UpgradeVerdict & { readonly change: string };
 
 /**
  * Judges whether a new image can open the data files of an old one. Undefined if there is nothing

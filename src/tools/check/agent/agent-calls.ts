@@ -10,7 +10,13 @@ import type {
 import type { LoginAnswer, LoginRequest, MemberAddress } from '../plan/workloads/agent-messages.ts';
 import { IdSet } from '../plan/workloads/id-set.ts';
 import type { Driver, Session } from './driver.ts';
-import { describe, kindOf, open, openForWriting, withTimeout } from './sessions.ts';
+import {
+  describeError,
+  failureKindOf,
+  openSession,
+  openForWriting,
+  withTimeout,
+} from './sessions.ts';
 import { Writer } from './writer.ts';
 
 /**
@@ -21,11 +27,11 @@ const FIRST_WRITE_MS_MAX = 15_000;
 const ROLE_MS_MAX = 2000;
 const READ_MS_MAX = 60_000;
 
-export type Calls = {
+export type AgentCallHandlers = {
   readonly [Name in keyof AgentCalls]: (request: RequestOf<Name>) => Promise<AnswerOf<Name>>;
 };
 
-export function agentCalls(driver: Driver): Calls {
+export function agentCalls(driver: Driver): AgentCallHandlers {
   const writer = new Writer(driver);
   return {
     now: async () => systemClock.now(),
@@ -58,7 +64,7 @@ async function ask<T>(
   question: (session: Session) => Promise<T>,
 ): Promise<T> {
   const destination = { ...one, ...asking.access, memberCount: asking.members.length };
-  const { session, close } = await open(driver, destination);
+  const { session, close } = await openSession(driver, destination);
   try {
     return await question(session);
   } finally {
@@ -84,13 +90,13 @@ async function read(
         ...known,
         ids: ids.ranges(),
         ...(session.hasOnlyCopy && { hasOnlyCopy: true }),
-        ...(answer !== undefined && { answer: describe(answer) }),
+        ...(answer !== undefined && { answer: describeError(answer) }),
       },
     ];
   };
   return await ask(driver, { asking, one }, (session) =>
     withTimeout(READ_MS_MAX, readIds(session)),
-  ).catch((error: unknown) => [{ ...known, error: describe(error) }]);
+  ).catch((error: unknown) => [{ ...known, error: describeError(error) }]);
 }
 
 /**
@@ -113,8 +119,11 @@ async function logIn(driver: Driver, request: LoginRequest): Promise<LoginAnswer
         await withTimeout(FIRST_WRITE_MS_MAX, writeOnce());
         return { login: position, transport };
       } catch (error) {
-        const kind = kindOf(driver, error);
-        const failure = { error: describe(error), obstacle: kind === 'refused' ? undefined : kind };
+        const kind = failureKindOf(driver, error);
+        const failure = {
+          error: describeError(error),
+          obstacle: kind === 'refused' ? undefined : kind,
+        };
         // The server has accepted this login, so the other logins are not the problem.
         if (kind !== 'login' && (opened || kind)) return failure;
         failures.push(failure);

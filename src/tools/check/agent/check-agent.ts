@@ -4,16 +4,16 @@ import { createServer, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import type { DriverName } from '../../catalog/plan/workload-names.ts';
 import { AGENT_PORT, type AnswerLine, type RequestLine } from '../plan/workloads/agent-messages.ts';
-import { agentCalls, type Calls } from './agent-calls.ts';
+import { agentCalls, type AgentCallHandlers } from './agent-calls.ts';
 import { loadDriver } from './load-driver.ts';
-import { describe } from './sessions.ts';
+import { describeError } from './sessions.ts';
 
-function serve(calls: Calls, socket: Socket): void {
+function serve(calls: AgentCallHandlers, socket: Socket): void {
   const answer = async (line: string) => {
     const { number, name, request } = JSON.parse(line) as RequestLine;
     const reply: AnswerLine = await calls[name](request as never).then(
       (result) => ({ number, answer: result }),
-      (error: unknown) => ({ number, error: describe(error) }),
+      (error: unknown) => ({ number, error: describeError(error) }),
     );
     socket.write(`${JSON.stringify(reply)}\n`);
   };
@@ -29,7 +29,7 @@ async function main([driver, podIp = '']: readonly string[]): Promise<void> {
   createServer((socket) => serve(calls, socket)).listen(AGENT_PORT, host, () => {
     // Client libraries throw from their own callbacks when a server dies. Such errors are only
     // logged, because the affected write times out anyway.
-    process.on('uncaughtException', (error) => process.stderr.write(`${describe(error)}\n`));
+    process.on('uncaughtException', (error) => process.stderr.write(`${describeError(error)}\n`));
   });
 }
 

@@ -1,7 +1,12 @@
 // The interface behind which each protocol is implemented.
-import type { Access, Address, Obstacle, ServerRole } from '../plan/workloads/agent-messages.ts';
+import type {
+  ConnectionSettings,
+  Address,
+  LoginObstacle,
+  ServerRole,
+} from '../plan/workloads/agent-messages.ts';
 
-export interface Target extends Address, Access {
+export interface ConnectionTarget extends Address, ConnectionSettings {
   /** How many members the database has, for protocols in which the client chooses the replicas. */
   readonly memberCount: number;
   /** The name of the member, unless the address is a Service's. */
@@ -29,7 +34,7 @@ export interface Session {
 }
 
 /** `refused`: the server has answered that it did not store the write. */
-export type FailureKind = Obstacle | 'refused';
+export type FailureKind = LoginObstacle | 'refused';
 
 export interface Driver {
   readonly writesPerSecond: number;
@@ -37,11 +42,11 @@ export interface Driver {
   readonly concurrency: number;
   /** How long the server may take to check a password that it has not seen before. */
   readonly firstLoginMsMax?: number;
-  connect(target: Target): Promise<Session>;
+  connect(target: ConnectionTarget): Promise<Session>;
   /** Classifies an error of the protocol's library. */
   kindOf?(error: Error & { readonly code?: unknown }): FailureKind | undefined;
   /** Asks a Redis Sentinel for the leader. */
-  askSentinel?(target: Target): Promise<Address>;
+  askSentinel?(target: ConnectionTarget): Promise<Address>;
 }
 
 /** An error that a driver has classified itself. */
@@ -55,7 +60,7 @@ export class Failure extends Error {
 }
 
 /** Writes per second: safely above 100, but low enough not to starve the members of CPU. */
-export const USUAL_RATE = 125;
+export const DEFAULT_WRITES_PER_SECOND = 125;
 
 /**
  * The name of the table, key, topic or bucket. Drivers use `ordinal_check` where a `-` would need
@@ -63,15 +68,15 @@ export const USUAL_RATE = 125;
  */
 export const DATA_NAME = 'ordinal-check';
 
-export function onClose({ signal }: Target, close: () => unknown): void {
+export function onClose({ signal }: ConnectionTarget, close: () => unknown): void {
   const run = () => void (async () => await close())().catch(() => {});
   if (signal.aborted) run();
   else signal.addEventListener('abort', run, { once: true });
 }
 
 /** Members are asked by IP address, which their certificates do not name. */
-export const tlsOptionsOf = ({ tls }: Target) =>
+export const tlsOptionsOf = ({ tls }: ConnectionTarget) =>
   tls ? { ...tls, rejectUnauthorized: false } : undefined;
 
-export const authorityOf = ({ host, port }: Address): string =>
+export const hostAndPortOf = ({ host, port }: Address): string =>
   `${host.includes(':') ? `[${host}]` : host}:${port}`;

@@ -3,7 +3,7 @@
 import http from 'node:http';
 import https from 'node:https';
 import { text } from 'node:stream/consumers';
-import { authorityOf, onClose, tlsOptionsOf, type Target } from './driver.ts';
+import { hostAndPortOf, onClose, tlsOptionsOf, type ConnectionTarget } from './driver.ts';
 
 export interface HttpRequest {
   readonly method: string;
@@ -18,11 +18,11 @@ export interface HttpAnswer {
   readonly body: string;
 }
 
-export function httpClient(target: Target) {
+export function httpClient(target: ConnectionTarget) {
   const protocol = target.tls ? https : http;
   const agent = new protocol.Agent({ keepAlive: true, ...tlsOptionsOf(target) });
   onClose(target, () => agent.destroy());
-  const origin = `${target.tls ? 'https' : 'http'}://${authorityOf(target)}`;
+  const origin = `${target.tls ? 'https' : 'http'}://${hostAndPortOf(target)}`;
   return {
     urlOf: (path: string) => new URL(path, origin),
     async send({ method, url, headers, body }: HttpRequest): Promise<HttpAnswer> {

@@ -2,8 +2,14 @@
 import { setMaxListeners } from 'node:events';
 import { foregroundClock } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
-import type { Access, Address, Route } from '../plan/workloads/agent-messages.ts';
-import { Failure, type Driver, type FailureKind, type Session, type Target } from './driver.ts';
+import type { ConnectionSettings, Address, WriteRoute } from '../plan/workloads/agent-messages.ts';
+import {
+  Failure,
+  type Driver,
+  type FailureKind,
+  type Session,
+  type ConnectionTarget,
+} from './driver.ts';
 
 /**
  * The time limit for connecting. It is short because a deleted server never answers, while the next
@@ -22,7 +28,7 @@ interface Patience {
   readonly connectMsMax?: number | undefined;
 }
 
-export type Destination = Omit<Target, 'signal'> & Patience;
+export type SessionTarget = Omit<ConnectionTarget, 'signal'> & Patience;
 
 export async function withTimeout<T>(limitMs: number, work: Promise<T>): Promise<T> {
   let timer;
@@ -37,20 +43,20 @@ export async function withTimeout<T>(limitMs: number, work: Promise<T>): Promise
   }
 }
 
-export function kindOf(driver: Driver, error: unknown): FailureKind | undefined {
+export function failureKindOf(driver: Driver, error: unknown): FailureKind | undefined {
   if (error instanceof Failure) return error.kind;
   return error instanceof Error ? driver.kindOf?.(error) : undefined;
 }
 
-export function describe(error: unknown): string {
-  if (error instanceof AggregateError && !error.message) return describe(error.errors[0]);
+export function describeError(error: unknown): string {
+  if (error instanceof AggregateError && !error.message) return describeError(error.errors[0]);
   return errorMessage(error).replaceAll(/\s+/g, ' ').trim().slice(0, MESSAGE_LENGTH_MAX);
 }
 
 /** `check` runs within the same time limit. If it throws, the session is closed. */
-export async function open(
+export async function openSession(
   driver: Driver,
-  destination: Destination,
+  destination: SessionTarget,
   check?: (session: Session) => Promise<void>,
 ): Promise<OpenSession> {
   const closing = new AbortController();
@@ -72,8 +78,8 @@ export async function open(
 /** Connects to the Service, or else to the member that Sentinel names, or else to any leader. */
 export async function openForWriting(
   driver: Driver,
-  route: Route,
-  access: Access & Patience,
+  route: WriteRoute,
+  access: ConnectionSettings & Patience,
 ): Promise<OpenSession> {
   const shared = { ...access, memberCount: route.members.length };
   const requireLeader = async (session: Session) => {
@@ -81,7 +87,8 @@ export async function openForWriting(
     if (role === 'arbiter' || (role === 'follower' && !route.forwardsWrites))
       throw new Failure('refused', 'the server is a read-only replica');
   };
-  const openAt = (address: Address) => open(driver, { ...address, ...shared }, requireLeader);
+  const openAt = (address: Address) =>
+    openSession(driver, { ...address, ...shared }, requireLeader);
   if (route.service) return await openAt(route.service);
   if (route.sentinels.length > 0) {
     const leader = await askSentinels(driver, route.sentinels, shared);
@@ -104,7 +111,7 @@ export async function openForWriting(
  */
 function mostTelling(driver: Driver, errors: readonly unknown[]): unknown {
   const order = ['login', 'unsupported', undefined, 'refused'];
-  const rank = (error: unknown) => order.indexOf(kindOf(driver, error));
+  const rank = (error: unknown) => order.indexOf(failureKindOf(driver, error));
   return errors.toSorted((left, right) => rank(left) - rank(right))[0];
 }
 
@@ -115,7 +122,7 @@ function mostTelling(driver: Driver, errors: readonly unknown[]): unknown {
 async function askSentinels(
   driver: Driver,
   sentinels: readonly Address[],
-  shared: Omit<Destination, keyof Address>,
+  shared: Omit<SessionTarget, keyof Address>,
 ): Promise<Address | undefined> {
   const closing = new AbortController();
   setMaxListeners(0, closing.signal);
@@ -125,8 +132,8 @@ async function askSentinels(
     return await Promise.any(sentinels.map((address) => withTimeout(CONNECT_MS_MAX, ask(address))));
   } catch (error) {
     const cause = mostTelling(driver, (error as AggregateError).errors);
-    if (kindOf(driver, cause) === 'login') return undefined;
-    throw new Error(`no Sentinel names a leader: ${describe(cause)}`, { cause: error });
+    if (failureKindOf(driver, cause) === 'login') return undefined;
+    throw new Error(`no Sentinel names a leader: ${describeError(cause)}`, { cause: error });
   } finally {
     closing.abort();
   }

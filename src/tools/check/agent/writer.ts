@@ -1,10 +1,16 @@
 // Writes consecutive IDs at a steady rate, and records the outcome of each.
 import { foregroundClock, sleep, steadyMs } from '../../../core/base/clock.ts';
 import type { WriteRun } from '../plan/traffic.ts';
-import type { Route, WriteRequest } from '../plan/workloads/agent-messages.ts';
+import type { WriteRoute, WriteRequest } from '../plan/workloads/agent-messages.ts';
 import { appendWrite } from '../plan/workloads/append-write.ts';
 import type { Driver } from './driver.ts';
-import { describe, kindOf, openForWriting, withTimeout, type OpenSession } from './sessions.ts';
+import {
+  describeError,
+  failureKindOf,
+  openForWriting,
+  withTimeout,
+  type OpenSession,
+} from './sessions.ts';
 
 /** After this long the outcome counts as unknown, and the next write gets a new connection. */
 const WRITE_MS_MAX = 3000;
@@ -34,7 +40,7 @@ export class Writer {
   #sent: WriteRun[] = [];
   #confirmed = 0;
   #nextId = 0;
-  #route: Route | undefined;
+  #route: WriteRoute | undefined;
   #stopping = new AbortController();
   #loop = Promise.resolve();
 
@@ -50,7 +56,7 @@ export class Writer {
     this.#loop = this.#keepWriting(writing, this.#stopping.signal);
   }
 
-  reroute(route: Route): void {
+  reroute(route: WriteRoute): void {
     this.#route = route;
   }
 
@@ -95,7 +101,7 @@ export class Writer {
     } catch (error) {
       opened?.close();
       const id = this.#nextId++;
-      const failure = { outcome: 'refused', error: describe(error) } as const;
+      const failure = { outcome: 'refused', error: describeError(error) } as const;
       appendWrite(this.#runs, { ids: [id, id], startMs, endMs: clock.now(), ...failure });
       return undefined;
     }
@@ -131,8 +137,8 @@ export class Writer {
       await withTimeout(WRITE_MS_MAX, session.write(id));
       return { ...write, endMs: clock.now(), outcome: 'acknowledged' };
     } catch (error) {
-      const outcome = kindOf(this.#driver, error) ? 'refused' : 'unknown';
-      return { ...write, endMs: clock.now(), outcome, error: describe(error) };
+      const outcome = failureKindOf(this.#driver, error) ? 'refused' : 'unknown';
+      return { ...write, endMs: clock.now(), outcome, error: describeError(error) };
     }
   }
 }

@@ -29,7 +29,7 @@ interface Place {
  * Whether the object is a Namespace or a CRD. Uninstalling leaves these in place, because deleting
  * one would delete all its objects.
  */
-export const isContainer = ({ kind }: KubernetesObject): boolean =>
+export const isNamespaceOrCrd = ({ kind }: KubernetesObject): boolean =>
   kind === 'Namespace' || kind === 'CustomResourceDefinition';
 
 /** Returns the message if an object is rejected. */
@@ -47,8 +47,8 @@ export async function applyObjects(
       .catch(ignoring(isAlreadyExists));
   }
   for (const object of [
-    ...objects.filter(isContainer),
-    ...objects.filter((one) => !isContainer(one)),
+    ...objects.filter(isNamespaceOrCrd),
+    ...objects.filter((one) => !isNamespaceOrCrd(one)),
   ]) {
     const refusal = await apply(client, object, place);
     if (refusal === undefined) continue;

@@ -20,7 +20,7 @@ import {
   isPendingHook,
   pendingHookWarnings,
 } from '../plan/hooks.ts';
-import type { Preparation } from './installers.ts';
+import type { ClusterSetupStep } from './installers.ts';
 
 const POLL_MS = 200;
 /**
@@ -71,7 +71,7 @@ async function guardHooks(application: Application, pods: () => Pod[], ended: Ab
 /** Returns the message if the application is rejected. Throws if an image is missing. */
 export async function install(
   application: Application,
-  preparation: Preparation,
+  preparation: ClusterSetupStep,
   options: CheckOptions,
 ): Promise<string | undefined> {
   const pods = new Map<string, Pod>();

@@ -8,36 +8,36 @@ import {
   type ApplicationSource,
   type ChartSource,
   type ManifestSource,
-  type Tools,
+  type ProcessContext,
 } from '../../lint/render/application-source.ts';
 import { renderSource } from '../../lint/render/render-source.ts';
 import { chartArguments } from '../../lint/render/run-helm.ts';
 import { runTool } from '../../../core/shell/run-tool.ts';
 import type { CheckedCluster } from '../checked-cluster.ts';
-import { applyObjects, deleteObjects, isContainer } from './apply-objects.ts';
+import { applyObjects, deleteObjects, isNamespaceOrCrd } from './apply-objects.ts';
 import { changedImmutableFields, isAboutImmutableFields } from './immutable-fields.ts';
 import { runShell, toolsFor } from './user-commands.ts';
 
 /** `timeoutMs` limits each hook of a chart. Helm's default is five minutes. */
-type TimedTools = Tools & { readonly timeoutMs?: number | undefined };
+type TimedTools = ProcessContext & { readonly timeoutMs?: number | undefined };
 
 /**
  * A step that changes the cluster, such as an installation. Returns the error message if the change
  * is rejected.
  */
-export type Preparation = (
+export type ClusterSetupStep = (
   cluster: CheckedCluster,
   tools: TimedTools,
 ) => Promise<string | undefined>;
 
 export interface Installer {
   /** Installs the application, or upgrades it if it is already installed. */
-  readonly install: Preparation;
-  readonly uninstall: Preparation;
+  readonly install: ClusterSetupStep;
+  readonly uninstall: ClusterSetupStep;
 }
 
 export const commandPreparation =
-  (command: string): Preparation =>
+  (command: string): ClusterSetupStep =>
   (cluster, tools) =>
     runShell(command, toolsFor(cluster, tools));
 
@@ -54,7 +54,7 @@ function manifestInstaller(
   const kept = new Set(objects.map(identityOf));
   const old = previous?.kind === 'manifests' ? previous.objects : [];
   // Argo CD, Flux and Helm remove what a new version no longer has.
-  const pruned = old.filter((object) => !kept.has(identityOf(object)) && !isContainer(object));
+  const pruned = old.filter((object) => !kept.has(identityOf(object)) && !isNamespaceOrCrd(object));
   return {
     async install(cluster, { signal }) {
       const place = { namespace: cluster.namespace ?? namespace, signal };
@@ -65,7 +65,7 @@ function manifestInstaller(
     async uninstall(cluster) {
       // PVCs are skipped, as they would be by a user who wants to keep the data.
       const removed = objects.filter(
-        (one) => !isContainer(one) && !one.kind.startsWith('PersistentVolume'),
+        (one) => !isNamespaceOrCrd(one) && !one.kind.startsWith('PersistentVolume'),
       );
       await deleteObjects(cluster.client, removed, cluster.namespace ?? namespace);
       return undefined;
@@ -73,7 +73,7 @@ function manifestInstaller(
   };
 }
 
-async function helm(args: readonly string[], cluster: CheckedCluster, tools: Tools) {
+async function helm(args: readonly string[], cluster: CheckedCluster, tools: ProcessContext) {
   const outcome = await runTool(['helm', ...args], toolsFor(cluster, tools));
   if (!outcome) throw notInstalled('--chart needs helm');
   return outcome;
@@ -131,7 +131,7 @@ function chartInstaller(source: ChartSource): Installer {
 
 /** Each installation renders the chart again and without a cluster, so `lookup` finds nothing. */
 export function renderingInstaller(source: ChartSource): Installer {
-  const render = async (cluster: CheckedCluster, tools: Tools) => {
+  const render = async (cluster: CheckedCluster, tools: ProcessContext) => {
     const own = placed(source, cluster);
     const isSynced = (object: KubernetesObject) =>
       hookEventsOf(object).length === 0 ||

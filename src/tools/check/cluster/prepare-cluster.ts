@@ -70,7 +70,7 @@ export async function stopCluster(slot: ClusterHolder): Promise<void> {
 const HOST_PROGRAMS_NOTE =
   'With --images host, the programs of this machine ran in place of the images that this report names. Their versions and entry points may differ.';
 
-export class Preparer {
+export class ClusterPreparer {
   readonly notes = new Set<string>();
   firstStartMs = 0;
   readonly #source: ClusterSource;

@@ -7,7 +7,7 @@ import { poll } from '../../../core/client/until-seen.ts';
 import type { CheckOptions } from '../check-options.ts';
 import type { Application } from '../observe/application.ts';
 import type { Ids } from '../plan/id-ranges.ts';
-import { groupLayouts, type Layout } from '../plan/layout.ts';
+import { groupLayouts, type ApplicationLayout } from '../plan/layout.ts';
 import type { MemberRead } from '../plan/traffic.ts';
 import { acknowledgedOf, compareReads } from '../plan/write-outcome.ts';
 import { startWorkloads } from '../workload/start-workloads.ts';
@@ -23,7 +23,7 @@ const FIRST_SYNC_MS_MAX = 15_000;
 
 export interface Traffic {
   readonly workloads: readonly Workload[];
-  readonly layout: Layout;
+  readonly layout: ApplicationLayout;
   /** What the members of each database had before the first fault. */
   readonly firstReads: ReadonlyMap<Workload, { members: readonly MemberRead[]; awaited: Ids }>;
   /** The databases whose members disagreed even before the first fault. */

@@ -1,6 +1,6 @@
 // Runs helm and the user's shell commands against the checked cluster, and against no other.
 import { join } from 'node:path';
-import { notInstalled, type Tools } from '../../lint/render/application-source.ts';
+import { notInstalled, type ProcessContext } from '../../lint/render/application-source.ts';
 import { runTool } from '../../../core/shell/run-tool.ts';
 import type { CheckedCluster } from '../checked-cluster.ts';
 
@@ -11,7 +11,10 @@ const COMMAND_MINUTES_MAX = 15;
  * Points helm, kubectl and ordinal at the checked cluster, and removes the environment variables
  * that could lead them to one of the user's clusters.
  */
-export function toolsFor(cluster: CheckedCluster, { environment, signal }: Tools): Tools {
+export function toolsFor(
+  cluster: CheckedCluster,
+  { environment, signal }: ProcessContext,
+): ProcessContext {
   const leadsElsewhere = /^(HELM_(KUBE|NAMESPACE|DRIVER)|KUBERNETES_|ORDINAL_)/;
   const own = Object.entries(environment).filter(([name]) => !leadsElsewhere.test(name));
   return {
@@ -28,7 +31,7 @@ export function toolsFor(cluster: CheckedCluster, { environment, signal }: Tools
 /** Returns how the command failed, if it did. */
 export async function runShell(
   command: string,
-  tools: Tools,
+  tools: ProcessContext,
   variables: Readonly<Record<string, string>> = {},
 ): Promise<string | undefined> {
   const deadline = AbortSignal.timeout(COMMAND_MINUTES_MAX * 60_000);

@@ -10,7 +10,7 @@ import {
 } from '../../../cluster/faults/inject-faults.ts';
 import type { Injection } from '../plan/schedules/schedule.ts';
 import type { Member, PodGroup } from '../plan/subject.ts';
-import { Skipped, type Run } from '../run/run.ts';
+import { RunSkippedError, type Run } from '../run/run.ts';
 import { skipForMissingDisks, skipForMissingSandbox } from './machine-limits.ts';
 
 const SEE_DOCTOR = '(see `ordinal doctor`)';
@@ -56,7 +56,9 @@ export async function breakAll(
     const cause = error.message.replace(/; use --.*/, '');
     const problem = cause.includes(SEE_DOCTOR) ? cause : `${cause} ${SEE_DOCTOR}`;
     if (cause.includes(' is a directory')) throw skipForMissingDisks(run, problem);
-    throw breakage === 'cut' ? await skipForMissingSandbox(run, problem) : new Skipped(problem);
+    throw breakage === 'cut'
+      ? await skipForMissingSandbox(run, problem)
+      : new RunSkippedError(problem);
   });
 }
 

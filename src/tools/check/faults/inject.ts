@@ -3,9 +3,9 @@ import { allMembers } from '../plan/application-state.ts';
 import { isReplicated, targetsOf } from '../plan/layout.ts';
 import { lastRolesOf } from '../plan/run-state.ts';
 import { FAULT_TRAITS } from '../plan/schedules/fault-traits.ts';
-import type { FaultName, Injection, Schedule, Target } from '../plan/schedules/schedule.ts';
+import type { FaultName, Injection, Schedule, FaultTarget } from '../plan/schedules/schedule.ts';
 import { stepText } from '../plan/schedules/schedule.ts';
-import type { Member, Subject } from '../plan/subject.ts';
+import type { Member, CheckedApplication } from '../plan/subject.ts';
 import type { Run } from '../run/run.ts';
 import { diskFull } from './disk-full.ts';
 import { drain } from './drain.ts';
@@ -16,7 +16,7 @@ import { backUpAndRestore } from './restore.ts';
 import { scaleDown } from './scale.ts';
 import { restart, stopAll } from './stop-pods.ts';
 import { reinstall, rollingRestart, upgrade } from './upgrade.ts';
-import { damage, emptyDisk, oldDisk, snapshot } from './volumes.ts';
+import { fileDamageFault, emptyDisk, staleDiskFault, snapshot } from './volumes.ts';
 
 const FAULTS: Readonly<Record<FaultName, Fault>> = {
   restart,
@@ -32,9 +32,9 @@ const FAULTS: Readonly<Record<FaultName, Fault>> = {
   'disk-full': diskFull,
   snapshot,
   'empty-disk': emptyDisk,
-  'old-disk': oldDisk,
-  truncate: damage('truncate'),
-  'flip-bit': damage('flip-bit'),
+  'old-disk': staleDiskFault,
+  truncate: fileDamageFault('truncate'),
+  'flip-bit': fileDamageFault('flip-bit'),
   restore: backUpAndRestore,
   reinstall,
 };
@@ -86,7 +86,7 @@ export async function inject(run: Run, step: Injection): Promise<ActiveFault | u
  * Lists the valid choices for this kind of target, for an error message. A saved schedule may have
  * been edited to name one that does not exist.
  */
-function choicesFor(run: Run, subject: Subject, target: Target): string {
+function choicesFor(run: Run, subject: CheckedApplication, target: FaultTarget): string {
   const listed = (names: readonly string[]) => [...new Set(names)].join(', ') || 'none';
   if ('node' in target) {
     const nodes = allMembers(subject).flatMap(({ pod }) => pod.spec?.nodeName ?? []);
@@ -99,7 +99,7 @@ function choicesFor(run: Run, subject: Subject, target: Target): string {
   return `databases: ${listed(run.setting.layout.databases.map(({ name }) => name))}`;
 }
 
-function membersFor(run: Run, subject: Subject, target: Target): readonly Member[] {
+function membersFor(run: Run, subject: CheckedApplication, target: FaultTarget): readonly Member[] {
   const { databases } = run.setting.layout;
   const all = targetsOf(subject, databases).flatMap(({ members }) => members);
   if ('node' in target) return all.filter(({ pod }) => pod.spec?.nodeName === target.node);

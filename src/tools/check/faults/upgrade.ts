@@ -12,7 +12,7 @@ import { allMembers, mainContainerOf, restartsByTemplate } from '../plan/applica
 import { changedPasswords } from '../plan/passwords.ts';
 import type { PodGroup } from '../plan/subject.ts';
 import { recover } from '../run/recover.ts';
-import { Stopped, type Run } from '../run/run.ts';
+import { RunStoppedError, type Run } from '../run/run.ts';
 import type { Fault } from './fault.ts';
 import { stopMember } from './stop-pods.ts';
 
@@ -40,7 +40,7 @@ export const upgrade: Fault = async (run, { members, groups, begin }) => {
   if (isFromPrevious) run.application.expected.clear();
   if (isFromPrevious) await compareUsers(run, groups);
   const hasChanged = await comparePasswords(run, before, members);
-  if (hasChanged && !isFromPrevious) throw new Stopped();
+  if (hasChanged && !isFromPrevious) throw new RunStoppedError();
   return undefined;
 };
 
@@ -60,7 +60,7 @@ export const reinstall: Fault = async (run, { members, begin }) => {
     const message = 'The new installation over the remaining objects was rejected.';
     throw run.refusal({ reason: 'upgrade-rejected', message, evidence: refusal.split('\n') });
   }
-  if (await comparePasswords(run, before, members)) throw new Stopped();
+  if (await comparePasswords(run, before, members)) throw new RunStoppedError();
   return undefined;
 };
 

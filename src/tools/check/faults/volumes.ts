@@ -9,7 +9,7 @@ import { allMembers } from '../plan/application-state.ts';
 import { filesToDamage } from '../plan/file-changes.ts';
 import { lastSnapshotsOf } from '../plan/run-state.ts';
 import { CLIENT_LABELS, claimsOf, type Member } from '../plan/subject.ts';
-import { Skipped, type Run } from '../run/run.ts';
+import { RunSkippedError, type Run } from '../run/run.ts';
 import { breakAll, NotApplicable, podTarget, type Fault } from './fault.ts';
 import { skipForMissingSandbox } from './machine-limits.ts';
 import { kill } from './processes.ts';
@@ -59,7 +59,9 @@ export const snapshot: Fault = async (run, { members, names }) => {
           spec: { source: { persistentVolumeClaimName: claim } },
         })
         .catch((error: unknown) => {
-          throw isNotFound(error) ? new Skipped('the cluster has no VolumeSnapshots') : error;
+          throw isNotFound(error)
+            ? new RunSkippedError('the cluster has no VolumeSnapshots')
+            : error;
         });
       const read = () => api.get({ namespace, name: nameOf(created) });
       if (!(await run.until(async () => (await read()).status?.readyToUse === true))) {
@@ -75,7 +77,7 @@ export const snapshot: Fault = async (run, { members, names }) => {
 };
 
 /** Targets the members of the last `snapshot`, whatever their roles are by now. */
-export const oldDisk: Fault = async (run, { begin }) => {
+export const staleDiskFault: Fault = async (run, { begin }) => {
   const snapshots = lastSnapshotsOf(run);
   const hasSnapshot = ({ pod }: Member) => claimsOf(pod).some((claim) => snapshots.has(claim));
   const members = allMembers(await run.application.read()).filter(hasSnapshot);
@@ -86,7 +88,7 @@ export const oldDisk: Fault = async (run, { begin }) => {
   return undefined;
 };
 
-export const damage =
+export const fileDamageFault =
   (how: 'truncate' | 'flip-bit'): Fault =>
   async (run, { members, names, step, begin }) => {
     const [member] = withVolumes(members, names);

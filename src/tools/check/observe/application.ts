@@ -16,7 +16,13 @@ import type { Client } from '../../../core/client/client.ts';
 import { KindFinder } from '../../../core/client/kind-finder.ts';
 import type { CheckedCluster } from '../checked-cluster.ts';
 import type { ApplicationState, Owner } from '../plan/application-state.ts';
-import { CLIENT_LABELS, groupOf, subjectOf, type PodGroup, type Subject } from '../plan/subject.ts';
+import {
+  CLIENT_LABELS,
+  groupOf,
+  checkedApplicationOf,
+  type PodGroup,
+  type CheckedApplication,
+} from '../plan/subject.ts';
 
 const CONTROLLERS = [
   resources.statefulSets,
@@ -127,7 +133,7 @@ export class Application {
     // Controllers are read first, so that a status is never newer than the pods.
     const controllers = await this.#listAll(CONTROLLERS);
     const [ownJobs, pods] = await Promise.all([this.list<Job>(jobs), this.list(resources.pods)]);
-    const subject = subjectOf([...controllers, ...pods]);
+    const subject = checkedApplicationOf([...controllers, ...pods]);
     const groups = this.#withExpected(subject.groups.map((group) => this.#withNames(group)));
     const found = await Promise.all(groups.map((group) => this.ownerOf(group)));
     const owners = new Map(found.flatMap((one) => (one ? [[uidOf(one.owner), one.owner]] : [])));
@@ -137,7 +143,7 @@ export class Application {
   /**
    * Also reads the Services, ConfigMaps and Secrets, including those that `--setup` has created.
    */
-  async readSubject(): Promise<Subject> {
+  async readSubject(): Promise<CheckedApplication> {
     const lists = SETTINGS.map((kind) => this.client.resource(kind).list(this.selection));
     const [{ groups, objects, owners }, ...settings] = await Promise.all([this.read(), ...lists]);
     const others = settings.flatMap(({ items }) => items).filter((object) => !isClient(object));
@@ -148,7 +154,7 @@ export class Application {
    * Remembers the size of each group of operator-managed pods. From now on, such a group counts as
    * not ready if it has fewer members.
    */
-  expectMembers({ groups }: Subject): void {
+  expectMembers({ groups }: CheckedApplication): void {
     this.expected.clear();
     for (const group of groups) if (!group.controller) this.expected.set(group.object, group);
   }

@@ -15,7 +15,14 @@ import {
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { isTerminal } from '../../../core/workload/plan/pod-state.ts';
 import { containerStatusesOf, isUp } from '../../../core/workload/plan/working-pods.ts';
-import { claimsOf, isSet, labelOf, type Member, type PodGroup, type Subject } from './subject.ts';
+import {
+  claimsOf,
+  isSet,
+  labelOf,
+  type Member,
+  type PodGroup,
+  type CheckedApplication,
+} from './subject.ts';
 
 /** The custom resource for which an operator has created a set or pods. */
 export interface Owner extends KubernetesObject {
@@ -23,14 +30,14 @@ export interface Owner extends KubernetesObject {
   readonly status?: { readonly conditions?: readonly (ConditionLike & { message?: string })[] };
 }
 
-export interface ApplicationState extends Subject {
+export interface ApplicationState extends CheckedApplication {
   readonly owners: readonly Owner[];
   readonly jobs: readonly Job[];
   /** All pods of the application, also those that are no members. */
   readonly pods: readonly Pod[];
 }
 
-export const allMembers = ({ groups }: Subject): Member[] =>
+export const allMembers = ({ groups }: CheckedApplication): Member[] =>
   groups.flatMap(({ members }) => members);
 
 export const isUnschedulable = (pod: Pod): boolean =>

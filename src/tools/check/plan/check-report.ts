@@ -6,7 +6,7 @@ import {
   type WantedChange,
 } from '../../catalog/plan/wanted-change.ts';
 import type { History } from './history.ts';
-import { judge } from './judge.ts';
+import { judgeHistory } from './judge.ts';
 import { storesOf } from './layout.ts';
 import type { ChartAdvice, CheckReport, Exploration, LintFinding, RunName } from './report.ts';
 import { checkedStores } from './stores.ts';
@@ -30,7 +30,7 @@ export function reportOf(
   const layouts = histories.map(({ layout }) => layout);
   const runs = histories.map((history) => ({
     history,
-    result: judge(history, rerunCommand(history.name)),
+    result: judgeHistory(history, rerunCommand(history.name)),
   }));
   const sets = [...new Set(layouts.flatMap(({ groups }) => groups.map(({ object }) => object)))];
   const stateful = new Set(layouts.flatMap(storesOf).map(({ object }) => object));

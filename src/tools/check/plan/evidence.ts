@@ -1,7 +1,7 @@
 // Derives the level of evidence for each store's data from the rules' comparisons.
 import { acceptanceOf, faultStepsOf, type History } from './history.ts';
 import { hasAnyPvc, storesOf } from './layout.ts';
-import { EVIDENCE, type ComparedData, type Outcome, type EvidenceLevel } from './report.ts';
+import { EVIDENCE_LEVELS, type ComparedData, type Outcome, type EvidenceLevel } from './report.ts';
 import type { PassingEvidence, StoreEvidence } from './report.ts';
 
 export const comparedCountOf = (
@@ -64,4 +64,4 @@ export function outcomeOf(stores: readonly StoreEvidence[]): Outcome {
 export const weakestEvidenceOf = (
   all: readonly { readonly verified: EvidenceLevel }[],
 ): EvidenceLevel =>
-  EVIDENCE.find((kind) => all.some(({ verified }) => verified === kind)) ?? 'nothing';
+  EVIDENCE_LEVELS.find((kind) => all.some(({ verified }) => verified === kind)) ?? 'nothing';

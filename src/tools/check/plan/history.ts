@@ -2,7 +2,7 @@
 // alone. Times are milliseconds since the start of the run, so earlier ones are negative.
 import type { WrittenFile } from '../../../core/api/ordinal/written-files.ts';
 import type { Ids } from './id-ranges.ts';
-import type { Layout } from './layout.ts';
+import type { ApplicationLayout } from './layout.ts';
 import type { FailureReason, MemberState, RunName } from './report.ts';
 import type { FaultName, Schedule } from './schedules/schedule.ts';
 import type { MemberRead, Role, WriteRun } from './traffic.ts';
@@ -12,25 +12,28 @@ export const HISTORY_FORMAT = 2;
 export const HISTORY_FORMATS = [1, HISTORY_FORMAT] as const;
 
 /** What an entry of `accept` in the options file can name, besides the rules of `lint`. */
-export const ACCEPTABLE = ['nothing-verified', 'separate-servers'] as const;
+export const ACCEPTABLE_RULES = ['nothing-verified', 'separate-servers'] as const;
 
-export interface Accepted {
-  readonly rule: (typeof ACCEPTABLE)[number];
+export interface CheckAcceptance {
+  readonly rule: (typeof ACCEPTABLE_RULES)[number];
   /** `KIND/NAME`. Absent: any store. */
   readonly object?: string;
   readonly reason: string;
 }
 
 /** What the user has asked the rules to accept. */
-export interface Limits {
+export interface CheckTolerances {
   readonly maxDowntimeMs?: number | undefined;
   readonly maxLossMs?: number | undefined;
   readonly notData?: readonly string[] | undefined;
-  readonly accepted?: readonly Accepted[] | undefined;
+  readonly accepted?: readonly CheckAcceptance[] | undefined;
 }
 
-export const acceptanceOf = ({ accepted = [] }: Limits, rule: Accepted['rule'], store: string) =>
-  accepted.find((one) => one.rule === rule && (one.object?.toLowerCase() ?? store) === store);
+export const acceptanceOf = (
+  { accepted = [] }: CheckTolerances,
+  rule: CheckAcceptance['rule'],
+  store: string,
+) => accepted.find((one) => one.rule === rule && (one.object?.toLowerCase() ?? store) === store);
 
 export interface ClaimMount {
   readonly path: string;
@@ -156,23 +159,23 @@ export interface History {
   readonly isFromPrevious: boolean;
   /** The files on the PVCs are to be compared. */
   readonly comparesFiles: boolean;
-  readonly layout: Layout;
-  readonly limits: Limits;
+  readonly layout: ApplicationLayout;
+  readonly limits: CheckTolerances;
   readonly durationMs: number;
   readonly events: readonly HistoryEvent[];
 }
 
 /** A history, or a run that is still recording one. */
-export type Recorded = Pick<History, 'events'>;
+export type RecordedEvents = Pick<History, 'events'>;
 
-export function eventsOf<K extends EventKind>({ events }: Recorded, kind: K): EventOf<K>[] {
+export function eventsOf<K extends EventKind>({ events }: RecordedEvents, kind: K): EventOf<K>[] {
   return events.filter((event) => event.kind === kind) as unknown as EventOf<K>[];
 }
 
-export const faultStepsOf = (history: Recorded): EventOf<'step'>[] =>
+export const faultStepsOf = (history: RecordedEvents): EventOf<'step'>[] =>
   eventsOf(history, 'step').filter(({ fault }) => fault !== undefined);
 
-export const excusedMembersIn = ({ events }: Recorded): string[] =>
+export const excusedMembersIn = ({ events }: RecordedEvents): string[] =>
   events.flatMap((event) => (event.kind === 'excused' ? event.member : []));
 
 export const filesAt = (history: History, moment: 'before' | 'after') =>

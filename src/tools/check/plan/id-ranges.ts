@@ -13,7 +13,7 @@ export function unionOf(ranges: Ids): IdRange[] {
   return merged;
 }
 
-export function without(ids: Ids, removed: Ids): IdRange[] {
+export function subtractIds(ids: Ids, removed: Ids): IdRange[] {
   const rest: IdRange[] = [];
   for (const [first, last] of ids) {
     let next = first;
@@ -39,7 +39,8 @@ function firstReaching(ids: Ids, id: number): number {
   return low;
 }
 
-export const commonTo = (left: Ids, right: Ids): IdRange[] => without(left, without(left, right));
+export const intersectIds = (left: Ids, right: Ids): IdRange[] =>
+  subtractIds(left, subtractIds(left, right));
 
 export const countOf = (ids: Ids): number =>
   ids.reduce((sum, [first, last]) => sum + last - first + 1, 0);

@@ -3,7 +3,7 @@ import { groupOfFinding } from './advice/advice.ts';
 import { advise } from './advice/advise.ts';
 import { evidenceOf, outcomeOf, weakestEvidenceOf } from './evidence.ts';
 import { eventsOf, type History } from './history.ts';
-import { countOf, without } from './id-ranges.ts';
+import { countOf, subtractIds } from './id-ranges.ts';
 import {
   toSeconds,
   type Failure,
@@ -35,7 +35,7 @@ const WITH_LOG = new Set([
   'database-damaged',
 ]);
 
-export function judge(history: History, rerun: string): ScenarioResult {
+export function judgeHistory(history: History, rerun: string): ScenarioResult {
   const { findings, compared, notes } = applyRules(history);
   const logged = findings.find(
     ({ reason, isOlderThanFaults }) => WITH_LOG.has(reason) && !isOlderThanFaults,
@@ -109,7 +109,7 @@ function timelineOf(history: History, outcomes: readonly WriteOutcome[]): Timeli
       const parts =
         run.outcome === 'acknowledged'
           ? ([
-              ['acknowledged', writeRunsWithIds([run], without([run.ids], final?.lost ?? []))],
+              ['acknowledged', writeRunsWithIds([run], subtractIds([run.ids], final?.lost ?? []))],
               ['lost', writeRunsWithIds([run], final?.lost ?? [])],
             ] as const)
           : ([['failed', [run]]] as const);

@@ -6,7 +6,7 @@ import { applicationOf, type Application } from '../../lint/plan/application.ts'
 import { directoriesOffPvc, outlivesPod, serverIn } from '../../lint/plan/data-directories.ts';
 import { podWorkloadOf } from '../../lint/plan/workload.ts';
 import { mainContainerOf } from './application-state.ts';
-import { isSet, type PodGroup, type Subject } from './subject.ts';
+import { isSet, type PodGroup, type CheckedApplication } from './subject.ts';
 import type { Database } from './workloads/find-databases.ts';
 
 export interface GroupLayout {
@@ -33,7 +33,7 @@ export interface DatabaseLayout extends Database {
   readonly hasUnreplicatedShard?: boolean;
 }
 
-export interface Layout {
+export interface ApplicationLayout {
   readonly groups: readonly GroupLayout[];
   readonly databases: readonly DatabaseLayout[];
   /** The databases that were detected, but whose workload could not run. */
@@ -50,7 +50,10 @@ export const imagesOf = ({ podSpec }: PodGroup): string[] => [
  * The groups at which faults are aimed: stores, sets and databases. If the application has none of
  * these, all its groups are targets.
  */
-export function targetsOf({ groups }: Subject, databases: readonly Database[] = []): PodGroup[] {
+export function targetsOf(
+  { groups }: CheckedApplication,
+  databases: readonly Database[] = [],
+): PodGroup[] {
   const running = groups.filter(({ replicas }) => replicas > 0);
   const served = new Set(databases.flatMap((database) => database.groups));
   const stateful = running.filter((one) => one.isStore || isSet(one) || served.has(one.object));
@@ -78,13 +81,14 @@ function transientDirectoriesOf({ members: [member] }: PodGroup, application: Ap
   return directories.filter((one) => !outlivesPod(one)).map(({ path }) => path);
 }
 
-export const hasAnyPvc = ({ groups }: Layout): boolean => groups.some(({ isStore }) => isStore);
+export const hasAnyPvc = ({ groups }: ApplicationLayout): boolean =>
+  groups.some(({ isStore }) => isStore);
 
 /**
  * The groups whose data must be verified. If no group appears to hold data, all groups that faults
  * are aimed at are returned.
  */
-export function storesOf({ groups, databases, refused }: Layout): GroupLayout[] {
+export function storesOf({ groups, databases, refused }: ApplicationLayout): GroupLayout[] {
   const all = [...databases, ...refused.map(({ database }) => database)];
   const served = new Set(all.flatMap((database) => database.groups));
   const stores = groups.filter(
@@ -106,7 +110,10 @@ function initContainersWithClaims({ members }: PodGroup): string[] {
     .map(({ name }) => name);
 }
 
-export function groupLayouts(subject: Subject, databases: readonly Database[]): GroupLayout[] {
+export function groupLayouts(
+  subject: CheckedApplication,
+  databases: readonly Database[],
+): GroupLayout[] {
   const targets = targetsOf(subject, databases);
   const application = applicationOf(subject.objects.filter(({ kind }) => kind === 'ConfigMap'));
   return subject.groups

@@ -28,13 +28,13 @@ export const SCENARIO_NAMES = Object.keys(SCENARIOS) as ScenarioName[];
 const ON_REQUEST: readonly ScenarioName[] = ['reinstall', 'gitops', 'old-disk', 'corrupt'];
 export const DEFAULT_SCENARIOS = SCENARIO_NAMES.filter((name) => !ON_REQUEST.includes(name));
 
-export const RUNS = {
+export const RUN_DESCRIPTIONS = {
   ...SCENARIOS,
   explore: 'random schedules of overlapping faults',
   replay: 'a saved schedule',
 } as const;
 
-export type RunName = keyof typeof RUNS;
+export type RunName = keyof typeof RUN_DESCRIPTIONS;
 
 export type FailureReason =
   | 'not-ready'
@@ -138,8 +138,8 @@ export interface ComparedData {
 }
 
 /** From the weakest to the strongest. */
-export const EVIDENCE = ['nothing', 'files', 'writes'] as const;
-export type EvidenceLevel = (typeof EVIDENCE)[number];
+export const EVIDENCE_LEVELS = ['nothing', 'files', 'writes'] as const;
+export type EvidenceLevel = (typeof EVIDENCE_LEVELS)[number];
 
 interface OfStore {
   readonly store: string;

@@ -5,8 +5,13 @@ import { PROTOCOLS } from '../../catalog/plan/catalog.ts';
 import { comparedCountOf, isPassing, weakestEvidenceOf } from './evidence.ts';
 import type { History } from './history.ts';
 import { imagesOf, storesOf, type GroupLayout } from './layout.ts';
-import { EVIDENCE, type CheckedStore, type ScenarioResult, type StoreSummary } from './report.ts';
-import type { Subject } from './subject.ts';
+import {
+  EVIDENCE_LEVELS,
+  type CheckedStore,
+  type ScenarioResult,
+  type StoreSummary,
+} from './report.ts';
+import type { CheckedApplication } from './subject.ts';
 import {
   evidenceGapOf,
   gapOfWrites,
@@ -20,13 +25,13 @@ import {
   type Database,
   type WorkloadChoice,
 } from './workloads/find-databases.ts';
-import { writeOutcomes, type Comparison } from './write-outcome.ts';
+import { writeOutcomes, type ReadComparison } from './write-outcome.ts';
 
 const canLogIn = ({ workload, credentials }: Database) =>
   workload === 'commands' || !PROTOCOLS[workload].needsPassword || credentials !== NO_PASSWORD;
 
 /** From manifests, for `--dry-run`. */
-export function plannedStores(subject: Subject, choice: WorkloadChoice): StoreSummary[] {
+export function plannedStores(subject: CheckedApplication, choice: WorkloadChoice): StoreSummary[] {
   const databases = findDatabases(subject, choice);
   const plain = choice.workload === 'none' ? 'none' : 'files';
   const groups = subject.groups
@@ -68,7 +73,7 @@ export function checkedStores(runs: readonly JudgedRun[]): CheckedStore[] {
 }
 
 /** Returns the error for each member. */
-function neverRead(finals: readonly Comparison[]): Map<string, string> {
+function neverRead(finals: readonly ReadComparison[]): Map<string, string> {
   const read = new Set(finals.flatMap(({ readable }) => readable.map(({ member }) => member)));
   const failed = finals.flatMap(({ unreadable }) => unreadable);
   return new Map(
@@ -92,7 +97,7 @@ function storeOf(group: GroupLayout, all: readonly JudgedRun[]): CheckedStore {
   // A failure may have ended a run before its data was compared, so failed runs count only if all
   // runs have failed.
   const completed = runs.filter(({ result }) => result.result !== 'failed');
-  const strongest = EVIDENCE.findLast((kind) => runs.some((one) => one.verified === kind));
+  const strongest = EVIDENCE_LEVELS.findLast((kind) => runs.some((one) => one.verified === kind));
   const verified = completed.length > 0 ? weakestEvidenceOf(completed) : (strongest ?? 'nothing');
   const alike = [...completed, ...runs].filter((one) => one.verified === verified);
   const [first] = alike;

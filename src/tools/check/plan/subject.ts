@@ -39,7 +39,7 @@ export interface PodGroup {
   readonly members: readonly Member[];
 }
 
-export interface Subject {
+export interface CheckedApplication {
   readonly groups: readonly PodGroup[];
   /** The objects of the application, among them its Services, Secrets and ConfigMaps. */
   readonly objects: readonly KubernetesObject[];
@@ -56,7 +56,7 @@ export const claimsOf = (pod: Pod): string[] =>
 const byName = (left: Pod, right: Pod) =>
   nameOf(left).localeCompare(nameOf(right), 'en', { numeric: true });
 
-export function subjectOf(objects: readonly KubernetesObject[]): Subject {
+export function checkedApplicationOf(objects: readonly KubernetesObject[]): CheckedApplication {
   const pods = objects.filter((object): object is Pod => object.kind === 'Pod').filter(isMember);
   const podsByGroup = new Map<string, Pod[]>();
   for (const pod of pods.sort(byName)) {

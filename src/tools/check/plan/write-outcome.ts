@@ -1,6 +1,6 @@
 // Compares what the clients of one database have written with what its members have at the end.
 import { eventsOf, excusedMembersIn, faultStepsOf, type EventOf, type History } from './history.ts';
-import { commonTo, countOf, unionOf, without, type Ids } from './id-ranges.ts';
+import { intersectIds, countOf, unionOf, subtractIds, type Ids } from './id-ranges.ts';
 import { destroyedBy } from './schedules/fault-traits.ts';
 import type { MemberRead, Role, WriteRun } from './traffic.ts';
 
@@ -10,7 +10,7 @@ export interface MemberIds {
   readonly ids: Ids;
 }
 
-export interface Comparison {
+export interface ReadComparison {
   readonly readable: readonly MemberIds[];
   readonly unreadable: readonly { readonly member: string; readonly error: string }[];
   /**
@@ -26,20 +26,20 @@ export interface Comparison {
 export const acknowledgedOf = (runs: readonly WriteRun[]): Ids =>
   unionOf(runs.filter(({ outcome }) => outcome === 'acknowledged').map(({ ids }) => ids));
 
-export function compareReads(acknowledged: Ids, reads: readonly MemberRead[]): Comparison {
+export function compareReads(acknowledged: Ids, reads: readonly MemberRead[]): ReadComparison {
   const readable = reads.filter((read) => 'ids' in read);
   const unreadable = reads.filter((read) => 'error' in read);
   const leaders = readable.filter(({ role }) => role === 'leader').map(({ ids }) => ids);
   const stored: Ids =
-    leaders.length > 0 ? leaders.reduce(commonTo) : unionOf(readable.flatMap(({ ids }) => ids));
+    leaders.length > 0 ? leaders.reduce(intersectIds) : unionOf(readable.flatMap(({ ids }) => ids));
   const differing = readable
     .map(({ member, ids }) => ({
       member,
-      lacks: without(stored, ids),
-      extra: without(ids, stored),
+      lacks: subtractIds(stored, ids),
+      extra: subtractIds(ids, stored),
     }))
     .filter(({ lacks, extra }) => lacks.length + extra.length > 0);
-  const lost = readable.length > 0 ? without(acknowledged, stored) : [];
+  const lost = readable.length > 0 ? subtractIds(acknowledged, stored) : [];
   return { readable, unreadable, stored, lost, differing };
 }
 
@@ -47,7 +47,7 @@ export interface WriteOutcome {
   readonly database: string;
   readonly runs: readonly WriteRun[];
   /** Absent: the run ended before the members were read. */
-  readonly final: Comparison | undefined;
+  readonly final: ReadComparison | undefined;
 }
 
 export function writeOutcomes(history: History): WriteOutcome[] {
@@ -67,7 +67,7 @@ export function writeRunsWithIds(runs: readonly WriteRun[], ids: Ids): WriteRun[
   return runs.flatMap((run) => {
     const stepMs = (run.endMs - run.startMs) / countOf([run.ids]);
     const timeOf = (id: number) => Math.round(run.startMs + (id - run.ids[0]) * stepMs);
-    return commonTo([run.ids], ids).map((part) => {
+    return intersectIds([run.ids], ids).map((part) => {
       return { ...run, ids: part, startMs: timeOf(part[0]), endMs: timeOf(part[1] + 1) };
     });
   });
@@ -95,7 +95,7 @@ function joinedRuns(runs: readonly WriteRun[]): WriteRun[] {
   return joined;
 }
 
-export interface Loss {
+export interface WriteLoss {
   readonly runs: readonly WriteRun[];
   readonly count: number;
   /** The first fault for which all earlier writes were lost, if there is one. */
@@ -107,7 +107,7 @@ export interface Loss {
   readonly window?: { readonly fault: EventOf<'step'>; readonly ms: number } | undefined;
 }
 
-export function lossOf(history: History, { runs, final }: WriteOutcome): Loss | undefined {
+export function lossOf(history: History, { runs, final }: WriteOutcome): WriteLoss | undefined {
   if (!final || final.lost.length === 0) return undefined;
   const acknowledged = runs.filter(({ outcome }) => outcome === 'acknowledged');
   const lost = writeRunsWithIds(acknowledged, final.lost);
@@ -140,7 +140,7 @@ export function lossOf(history: History, { runs, final }: WriteOutcome): Loss | 
  */
 const LOSS_MARGIN_MS = 250;
 
-export function isAcceptedLoss({ limits }: History, { allBefore, window }: Loss): boolean {
+export function isAcceptedLoss({ limits }: History, { allBefore, window }: WriteLoss): boolean {
   if (limits.maxLossMs === undefined || allBefore || !window) return false;
   return limits.maxLossMs > 0 && window.ms <= limits.maxLossMs + LOSS_MARGIN_MS;
 }

@@ -1,6 +1,6 @@
 // The report of `ordinal check` as one page that needs no other file and runs no script.
 import {
-  RUNS,
+  RUN_DESCRIPTIONS,
   type CheckedStore,
   type CheckReport,
   type Failure,
@@ -109,7 +109,7 @@ function scenarioHtml(scenario: ScenarioResult): string {
   );
   const hasTimeline = skipReason === undefined && timeline.durationMs > 0;
   return [
-    `<h2 id="${name}">${name} <span class="${result} only-${verified}">${result}</span> <small>${RUNS[name]}</small></h2>`,
+    `<h2 id="${name}">${name} <span class="${result} only-${verified}">${result}</span> <small>${RUN_DESCRIPTIONS[name]}</small></h2>`,
     skipReason === undefined ? '' : `<p>${text(skipReason)}</p>`,
     hasTimeline ? `${timelineSvg(timeline)}<p class="steps">${steps.join(' ')}</p>` : '',
     ...failures.map(failureHtml),

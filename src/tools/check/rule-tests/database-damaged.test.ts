@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { History, SqliteState } from '../plan/history.ts';
-import { judge } from '../plan/judge.ts';
+import { judgeHistory } from '../plan/judge.ts';
 import { withUnchangedTablesOnly } from '../plan/sqlite-rows.ts';
 import { historyOf, listings } from './histories.fixture.ts';
 
@@ -11,7 +11,7 @@ const state = (rows: string, table = 'users'): SqliteState => ({
   rows: rows === '' ? {} : { [table]: { count: rows.length, digests: rows.split('') } },
 });
 const verdict = (old: SqliteState, now: SqliteState, more: Partial<History> = {}) =>
-  judge(historyOf(listings({ sqlite: [old] }, { sqlite: [now] }), more), '');
+  judgeHistory(historyOf(listings({ sqlite: [old] }, { sqlite: [now] }), more), '');
 
 test.each([
   [{ tables: {} }, 'has lost 2 of its 2 tables'],

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { reportOf } from '../plan/check-report.ts';
 import type { History } from '../plan/history.ts';
-import { judge } from '../plan/judge.ts';
+import { judgeHistory } from '../plan/judge.ts';
 import { exitCodeOf } from '../plan/report.ts';
 import { expectedEvidenceGaps } from '../plan/unverified.ts';
 import { htmlReport } from '../report/html.ts';
@@ -90,7 +90,7 @@ test('writes that have survived are no evidence if the application has no PVC at
 });
 
 test('a run without any pod group cannot pass', () => {
-  expect(judge(historyOf([], layoutOf([])), '').result).toBe('unverified');
+  expect(judgeHistory(historyOf([], layoutOf([])), '').result).toBe('unverified');
 });
 
 test('one scenario that verifies nothing gives exit code 2, even if another scenario verifies data', () => {

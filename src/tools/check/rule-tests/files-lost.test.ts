@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { summarizeUnchangedFiles } from '../plan/fold-files.ts';
 import type { MemberFiles } from '../plan/history.ts';
-import { judge } from '../plan/judge.ts';
+import { judgeHistory } from '../plan/judge.ts';
 import { file, historyOf, listings, mount, reasonsOf } from './histories.fixture.ts';
 
 const after = (first: Partial<MemberFiles>, change: Partial<MemberFiles>) =>
@@ -51,8 +51,8 @@ test('a history with unchanged files summarized gives the same verdict as the fu
   const whole = historyOf(listings({ files: [...files, file('/data/zoo.jpg')] }, { files }));
   const folded = summarizeUnchangedFiles(whole);
   expect(JSON.stringify(folded).length).toBeLessThan(0.7 * JSON.stringify(whole).length);
-  expect(judge(folded, '')).toEqual(judge(whole, ''));
-  expect(judge(folded, '').failures).toMatchObject([
+  expect(judgeHistory(folded, '')).toEqual(judgeHistory(whole, ''));
+  expect(judgeHistory(folded, '').failures).toMatchObject([
     { message: 'db-0 has lost 1 of the 3001 files that it had stored.' },
   ]);
 });

@@ -1,7 +1,7 @@
 // Builds histories for the tests of the rules. Each passes through JSON, as a saved one does.
 import type { WrittenFile } from '../../../core/api/ordinal/written-files.ts';
 import type { History, HistoryEvent, MemberFiles } from '../plan/history.ts';
-import { judge } from '../plan/judge.ts';
+import { judgeHistory } from '../plan/judge.ts';
 import type { DatabaseLayout, GroupLayout } from '../plan/layout.ts';
 import type { IdRange, MemberRead, WriteRun } from '../plan/traffic.ts';
 
@@ -45,7 +45,7 @@ export function historyOf(events: HistoryEvent[], more: Partial<History> = {}): 
 }
 
 export const reasonsOf = (history: History) =>
-  judge(history, '').failures.map(({ reason }) => reason);
+  judgeHistory(history, '').failures.map(({ reason }) => reason);
 
 export const leader = (...ids: IdRange[]): MemberRead => ({ member: 'db-0', role: 'leader', ids });
 
@@ -66,7 +66,7 @@ export function outage(
     { kind: 'writes', atMs: 5000, database: 'db', runs },
     { kind: 'reads', atMs: 5000, database: 'db', members: reads, isFinal: true },
   ];
-  return judge(historyOf(events, more), '');
+  return judgeHistory(historyOf(events, more), '');
 }
 
 export const firstReads = (members: MemberRead[], awaited: IdRange, name = 'db'): HistoryEvent => {

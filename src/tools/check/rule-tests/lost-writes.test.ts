@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { HistoryEvent } from '../plan/history.ts';
-import { judge } from '../plan/judge.ts';
+import { judgeHistory } from '../plan/judge.ts';
 import type { IdRange, WriteRun } from '../plan/traffic.ts';
 import { database, group, historyOf, layoutOf, leader, outage } from './histories.fixture.ts';
 
@@ -65,7 +65,7 @@ test('a loss that spans two overlapping faults is measured as a whole', () => {
       isFinal: true,
     },
   ];
-  const { failures } = judge(historyOf(events, { limits: { maxLossMs: 1000 } }), '');
+  const { failures } = judgeHistory(historyOf(events, { limits: { maxLossMs: 1000 } }), '');
   expect(failures[0]?.message).toContain('the last 2.9s before the step "cut the power"');
 });
 
@@ -80,7 +80,9 @@ test.each([
     { kind: 'writes', atMs: 5000, database: 'db', runs },
     { kind: 'reads', atMs: 5000, database: 'db', members: [leader([1, 100])], isFinal: true },
   ];
-  expect(judge(historyOf(events, { limits: { maxLossMs: 10_000 } }), '').failures).toMatchObject([
+  expect(
+    judgeHistory(historyOf(events, { limits: { maxLossMs: 10_000 } }), '').failures,
+  ).toMatchObject([
     { message: '200 of 300 acknowledged writes were lost.', fix: expect.stringContaining(advice) },
   ]);
 });

@@ -1,18 +1,20 @@
 import { expect, test } from 'vitest';
 import { redactHistory, type HistoryEvent } from '../plan/history.ts';
-import { judge } from '../plan/judge.ts';
+import { judgeHistory } from '../plan/judge.ts';
 import { crashLoop, group, historyOf, layoutOf } from './histories.fixture.ts';
 
 test('a probe is blamed only if it has killed the container', () => {
-  const fixFor = (line: string) => judge(crashLoop(line), '').failures[0]?.fix;
+  const fixFor = (line: string) => judgeHistory(crashLoop(line), '').failures[0]?.fix;
   expect(fixFor('was killed because its startup probe failed')).toContain('A probe kills');
   expect(fixFor('was killed because its liveness probe failed')).toContain('A probe kills');
   expect(fixFor('the startup probe of container db has not succeeded')).toBe('');
 });
 
 test('advice names a cause only if the log shows one', () => {
-  expect(judge(crashLoop('lock file exists'), '').failures[0]?.fix).toContain('lock or PID file');
-  expect(judge(crashLoop('goodbye'), '').failures).toMatchObject([
+  expect(judgeHistory(crashLoop('lock file exists'), '').failures[0]?.fix).toContain(
+    'lock or PID file',
+  );
+  expect(judgeHistory(crashLoop('goodbye'), '').failures).toMatchObject([
     { reason: 'not-ready', fix: '' },
   ]);
 });
@@ -21,7 +23,7 @@ test('passwords in logs are hidden', () => {
   const history = redactHistory(crashLoop('bad login sesame'), (text) =>
     text.replaceAll('sesame', '***'),
   );
-  expect(judge(history, '').failures[0]?.evidence).toContain('log of db-0: bad login ***');
+  expect(judgeHistory(history, '').failures[0]?.evidence).toContain('log of db-0: bad login ***');
 });
 
 function afterUpgrade(events: HistoryEvent[], line: string, image = 'etcd:3.5') {
@@ -36,7 +38,7 @@ function afterUpgrade(events: HistoryEvent[], line: string, image = 'etcd:3.5') 
     ],
     { isFromPrevious: true, ...layoutOf([{ ...group, members, images: [image] }]) },
   );
-  return judge(history, '').failures[0];
+  return judgeHistory(history, '').failures[0];
 }
 
 test('a scale-down is blamed if it has cost a database its majority', () => {

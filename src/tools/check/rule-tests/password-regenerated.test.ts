@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { HistoryEvent } from '../plan/history.ts';
-import { judge } from '../plan/judge.ts';
+import { judgeHistory } from '../plan/judge.ts';
 import { historyOf } from './histories.fixture.ts';
 
 test('a password-regenerated failure omits the unrelated diagnosis of a pod that is still starting', () => {
@@ -8,14 +8,14 @@ test('a password-regenerated failure omits the unrelated diagnosis of a pod that
     { kind: 'passwords', atMs: 100, changed: ['secret/db'] },
     { kind: 'diagnosis', atMs: 200, why: 'wait for the node', logs: [] },
   ];
-  expect(judge(historyOf(events), '').failures).toMatchObject([
+  expect(judgeHistory(historyOf(events), '').failures).toMatchObject([
     { reason: 'password-regenerated', why: '' },
   ]);
 });
 
 test('a new version may change a password', () => {
   const events: HistoryEvent[] = [{ kind: 'passwords', atMs: 100, changed: ['secret/db'] }];
-  expect(judge(historyOf(events, { isFromPrevious: true }), '')).toMatchObject({
+  expect(judgeHistory(historyOf(events, { isFromPrevious: true }), '')).toMatchObject({
     failures: [],
     notes: ['The upgrade changed a password: secret/db.'],
   });

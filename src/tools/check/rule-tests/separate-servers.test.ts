@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { History } from '../plan/history.ts';
-import { judge } from '../plan/judge.ts';
+import { judgeHistory } from '../plan/judge.ts';
 import type { IdRange, MemberRead } from '../plan/traffic.ts';
 import {
   database,
@@ -26,7 +26,7 @@ function leaders(sharedService?: string, more: Partial<History> = {}) {
 }
 
 test("the check fails if leaders behind one Service lack each other's writes", () => {
-  expect(judge(leaders('db'), '').failures).toMatchObject([
+  expect(judgeHistory(leaders('db'), '').failures).toMatchObject([
     {
       reason: 'separate-servers',
       message: expect.stringContaining('Service db spreads its clients'),

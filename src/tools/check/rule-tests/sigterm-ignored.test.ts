@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { HistoryEvent } from '../plan/history.ts';
-import { judge } from '../plan/judge.ts';
+import { judgeHistory } from '../plan/judge.ts';
 import { group, historyOf } from './histories.fixture.ts';
 
 test('the advice for a server that ignores SIGTERM explains how to shut its database down', () => {
@@ -14,8 +14,8 @@ test('the advice for a server that ignores SIGTERM explains how to shut its data
       killed: ['db'],
     };
     const layout = { groups: [{ ...group, images: [image] }], databases: [], refused: [] };
-    return judge(historyOf([stopped as HistoryEvent], { name: 'restart', layout }), '').failures[0]
-      ?.fix;
+    return judgeHistory(historyOf([stopped as HistoryEvent], { name: 'restart', layout }), '')
+      .failures[0]?.fix;
   };
   expect(fixFor('postgres:17')).toMatch(/^After SIGTERM, PostgreSQL waits/);
   expect(fixFor('app:1')).toMatch(/^Process 1/);
@@ -33,7 +33,7 @@ test.each([
     lines: [line],
   };
   const history = historyOf([{ kind: 'stopped', atMs: 0, ...late }], { name: 'restart' });
-  const [failure] = judge(history, '').failures;
+  const [failure] = judgeHistory(history, '').failures;
   expect(failure?.fix).toMatch(advice);
   expect(failure?.fix).not.toContain('`exec`');
   expect(failure?.wanted?.change).toBe(change);

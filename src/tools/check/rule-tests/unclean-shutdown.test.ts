@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { HistoryEvent } from '../plan/history.ts';
-import { judge } from '../plan/judge.ts';
+import { judgeHistory } from '../plan/judge.ts';
 import { group, historyOf, listings, reasonsOf } from './histories.fixture.ts';
 
 const started = (member: string, hasRecovered: boolean, wasLeader = false): HistoryEvent => {
@@ -22,7 +22,9 @@ test.each([
 );
 
 test('the crash recovery of a single follower passes with a note', () => {
-  expect(judge(restart(started('db-0', false, true), started('db-1', true)), '')).toMatchObject({
+  expect(
+    judgeHistory(restart(started('db-0', false, true), started('db-1', true)), ''),
+  ).toMatchObject({
     result: 'passed',
     notes: [expect.stringContaining('db-1 did a crash recovery')],
   });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { judge } from '../plan/judge.ts';
+import { judgeHistory } from '../plan/judge.ts';
 import type { MemberRead, WriteRun } from '../plan/traffic.ts';
 import { historyOf, leader } from './histories.fixture.ts';
 
@@ -14,7 +14,7 @@ test('a write without an acknowledgement must stay once a member has returned it
     { kind: 'reads', atMs: 200, database: 'db', members: [leader([1, 9])], isFinal: true },
     { kind: 'writes', atMs: 200, database: 'db', runs },
   ]);
-  expect(judge(history, '').failures).toMatchObject([
+  expect(judgeHistory(history, '').failures).toMatchObject([
     {
       reason: 'vanished-writes',
       evidence: expect.arrayContaining(['missing IDs: 10-12', 'they were read from db-1']),

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { groupLayouts } from '../plan/layout.ts';
-import { subjectOf } from '../plan/subject.ts';
+import { checkedApplicationOf } from '../plan/subject.ts';
 import { file, historyOf, layoutOf, listings, reasonsOf } from './histories.fixture.ts';
 
 function reasonsWith(image: string, path: string) {
@@ -28,7 +28,7 @@ function reasonsWith(image: string, path: string) {
     spec: { template: { spec } },
   };
   const files = [file('/data/snapshot.1'), { ...file(path), storage: 'emptyDir' as const }];
-  const layout = layoutOf(groupLayouts(subjectOf([set, pod]), []));
+  const layout = layoutOf(groupLayouts(checkedApplicationOf([set, pod]), []));
   return reasonsOf(historyOf(listings({ files }), { name: 'restart', ...layout }));
 }
 

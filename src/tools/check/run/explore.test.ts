@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { skippedHistory } from '../plan/history.ts';
-import type { Layout } from '../plan/layout.ts';
-import { explore, type Explored } from './explore.ts';
-import type { Task } from './runner.ts';
+import type { ApplicationLayout } from '../plan/layout.ts';
+import { explore, type ExploreResult } from './explore.ts';
+import type { ScenarioTask } from './runner.ts';
 
-const layout: Layout = { groups: [], databases: [], refused: [] };
+const layout: ApplicationLayout = { groups: [], databases: [], refused: [] };
 
 /** Every schedule fails, until the check is interrupted after `runsMax` of them. */
 function failingRunner(runsMax: number) {
@@ -12,7 +12,7 @@ function failingRunner(runsMax: number) {
   return {
     options: {},
     inLanes: (lane: () => Promise<void>) => lane(),
-    run({ name, plan }: Task) {
+    run({ name, plan }: ScenarioTask) {
       if (++runs > runsMax) return Promise.reject(new Error('interrupted'));
       const events = [{ kind: 'passwords', atMs: 0, changed: ['secret/db'] }];
       const empty = skippedHistory(name, { cause: '', isError: false });
@@ -30,7 +30,7 @@ test('explore() shrinks a failing schedule to one step, and reproduces the failu
 });
 
 test('an interrupted explore() has already reported the shortest failure found so far', async () => {
-  const found: Explored[] = [];
+  const found: ExploreResult[] = [];
   const searching = explore(failingRunner(2), search, (one) => found.push(one));
   await expect(searching).rejects.toThrow('interrupted');
   const [first, shorter] = found.map(({ exploration }) => exploration.failure);

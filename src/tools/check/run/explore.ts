@@ -9,12 +9,12 @@ import type { Schedule } from '../plan/schedules/schedule.ts';
 import { smallerSchedules } from '../plan/schedules/shrink.ts';
 import type { Runner } from './runner.ts';
 
-export interface Search {
+export interface ExploreOptions {
   readonly durationMs: number;
   readonly seed: number;
 }
 
-export interface Explored {
+export interface ExploreResult {
   /** The history of the shortest failure, or else of an error or of the last run. */
   readonly history: History;
   readonly exploration: Exploration;
@@ -35,9 +35,9 @@ const failsWith = (history: History, reason: FailureReason) =>
 /** `onFailure` gets each shorter failure at once, so that an interruption does not lose it. */
 export async function explore(
   runner: Runner,
-  { durationMs, seed }: Search,
-  onFailure: (found: Explored) => void,
-): Promise<Explored> {
+  { durationMs, seed }: ExploreOptions,
+  onFailure: (found: ExploreResult) => void,
+): Promise<ExploreResult> {
   runner.options.onMilestone?.(`explore: searching with the seed ${seed}`);
   const endMs = steadyMs(systemClock) + durationMs;
   const random = seededRandom(seed);
@@ -78,7 +78,7 @@ export async function explore(
     return { history: other, exploration };
   }
   const foundSteps = last.failed.schedule.length;
-  const resultOf = (history: History, repeated: readonly History[] = []): Explored => {
+  const resultOf = (history: History, repeated: readonly History[] = []): ExploreResult => {
     const reproduced = repeated.filter((one) => failsWith(one, reason)).length;
     const counts = { foundSteps, reproduced, repetitions: repeated.length };
     const failure = { reason, steps: history.schedule, ...counts };

@@ -6,7 +6,7 @@ import { untilReady, readinessWaits, type ReadyWait } from '../observe/until-rea
 import { allMembers, type ApplicationState } from '../plan/application-state.ts';
 import { excusedMembersIn } from '../plan/history.ts';
 import { areWritesStopped, damagedMemberOf, lastFaultOf } from '../plan/run-state.ts';
-import { Stopped, type Run } from './run.ts';
+import { RunStoppedError, type Run } from './run.ts';
 
 const STEP_SETTLE_MS = 400;
 /** A client reconnects if its writes keep failing for this long after a recovery. */
@@ -57,7 +57,7 @@ export async function untilRecovered(run: Run, settleMs = STEP_SETTLE_MS): Promi
     waitedMs: steadyMs(systemClock) - startMs,
     waits,
   });
-  if (waits.length > 0) throw new Stopped();
+  if (waits.length > 0) throw new RunStoppedError();
   const isListening = async () =>
     (await membersNotListening(application)).every((name) => excusedMembersIn(run).includes(name));
   if (await run.until(isListening, timeoutMs, () => 'a member has not opened its ports again'))

@@ -23,7 +23,7 @@ import { compareData } from './compare-data.ts';
 import { followRoles, readRoles } from './follow-roles.ts';
 import { readStartLogs } from './read-start-logs.ts';
 import { SkipRemainingFaults, recover, untilRecovered } from './recover.ts';
-import { secretRedactor, Run, Skipped, Stopped, type RunContext } from './run.ts';
+import { secretRedactor, Run, RunSkippedError, RunStoppedError, type RunContext } from './run.ts';
 
 /** How long the application must stay ready at the end. */
 const SETTLE_MS = 1000;
@@ -64,11 +64,11 @@ export async function runSchedule(
     await finish(run);
   } catch (error) {
     options.signal.throwIfAborted();
-    if (!(error instanceof Stopped))
+    if (!(error instanceof RunStoppedError))
       run.record({
         kind: 'skip',
         cause: errorMessage(error),
-        isError: !(error instanceof Skipped),
+        isError: !(error instanceof RunSkippedError),
       });
   } finally {
     ended.abort();
@@ -160,7 +160,7 @@ class Execution {
       unlessEnded(error);
     }
     if (!run.events.some((event) => event.kind === 'step' && event.fault)) {
-      throw new Skipped(this.#omitted.join('; ') || 'the schedule has no fault');
+      throw new RunSkippedError(this.#omitted.join('; ') || 'the schedule has no fault');
     }
     for (const cause of this.#omitted) run.note(`${cause}.`);
   }
@@ -209,7 +209,9 @@ class Execution {
       run.setting.options.signal.throwIfAborted();
       // Among overlapping faults, one may find its member already down.
       const isOverlap =
-        step.atMs !== undefined && !(error instanceof Skipped) && !(error instanceof Stopped);
+        step.atMs !== undefined &&
+        !(error instanceof RunSkippedError) &&
+        !(error instanceof RunStoppedError);
       if (error instanceof NotApplicable) this.#omitted.push(error.message);
       else if (isOverlap)
         this.#omitted.push(`The step "${stepText(step)}" was left out: ${errorMessage(error)}`);

@@ -19,9 +19,9 @@ import { groupOf, isMember } from '../plan/subject.ts';
 import type { Workload } from '../workload/workload.ts';
 
 /** Ends a run that has recorded something after which it cannot continue. */
-export class Stopped extends Error {}
+export class RunStoppedError extends Error {}
 /** Ends a run that this machine or application does not support. */
-export class Skipped extends Error {}
+export class RunSkippedError extends Error {}
 
 export interface RunContext extends PreparedCluster {
   readonly name: RunName;
@@ -85,9 +85,9 @@ export class Run {
   }
 
   /** Records what the cluster has refused, and returns the error that ends the run. */
-  refusal(finding: Finding): Stopped {
+  refusal(finding: Finding): RunStoppedError {
     this.record({ kind: 'refusal', ...finding });
-    return new Stopped();
+    return new RunStoppedError();
   }
 
   seePod(pod: Pod, isGone: boolean): void {

@@ -3,10 +3,10 @@ import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { CheckOptions } from '../check-options.ts';
 import type { ClusterSource } from '../checked-cluster.ts';
 import type { Installer } from '../cluster/installers.ts';
-import { Preparer, stopCluster, type ClusterHolder } from '../cluster/prepare-cluster.ts';
+import { ClusterPreparer, stopCluster, type ClusterHolder } from '../cluster/prepare-cluster.ts';
 import { ownClusterObstacle } from '../faults/inject.ts';
 import { skippedHistory, type History } from '../plan/history.ts';
-import type { Layout } from '../plan/layout.ts';
+import type { ApplicationLayout } from '../plan/layout.ts';
 import type { RunName } from '../plan/report.ts';
 import { findFailures } from '../plan/rules/find-failures.ts';
 import type { Schedule } from '../plan/schedules/schedule.ts';
@@ -14,9 +14,9 @@ import type { EvidenceGap } from '../plan/unverified.ts';
 import { runSchedule } from './run-schedule.ts';
 import { secretRedactor } from './run.ts';
 
-export interface Task {
+export interface ScenarioTask {
   readonly name: RunName;
-  readonly plan: (layout: Layout) => Schedule | { readonly skip: string };
+  readonly plan: (layout: ApplicationLayout) => Schedule | { readonly skip: string };
   /** Default: the current version. */
   readonly installer?: Installer | undefined;
   /** With `--keep`, its cluster is kept even if it passes. */
@@ -26,8 +26,8 @@ export interface Task {
 export class Runner {
   readonly options: CheckOptions;
   /** The layout of the first installation. */
-  layout: Layout | undefined;
-  readonly #preparer: Preparer;
+  layout: ApplicationLayout | undefined;
+  readonly #preparer: ClusterPreparer;
   readonly #deafGroups = new Set<string>();
   /** The stores that have already been reported to the user as unverifiable. */
   readonly #announced = new Set<string>();
@@ -43,7 +43,7 @@ export class Runner {
     { isRepeated }: { isRepeated: boolean },
   ) {
     this.options = options;
-    this.#preparer = new Preparer(source, options, { isRepeated });
+    this.#preparer = new ClusterPreparer(source, options, { isRepeated });
     this.#firstPrepared = new Promise((resolve) => (this.#onPrepared = resolve));
   }
 
@@ -68,7 +68,7 @@ export class Runner {
   }
 
   /** Throws OrdinalError if the application does not work even in the first cluster. */
-  async run(task: Task): Promise<History> {
+  async run(task: ScenarioTask): Promise<History> {
     const { signal, secrets } = this.options;
     signal.throwIfAborted();
     const known = this.layout && this.#planOf(task, this.layout);
@@ -97,13 +97,13 @@ export class Runner {
     }
   }
 
-  #planOf({ plan }: Task, layout: Layout) {
+  #planOf({ plan }: ScenarioTask, layout: ApplicationLayout) {
     const schedule = plan(layout);
     const obstacle = this.#isConfined && !('skip' in schedule) && ownClusterObstacle(schedule);
     return obstacle ? { skip: obstacle } : schedule;
   }
 
-  async #runIn(slot: ClusterHolder, task: Task): Promise<History> {
+  async #runIn(slot: ClusterHolder, task: ScenarioTask): Promise<History> {
     const { name, installer = this.options.installer } = task;
     const prepared = await this.#preparer.prepare(slot, installer);
     try {

@@ -1,8 +1,8 @@
 // The workload of a database whose protocol the agent speaks.
 import { sleep, systemClock } from '../../../core/base/clock.ts';
-import { commonTo, unionOf } from '../plan/id-ranges.ts';
+import { intersectIds, unionOf } from '../plan/id-ranges.ts';
 import type { MemberRead, Role, WriteRun } from '../plan/traffic.ts';
-import type { Access, Route } from '../plan/workloads/agent-messages.ts';
+import type { ConnectionSettings, WriteRoute } from '../plan/workloads/agent-messages.ts';
 import {
   findCredentials,
   replacementLogins,
@@ -33,11 +33,11 @@ const IDS_PER_CLIENT = 100_000_000;
  */
 const FOREIGN_NUMBER_MIN = 1_000_000_000;
 
-export interface LoggedIn {
+export interface LoggedInDatabase {
   readonly site: DatabaseState;
   readonly agent: AgentClient;
   readonly credentials: Credentials;
-  readonly access: Access & { readonly login: Credentials['logins'][number] };
+  readonly access: ConnectionSettings & { readonly login: Credentials['logins'][number] };
   /** The fraction of the usual write rate at which this workload writes. */
   readonly share: number;
   /** The server's position among the independent servers of a group. */
@@ -60,11 +60,11 @@ export class ProtocolWorkload implements Workload {
   #agent: AgentClient;
   #site: DatabaseState;
   #credentials: Credentials;
-  #access: LoggedIn['access'];
+  #access: LoggedInDatabase['access'];
   #service: ServicePortName | undefined;
   #lastRange = 0;
 
-  constructor(setting: AgentContext, loggedIn: LoggedIn) {
+  constructor(setting: AgentContext, loggedIn: LoggedInDatabase) {
     const { site, agent, credentials, access, share, index } = loggedIn;
     this.database = { ...site.database, credentials: access.login.source };
     this.#setting = setting;
@@ -167,14 +167,14 @@ export class ProtocolWorkload implements Workload {
 
   #withoutForeignNumbers(read: MemberRead): MemberRead {
     if (!this.#readsAnyNumber || !('ids' in read)) return read;
-    return { ...read, ids: commonTo(read.ids, unionOf(this.writes.map(({ ids }) => ids))) };
+    return { ...read, ids: intersectIds(read.ids, unionOf(this.writes.map(({ ids }) => ids))) };
   }
 
   get #asking() {
     return { members: podAddresses(membersOf(this.#site)), access: this.#access };
   }
 
-  get #route(): Route {
+  get #route(): WriteRoute {
     return this.#setting.hasServices
       ? routeOf(this.#site, this.#service)
       : routeByAddress(this.#site);
@@ -219,7 +219,7 @@ export class ProtocolWorkload implements Workload {
     if (!('error' in answer)) this.#credentials = credentials;
   }
 
-  async #write(agent: AgentClient, route: Route): Promise<void> {
+  async #write(agent: AgentClient, route: WriteRoute): Promise<void> {
     const firstId = ++this.#lastRange * IDS_PER_CLIENT + this.#idOffset + 1;
     await agent.call('write', { route, access: this.#access, firstId, share: this.#share });
   }

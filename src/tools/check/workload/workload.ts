@@ -1,13 +1,13 @@
 // The interface between the runner of scenarios and the clients that write to a database.
 import type { CheckedCluster } from '../checked-cluster.ts';
-import type { Subject } from '../plan/subject.ts';
+import type { CheckedApplication } from '../plan/subject.ts';
 import type { MemberRead, Role, WriteRun } from '../plan/traffic.ts';
 import type { Database, WorkloadChoice } from '../plan/workloads/find-databases.ts';
 
 export interface WorkloadContext {
   readonly cluster: CheckedCluster;
   /** Reads the application as it is now. */
-  readonly readSubject: () => Promise<Subject>;
+  readonly readSubject: () => Promise<CheckedApplication>;
   readonly choice: WorkloadChoice;
   /** The node of the clients. Without it, the scheduler chooses. */
   readonly node: string | undefined;

@@ -34,7 +34,7 @@ import type { Action, ActionType } from '../protocol.ts';
 import { canRun } from '../views/diagnosis.ts';
 import { revisionsOf, yamlOf } from '../views/revision-views.ts';
 import { snapshotProblem } from '../views/snapshot-rows.ts';
-import type { Invocation, Job } from './job.ts';
+import type { Invocation, ActionJob } from './job.ts';
 
 export interface ActionContext {
   readonly object: KubernetesObject;
@@ -47,13 +47,13 @@ export interface ActionContext {
   readonly formatCommand: (command: Command) => string;
 }
 
-type Maker = (situation: ActionContext, value: string, other: string) => Job;
+type Maker = (situation: ActionContext, value: string, other: string) => ActionJob;
 
 /** Throws an error with a user-facing message if the input is invalid. */
 export function jobOfAction(
   { type, value = '', other = '' }: Action,
   situation: ActionContext,
-): Job {
+): ActionJob {
   const make = Object.hasOwn(MAKERS, type) ? MAKERS[type] : undefined;
   if (!make) throw new Error(`${type} is not an action that can be run.`);
   return make(situation, type === 'edit' ? value : value.trim(), other);

@@ -20,7 +20,7 @@ export interface Invocation extends Command {
   readonly request?: DirectRequest;
 }
 
-export interface Job {
+export interface ActionJob {
   /** Run in order until one fails. */
   readonly commands: readonly Invocation[];
   /** The action's consequences, for the user. */
@@ -28,7 +28,7 @@ export interface Job {
 }
 
 /** Starts processes. The command line provides the implementation. */
-export interface Programs {
+export interface ProgramRunner {
   /** Formats the command as the user would type it for this cluster. */
   text(command: Invocation): string;
   /** Why the program cannot be run on this machine, if so. */

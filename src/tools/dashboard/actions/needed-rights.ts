@@ -13,25 +13,30 @@ import { namesResource } from '../../../core/client/object-words.ts';
 import type { Command } from '../../explain/plan/command.ts';
 import type { Action } from '../protocol.ts';
 
-export type Need = ResourceAttributes;
+export type RequiredPermission = ResourceAttributes;
 
 /**
  * `own` is the resource of the action's target. Permissions for manifests are checked by the
  * server's dry run.
  */
-export function neededRights(
+export function requiredPermissions(
   { type, target }: Action,
   own: ResourceDefinition | undefined,
-): Need[] {
+): RequiredPermission[] {
   const { namespace, name } = target;
-  const on = ({ group, resource }: ResourceDefinition, verb: string, more: Need = {}): Need => ({
+  const on = (
+    { group, resource }: ResourceDefinition,
+    verb: string,
+    more: RequiredPermission = {},
+  ): RequiredPermission => ({
     verb,
     group,
     resource,
     namespace,
     ...more,
   });
-  const itself = (verb: string, more: Need = {}) => (own ? [on(own, verb, { name, ...more })] : []);
+  const itself = (verb: string, more: RequiredPermission = {}) =>
+    own ? [on(own, verb, { name, ...more })] : [];
   const volumePod = [on(pods, 'create'), on(pods, 'create', { subresource: 'exec' })];
   switch (type) {
     case 'scale':
@@ -73,21 +78,21 @@ const ADVISED: Readonly<Record<string, Action['type']>> = {
 };
 
 /** The permissions for a suggested command of the form `VERB KIND/NAME -n NAMESPACE`. */
-export function rightsForAdvice(
+export function permissionsForAdvice(
   { args }: Command,
   resources: readonly ResourceDefinition[],
-): Need[] {
+): RequiredPermission[] {
   const type = ADVISED[args[0] ?? ''];
   const [word = '', name = ''] = args.find((one) => one.includes('/'))?.split('/') ?? [];
   const resource = resources.find((one) => namesResource(one, word));
   const namespace = args.includes('-n') ? (args[args.indexOf('-n') + 1] ?? '') : '';
   if (!type || !resource) return [];
-  return neededRights({ type, target: { kind: resource.kind, namespace, name } }, resource);
+  return requiredPermissions({ type, target: { kind: resource.kind, namespace, name } }, resource);
 }
 
 const REMEMBERED_MS = 30_000;
 
-export class Rights {
+export class PermissionChecker {
   readonly #answers = new Map<string, Promise<string | undefined>>();
   readonly #tools: { client: Client; clock: Clock };
   #sinceMs = 0;
@@ -97,7 +102,7 @@ export class Rights {
   }
 
   /** Describes the first missing permission, if any. */
-  async refusal(needs: readonly Need[]): Promise<string | undefined> {
+  async refusal(needs: readonly RequiredPermission[]): Promise<string | undefined> {
     const nowMs = steadyMs(this.#tools.clock);
     if (nowMs - this.#sinceMs > REMEMBERED_MS) {
       this.#answers.clear();
@@ -112,7 +117,7 @@ export class Rights {
     return (await Promise.all(answers)).find((answer) => answer !== undefined);
   }
 
-  async #ask(need: Need): Promise<string | undefined> {
+  async #ask(need: RequiredPermission): Promise<string | undefined> {
     const review = await this.#tools.client
       .resource(selfSubjectAccessReviews)
       .create({

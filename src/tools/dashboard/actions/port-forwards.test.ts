@@ -1,11 +1,11 @@
 import { once } from 'node:events';
 import { expect, test } from 'vitest';
-import type { Programs } from './job.ts';
+import type { ProgramRunner } from './job.ts';
 import { PortForwards } from './port-forwards.ts';
 
-function forwardWith(run: Programs['run']) {
+function forwardWith(run: ProgramRunner['run']) {
   const options = { signal: new AbortController().signal, onChange() {} };
-  const forwards = new PortForwards({ run } as Programs, options);
+  const forwards = new PortForwards({ run } as ProgramRunner, options);
   const target = { kind: 'Pod', namespace: 'shop', name: 'db-0', port: 80 };
   return { forwards, opening: forwards.open(target, { program: 'kubectl', args: [] }, ['uid-1']) };
 }

@@ -1,20 +1,20 @@
 // Ports of pods and Services on this machine, each a long-running `kubectl port-forward`.
-import type { Forward, Ref } from '../protocol.ts';
-import type { Invocation, Programs } from './job.ts';
+import type { PortForward, Ref } from '../protocol.ts';
+import type { Invocation, ProgramRunner } from './job.ts';
 
 export class PortForwards {
-  readonly #open = new Map<Forward, { stopping: AbortController; pods: Set<string> }>();
-  readonly #programs: Programs;
+  readonly #open = new Map<PortForward, { stopping: AbortController; pods: Set<string> }>();
+  readonly #programs: ProgramRunner;
   readonly #signal: AbortSignal;
   readonly #onChange: () => void;
 
-  constructor(programs: Programs, options: { signal: AbortSignal; onChange: () => void }) {
+  constructor(programs: ProgramRunner, options: { signal: AbortSignal; onChange: () => void }) {
     this.#programs = programs;
     this.#signal = options.signal;
     this.#onChange = options.onChange;
   }
 
-  list(): Forward[] {
+  list(): PortForward[] {
     return [...this.#open.keys()];
   }
 
@@ -23,11 +23,11 @@ export class PortForwards {
     target: Ref & { readonly port: number },
     command: Invocation,
     podUids: readonly string[],
-  ): Promise<Forward> {
+  ): Promise<PortForward> {
     const stopping = new AbortController();
     const signal = AbortSignal.any([stopping.signal, this.#signal]);
     return new Promise((resolve, reject) => {
-      let forward: Forward | undefined;
+      let forward: PortForward | undefined;
       let said = '';
       const onOutput = (text: string) => {
         if (forward) return;

@@ -6,7 +6,7 @@ import { controllerOf, isTerminating, nameOf, namespaceOf } from '../../../core/
 import { parseTime } from '../../../core/base/pure/time.ts';
 import { revisionOf } from '../../../statefulset/controller/plan/identity.ts';
 import { isRunningReady, isTerminal } from '../../../core/workload/plan/pod-state.ts';
-import type { Phase, Ref, TimelineEntry } from '../protocol.ts';
+import type { TimelinePhase, Ref, TimelineEntry } from '../protocol.ts';
 
 const SCENES_MAX = 200;
 /**
@@ -52,7 +52,7 @@ export class TimelineRecorder {
   }
 }
 
-function phaseOf(pod: Pod, before: Phase | undefined): Phase {
+function phaseOf(pod: Pod, before: TimelinePhase | undefined): TimelinePhase {
   if (isTerminating(pod)) return 'ending';
   if (isTerminal(pod)) return 'ended';
   if (isRunningReady(pod)) return 'ready';

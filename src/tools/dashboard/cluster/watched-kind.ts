@@ -6,14 +6,14 @@ import type { InformerFactoryOptions } from '../../../core/client/informer-facto
 import { ObjectCache } from '../../../core/client/object-cache.ts';
 import { Reflector } from '../../../core/client/reflector.ts';
 
-export interface Scope {
+export interface WatchScope {
   /** The context's namespace, which is shown if the user may not list all namespaces. */
   readonly namespace: string;
   /** The user has asked for that namespace alone. */
   readonly isOneNamespace: boolean;
 }
 
-export type WatchOptions = InformerFactoryOptions & Scope;
+export type WatchOptions = InformerFactoryOptions & WatchScope;
 
 type Selection = { readonly namespace?: string };
 
@@ -85,7 +85,7 @@ export class WatchedKind<T extends KubernetesObject> {
    * Determines the permitted scope and starts or restarts the watch. Throws when the server does
    * not answer.
    */
-  async connect(scope: Scope, onSynced: () => void): Promise<void> {
+  async connect(scope: WatchScope, onSynced: () => void): Promise<void> {
     if (this.access !== 'watched') await this.#findAccess(scope);
     await this.#reflector?.stop();
     if (this.#isStopped) return;
@@ -117,7 +117,7 @@ export class WatchedKind<T extends KubernetesObject> {
     await this.#reflector?.stop();
   }
 
-  async #findAccess({ namespace, isOneNamespace }: Scope): Promise<void> {
+  async #findAccess({ namespace, isOneNamespace }: WatchScope): Promise<void> {
     const own = this.resource.namespaced ? [{ namespace }] : [];
     const selections: Selection[] = isOneNamespace && own.length > 0 ? own : [{}, ...own];
     for (const selection of selections) {

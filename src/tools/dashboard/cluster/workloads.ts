@@ -5,7 +5,7 @@ import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { membersOf } from '../../explain/plan/sets/engine-view.ts';
-import type { Facts } from '../../explain/plan/facts.ts';
+import type { ClusterFacts } from '../../explain/plan/facts.ts';
 import { withSetDefaults } from '../../explain/read-for-kind.ts';
 import type { Ref } from '../protocol.ts';
 import type { ClusterCache } from './cluster-cache.ts';
@@ -27,7 +27,7 @@ export interface Workload {
   readonly pods: readonly Pod[];
   /** The PVCs of its pods. For a set, also those of removed members. */
   readonly claims: readonly PersistentVolumeClaim[];
-  readonly facts: Facts;
+  readonly facts: ClusterFacts;
 }
 
 export const refOf = (object: KubernetesObject): Ref => ({
@@ -59,7 +59,7 @@ export function asSet(object: KubernetesObject): AnySet | undefined {
 }
 
 /** The facts that do not come from API objects. */
-export type NonApiFacts = Pick<Facts, 'nowMs' | 'logs' | 'fills'>;
+export type NonApiFacts = Pick<ClusterFacts, 'nowMs' | 'logs' | 'fills'>;
 
 export function findWorkload(
   cache: ClusterCache,
@@ -121,7 +121,11 @@ export function setsIn(cache: ClusterCache, namespace: string): readonly AnySet[
 }
 
 /** The facts that `ordinal why` would read, from the cache. */
-export function factsIn(cache: ClusterCache, namespace: string, circumstances: NonApiFacts): Facts {
+export function factsIn(
+  cache: ClusterCache,
+  namespace: string,
+  circumstances: NonApiFacts,
+): ClusterFacts {
   const { kinds } = cache;
   return {
     ...circumstances,
@@ -155,9 +159,9 @@ const WHOLE_LIST_MAX = 500;
 type Narrowed = 'pods' | 'claims' | 'revisions' | 'events';
 
 function narrowed(
-  facts: Facts,
-  own: { [Name in Narrowed]: () => NonNullable<Facts[Name]> },
-): Facts {
+  facts: ClusterFacts,
+  own: { [Name in Narrowed]: () => NonNullable<ClusterFacts[Name]> },
+): ClusterFacts {
   const isLong = (name: Narrowed) => (facts[name]?.length ?? 0) > WHOLE_LIST_MAX;
   return {
     ...facts,

@@ -1,12 +1,12 @@
 // Runs the commands of the page's buttons, against the cluster that the page shows.
 import { spawn } from 'node:child_process';
 import type { ClusterOptions } from '../../../core/client/open-cluster.ts';
-import type { Invocation, Programs } from '../actions/job.ts';
+import type { Invocation, ProgramRunner } from '../actions/job.ts';
 import { stepWriter } from '../../explain/write-step.ts';
 import { ENTRY_SCRIPT_PATH } from '../../../core/shell/printed-commands.ts';
 import { isInPath } from '../../../core/shell/is-in-path.ts';
 
-export interface ClusterPrograms extends Programs {
+export interface ClusterPrograms extends ProgramRunner {
   /** Resolves when all commands have exited. An interrupted backup needs time to clean up. */
   ended(): Promise<unknown>;
 }
@@ -52,7 +52,7 @@ function argvOf({ program, args }: Invocation, { kubeconfig, context }: ClusterO
 
 function runToEnd(
   [program = '', ...args]: readonly string[],
-  options: Parameters<Programs['run']>[1] & { readonly stdin: string | undefined },
+  options: Parameters<ProgramRunner['run']>[1] & { readonly stdin: string | undefined },
 ): Promise<void> {
   const { onOutput, signal, stdin } = options;
   return new Promise((resolve, reject) => {

@@ -2,7 +2,7 @@
 import { signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
 import type { PageMessage, ProcessMessage, TopicName, Topics } from '../protocol.ts';
-import { later } from './browser/browser-clock.ts';
+import { runAfterDelay } from './browser/browser-clock.ts';
 import { chosenContext } from './place.ts';
 
 type Params<Name extends TopicName> = Topics[Name]['params'];
@@ -45,7 +45,7 @@ function connect(): WebSocket {
   next.onclose = () => {
     isConnected.value = false;
     for (const [id, { name }] of topics) if (NOT_REPEATED.includes(name)) end(id, LOST);
-    later(RETRY_MS, () => (socket = connect()));
+    runAfterDelay(RETRY_MS, () => (socket = connect()));
   };
   return next;
 }
@@ -60,7 +60,7 @@ function end(id: number, error: string | undefined): void {
   topic?.listener.end?.(error);
 }
 
-export function open<Name extends TopicName>(
+export function subscribeToTopic<Name extends TopicName>(
   name: Name,
   params: Params<Name>,
   listener: Listener<Data<Name>>,
@@ -75,7 +75,7 @@ export function open<Name extends TopicName>(
   };
 }
 
-export interface Answer<Of> {
+export interface TopicState<Of> {
   readonly data: Of | undefined;
   readonly error: string | undefined;
   /** The data is for earlier parameters. It is shown until new data arrives, but not acted on. */
@@ -86,12 +86,12 @@ export interface Answer<Of> {
 export function useTopic<Name extends TopicName>(
   name: Name,
   params: Params<Name> | undefined,
-): Answer<Data<Name>> {
+): TopicState<Data<Name>> {
   const key = JSON.stringify(params);
   const [last, setLast] = useState<{ key?: string; data?: Data<Name>; error?: string }>({});
   useEffect(() => {
     if (params === undefined) return setLast({});
-    const topic = open(name, params, {
+    const topic = subscribeToTopic(name, params, {
       data: (data) => setLast({ key, data }),
       end: (error) => error !== undefined && setLast({ key, error }),
     });

@@ -10,11 +10,11 @@ import { OverviewPage } from './overview/overview-page.tsx';
 import { ServicesPage } from './overview/services-page.tsx';
 import { VolumesPage } from './overview/volumes-page.tsx';
 import { ActionDialog } from './parts/action-dialog.tsx';
-import { Forwards } from './parts/forwards.tsx';
+import { PortForwardList } from './parts/forwards.tsx';
 import { Modal } from './parts/modal.tsx';
 import { onDemand } from './parts/on-demand.tsx';
 import { ContextPicker, NamespacePicker } from './parts/pickers.tsx';
-import { navigate, linkTo, currentRoute, search } from './place.ts';
+import { navigate, linkTo, currentRoute, searchQuery } from './place.ts';
 import { PlanPage } from './plan/plan-page.tsx';
 import { switchTheme, theme } from './theme.ts';
 import { WorkloadPage } from './workload/workload-page.tsx';
@@ -41,7 +41,7 @@ function App() {
   }, [title, cluster?.context]);
   useEffect(() => {
     if (document.activeElement?.id === 'search' && first === '') return;
-    search.value = '';
+    searchQuery.value = '';
     main.current?.focus({ preventScroll: true });
     scrollTo(0, 0);
   }, [first, namespace, name]);
@@ -50,7 +50,7 @@ function App() {
       <Header cluster={cluster} />
       <main ref={main} tabIndex={-1}>
         <Troubles cluster={cluster} />
-        <Forwards />
+        <PortForwardList />
         {cluster?.unavailable === undefined && <Page />}
         <ActionDialog />
       </main>
@@ -80,7 +80,7 @@ function Header({ cluster }: { cluster: ClusterView | undefined }) {
   if (first === 'learn') lessonLink = linkTo(...currentRoute.value);
   const onInput = (text: string) => {
     if (!['', 'volumes', 'services', 'nodes'].includes(first)) navigate('');
-    search.value = text;
+    searchQuery.value = text;
   };
   const onKeyDown = ({ key }: KeyboardEvent) => {
     if (key === 'Enter') document.querySelector<HTMLElement>('[data-stop]')?.click();
@@ -111,7 +111,7 @@ function Header({ cluster }: { cluster: ClusterView | undefined }) {
           aria-label="Search"
           placeholder="Find by name"
           autocomplete="off"
-          value={search.value}
+          value={searchQuery.value}
           onInput={({ currentTarget }) => onInput(currentTarget.value)}
           onKeyDown={onKeyDown}
         />

@@ -18,7 +18,7 @@ export const currentRoute = signal(read());
 addEventListener('hashchange', () => (currentRoute.value = read()));
 
 /** What is typed into the search field. */
-export const search = signal('');
+export const searchQuery = signal('');
 
 const asked = new URLSearchParams(location.search);
 
@@ -41,7 +41,10 @@ export function chooseNamespace(namespace: string): void {
   if (currentRoute.value.length > 2) navigate('');
 }
 
-export const filter = (): Filter => ({ search: search.value, namespace: chosenNamespace.value });
+export const currentFilter = (): Filter => ({
+  search: searchQuery.value,
+  namespace: chosenNamespace.value,
+});
 
 export const linkTo = (...words: readonly string[]): string =>
   `#/${words.map(encodeURIComponent).join('/')}`;

@@ -30,13 +30,14 @@ const UNITS = [
 export function durationText(ms: number): string {
   const [unit, size] = UNITS.find(([, one]) => ms >= one) ?? ['s', 1000];
   const count = Math.max(Math.floor(ms / size), 0);
-  return size > 60_000 ? counted(count, unit) : `${count} ${unit}`;
+  return size > 60_000 ? countWithNoun(count, unit) : `${count} ${unit}`;
 }
 
-export const counted = (count: number, noun: string): string =>
+export const countWithNoun = (count: number, noun: string): string =>
   `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`;
 
 /** The time of day where the user is. */
 export const clockText = (ms: number): string => new Date(ms).toTimeString().slice(0, 8);
 
-export const sentence = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
+export const capitalize = (text: string): string =>
+  `${text.charAt(0).toUpperCase()}${text.slice(1)}`;

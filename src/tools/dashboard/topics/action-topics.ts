@@ -21,8 +21,13 @@ import { explainObject } from '../../explain/plan/explain-any.ts';
 import { forecastSet } from '../../explain/plan/forecast/forecast-set.ts';
 import { writeForecast, type WriteStep } from '../../explain/written.ts';
 import { editedFields, jobOfAction } from '../actions/job-of-action.ts';
-import type { DirectRequest, Job, Programs } from '../actions/job.ts';
-import { neededRights, Rights, rightsForAdvice, type Need } from '../actions/needed-rights.ts';
+import type { DirectRequest, ActionJob, ProgramRunner } from '../actions/job.ts';
+import {
+  requiredPermissions,
+  PermissionChecker,
+  permissionsForAdvice,
+  type RequiredPermission,
+} from '../actions/needed-rights.ts';
 import { PortForwards } from '../actions/port-forwards.ts';
 import type { ClusterState } from '../cluster/cluster-state.ts';
 import { asSet, factsIn, workloadRefOf } from '../cluster/workloads.ts';
@@ -38,7 +43,7 @@ export interface ActionTools {
   readonly cluster: OpenCluster;
   /** The user has named the namespace: manifests without one go there. */
   readonly isOneNamespace: boolean;
-  readonly programs: Programs;
+  readonly programs: ProgramRunner;
   readonly write: WriteStep;
   /**
    * The signal of the dashboard's process, not of a page, so that a backup continues when its page
@@ -51,7 +56,7 @@ type Names = 'yaml' | 'check' | 'refusal' | 'preview' | 'run' | 'forwards';
 
 export function actionTopics(tools: ActionTools): Handlers<Names> {
   const { state, cluster, programs, signal } = tools;
-  const rights = new Rights({ client: cluster.client, clock: state.clock });
+  const rights = new PermissionChecker({ client: cluster.client, clock: state.clock });
   const forwards = new PortForwards(programs, { signal, onChange: () => state.cache.changed() });
   state.cache.kinds.pods.listen(({ object, isGone }) => {
     if (isGone) forwards.forgetPod(uidOf(object));
@@ -119,12 +124,14 @@ async function send(request: DirectRequest, { state, cluster }: ActionTools): Pr
   return `${object.kind.toLowerCase()}/${nameOf(object)} ${done}\n`;
 }
 
-function needsOf(action: Action, tools: ActionTools): Need[] {
+function needsOf(action: Action, tools: ActionTools): RequiredPermission[] {
   const { cache } = tools.state;
   if (action.type !== 'advice')
-    return neededRights(action, cache.kindOf(action.target.kind)?.resource);
+    return requiredPermissions(action, cache.kindOf(action.target.kind)?.resource);
   const resources = cache.all.map(({ resource }) => resource);
-  return jobOf(action, tools).commands.flatMap((command) => rightsForAdvice(command, resources));
+  return jobOf(action, tools).commands.flatMap((command) =>
+    permissionsForAdvice(command, resources),
+  );
 }
 
 function objectOf({ cache }: ClusterState, ref: Ref): KubernetesObject {
@@ -140,7 +147,10 @@ function podsBehind(state: ClusterState, ref: Ref): string[] {
   return selectedPods(object as Service, state.cache.kinds.pods.list(ref.namespace)).map(uidOf);
 }
 
-function jobOf(action: Action, { state, cluster, programs, isOneNamespace }: ActionTools): Job {
+function jobOf(
+  action: Action,
+  { state, cluster, programs, isOneNamespace }: ActionTools,
+): ActionJob {
   if (action.type === 'apply') {
     const place = isOneNamespace ? ['-n', cluster.namespace] : [];
     const stdin = cleaned(action.value);
@@ -150,7 +160,7 @@ function jobOf(action: Action, { state, cluster, programs, isOneNamespace }: Act
   }
   const object = objectOf(state, action.target);
   const ref = action.type === 'advice' ? action.target : workloadRefOf(state.cache, object);
-  const formatCommand = (command: Job['commands'][number]) => programs.text(command);
+  const formatCommand = (command: ActionJob['commands'][number]) => programs.text(command);
   const workload = state.workload(ref);
   const reasons = () =>
     workload

@@ -7,7 +7,7 @@ import { errorMessage } from '../../../core/base/errors.ts';
 import type { LogReading } from '../../../core/client/pod-streams.ts';
 import type { LogBatch, LogLine } from '../protocol.ts';
 import { podsInOrder } from '../views/workload-view.ts';
-import { repeat, type Changes, type Channel } from './topic.ts';
+import { runOnEachChange, type ChangeSource, type Channel } from './topic.ts';
 
 /** Each container needs its own connection. */
 const CONTAINERS_MAX = 50;
@@ -17,7 +17,7 @@ const LINES_MAX = 2000;
 const BATCH_MS = 100;
 const RETRY_MS = 1000;
 
-export interface LogSources extends Changes {
+export interface LogSources extends ChangeSource {
   readonly pods: () => readonly Pod[];
   readonly read: (reading: LogReading) => Promise<void>;
   /** Reads the logs of the previous container instances. */
@@ -41,7 +41,7 @@ export async function streamLogs(sources: LogSources, channel: Channel<LogBatch>
     lines = lines.slice(-LINES_MAX);
     notes.set('', 'Some lines were dropped, because they arrived faster than they can be shown.');
   };
-  const following = repeat(sources, signal, async () => {
+  const following = runOnEachChange(sources, signal, async () => {
     const runs = runsOf(sources.pods(), sources.previous);
     current = new Map(runs.slice(0, CONTAINERS_MAX).map((run) => [run.key, run]));
     if (runs.length > current.size) {

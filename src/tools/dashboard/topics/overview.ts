@@ -6,9 +6,9 @@ import { errorMessage } from '../../../core/base/errors.ts';
 import type { ClusterState } from '../cluster/cluster-state.ts';
 import type { Change } from '../cluster/watched-kind.ts';
 import { OWNER_KINDS, refKey, refOf, workloadRefOf } from '../cluster/workloads.ts';
-import type { Ref, Row, RowsPatch } from '../protocol.ts';
+import type { Ref, OverviewRow, RowsPatch } from '../protocol.ts';
 import { overviewRow } from '../views/overview-row.ts';
-import { repeat, type Channel } from './topic.ts';
+import { runOnEachChange, type Channel } from './topic.ts';
 
 /** How long to compute before yielding to the event loop. */
 const SLICE_MS = 50;
@@ -30,7 +30,7 @@ const NEVER = { unwell: -Infinity, all: -Infinity };
 
 export class Overview {
   readonly #state: ClusterState;
-  readonly #rows = new Map<string, { readonly row: Row; readonly text: string }>();
+  readonly #rows = new Map<string, { readonly row: OverviewRow; readonly text: string }>();
   readonly #stale = new Map<string, Ref>();
   /** Rows queued by a sweep. They have lower priority than changed rows. */
   readonly #swept = new Map<string, Ref>();
@@ -75,7 +75,7 @@ export class Overview {
     const untold = new Map([...this.#rows].map(([key, { row }]): [string, Ref] => [key, row]));
     this.#untold.add(untold);
     let [isFirst, wasComplete] = [true, false];
-    await repeat(this.#state, channel.signal, async () => {
+    await runOnEachChange(this.#state, channel.signal, async () => {
       if (!this.#state.cache.hasSynced) return 0;
       const hasMore = this.#work();
       const isComplete = this.#isComplete;
@@ -155,7 +155,7 @@ export class Overview {
     for (const untold of this.#untold) untold.set(key, ref);
   }
 
-  #rowOf(ref: Ref): Row | undefined {
+  #rowOf(ref: Ref): OverviewRow | undefined {
     const object = this.#state.cache.find(ref);
     if (!object || (ref.kind === 'Pod' && !this.#isLone(object))) return undefined;
     try {

@@ -19,7 +19,7 @@ export type Handler<Name extends TopicName> = (
 
 export type Handlers<Names extends TopicName = TopicName> = { [Name in Names]: Handler<Name> };
 
-export interface Changes {
+export interface ChangeSource {
   readonly clock: Clock;
   onChange(listener: () => void): () => void;
 }
@@ -40,8 +40,8 @@ const PAUSE_FACTOR = 4;
  * Calls `look` now and after each change, until the signal aborts. `look` returns how long to pause
  * before the next call.
  */
-export async function repeat(
-  changes: Changes,
+export async function runOnEachChange(
+  changes: ChangeSource,
   signal: AbortSignal,
   look: () => Promise<number>,
 ): Promise<void> {
@@ -62,12 +62,12 @@ export async function repeat(
 
 /** Sends the view whenever it has changed. Nothing is sent while the view is undefined. */
 export function sendOnChange<Data>(
-  changes: Changes,
+  changes: ChangeSource,
   channel: Pick<Channel<Data>, 'send' | 'signal'>,
   view: () => Data | undefined,
 ): Promise<void> {
   let last: string | undefined;
-  return repeat(changes, channel.signal, async () => {
+  return runOnEachChange(changes, channel.signal, async () => {
     const startMs = steadyMs(changes.clock);
     const data = view();
     const text = JSON.stringify(data);

@@ -1,7 +1,7 @@
 // The nodes with their state, and the total resources of their machines.
 import type { Node } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
-import type { Facts } from '../../explain/plan/facts.ts';
+import type { ClusterFacts } from '../../explain/plan/facts.ts';
 import { explainNodeObject } from '../../explain/plan/kinds/explain-node-object.ts';
 import type { WriteStep } from '../../explain/written.ts';
 import { amountOf, sum } from '../cluster/usage-history.ts';
@@ -9,7 +9,7 @@ import { refOf } from '../cluster/workloads.ts';
 import type { NodeRow } from '../protocol.ts';
 import { TONE_OF_SEVERITY, waitView } from './diagnosis.ts';
 
-export function nodeRow(node: Node, facts: Facts, write: WriteStep): NodeRow {
+export function nodeRow(node: Node, facts: ClusterFacts, write: WriteStep): NodeRow {
   const { summary, severity, waits } = explainNodeObject(node, facts);
   const { allocatable, nodeInfo } = node.status ?? {};
   return {

@@ -3,14 +3,14 @@ import { parseTime } from '../../../core/base/pure/time.ts';
 import { readySinceMs } from '../../../core/workload/plan/pod-state.ts';
 import type { Usage } from '../cluster/usage-history.ts';
 import type { Workload } from '../cluster/workloads.ts';
-import type { CompactCard, Row } from '../protocol.ts';
+import type { CompactCard, OverviewRow } from '../protocol.ts';
 import { claimView } from './claim-view.ts';
 import { diagnose } from './diagnosis.ts';
 import { replicaCardsOf, type ReplicaCard } from './replica-cards.ts';
 
 const MINIS_MAX = 7;
 
-export function overviewRow(workload: Workload, usage: Usage): Row {
+export function overviewRow(workload: Workload, usage: Usage): OverviewRow {
   const { ref, set, pods } = workload;
   const diagnosis = diagnose(workload);
   const { tone, summary, ready, wanted, findings } = diagnosis;

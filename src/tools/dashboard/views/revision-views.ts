@@ -4,20 +4,20 @@ import type { ControllerRevision, PodTemplateSpec } from '../../../core/api/gene
 import { nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { templateAtRevision } from '../../../statefulset/controller/plan/revisions.ts';
-import type { Facts } from '../../explain/plan/facts.ts';
+import type { ClusterFacts } from '../../explain/plan/facts.ts';
 import { historyOf } from '../../../statefulset/rollout/plan/rollout-changes.ts';
 import type { RevisionMark, RevisionView } from '../protocol.ts';
 import { updateRevisionOf } from './diagnosis.ts';
 
 /** The oldest first. */
-export function revisionsOf(set: AnySet, { revisions = [] }: Facts): ControllerRevision[] {
+export function revisionsOf(set: AnySet, { revisions = [] }: ClusterFacts): ControllerRevision[] {
   return historyOf(set, revisions);
 }
 
 /**
  * Labels by revision name: the image tag if it distinguishes the revisions, or else their number.
  */
-export function revisionMarks(set: AnySet, facts: Facts): ReadonlyMap<string, RevisionMark> {
+export function revisionMarks(set: AnySet, facts: ClusterFacts): ReadonlyMap<string, RevisionMark> {
   const revisions = revisionsOf(set, facts);
   const tags = revisions.map((revision) => tagOf(templateAtRevision(set, revision)));
   const byTag = !tags.includes('') && new Set(tags).size === tags.length;
@@ -32,7 +32,7 @@ export function revisionMarks(set: AnySet, facts: Facts): ReadonlyMap<string, Re
 const tagOf = ({ spec }: PodTemplateSpec) =>
   /:([^:/@]{1,16})$/.exec(spec?.containers[0]?.image ?? '')?.[1] ?? '';
 
-export function revisionViews(set: AnySet, facts: Facts): RevisionView[] {
+export function revisionViews(set: AnySet, facts: ClusterFacts): RevisionView[] {
   const marks = revisionMarks(set, facts);
   return revisionsOf(set, facts).map((revision) => ({
     name: nameOf(revision),

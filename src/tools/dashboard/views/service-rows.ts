@@ -2,7 +2,7 @@
 import type { Pod, Service } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import { explainService } from '../../explain/plan/kinds/explain-service.ts';
-import type { Facts } from '../../explain/plan/facts.ts';
+import type { ClusterFacts } from '../../explain/plan/facts.ts';
 import type { WriteStep } from '../../explain/written.ts';
 import { isRunningReady, isTerminal } from '../../../core/workload/plan/pod-state.ts';
 import { refOf } from '../cluster/workloads.ts';
@@ -12,7 +12,7 @@ import { podsInOrder } from './workload-view.ts';
 
 const BEHIND_MAX = 8;
 
-export function serviceRow(service: Service, facts: Facts, write: WriteStep): ServiceRow {
+export function serviceRow(service: Service, facts: ClusterFacts, write: WriteStep): ServiceRow {
   const { clusterIP = '', externalName, ports = [] } = service.spec ?? {};
   const pods = selectedPods(service, facts.pods);
   // If the selector matches no pod, `explainService` gets all pods, so that it can suggest a near

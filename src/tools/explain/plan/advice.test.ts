@@ -14,14 +14,20 @@ import { buildSetWithClaims } from '../../../statefulset/controller/plan/testing
 import { buildSet } from '../../../statefulset/controller/plan/testing/set-builder.ts';
 import { buildNode } from '../../../cluster/controllers/scheduler/plan/cluster.fixture.ts';
 import { explainSet } from './sets/explain-set.ts';
-import { buildFacts, memberOf, observed, said, warningAbout } from './facts.fixture.ts';
-import type { Facts } from './facts.ts';
+import {
+  buildFacts,
+  memberOf,
+  withObservedStatus,
+  memberSummaryLines,
+  warningAbout,
+} from './facts.fixture.ts';
+import type { ClusterFacts } from './facts.ts';
 import { build, secondsAgo, textAbout } from './objects.fixture.ts';
 
 const deletionsIn = (text: string) => text.match(/(?<=kubectl delete pod\/)\S+/g) ?? [];
 
 describe('a new claim template', () => {
-  const set = observed(buildSetWithClaims());
+  const set = withObservedStatus(buildSetWithClaims());
   const lacking = (ordinal: number) => memberOf(set, ordinal);
   const replaced = (state: 'ready' | 'unready') =>
     memberOf(set, 0, { state, spec: { volumes: volumesWithClaims(set, 0, []) } });
@@ -52,7 +58,7 @@ describe('a crash', () => {
       metadata: { labels: { app: 'web' } },
       spec: { containers: [{ name: 'c', image }] },
     };
-    return observed(buildSetWithClaims({ replicas: 1, template }));
+    return withObservedStatus(buildSetWithClaims({ replicas: 1, template }));
   };
   const revision = (
     name: string,
@@ -112,7 +118,7 @@ describe('a crash', () => {
     'is blamed on data from a newer version only after a downgrade: $what',
     ({ isNamed = false, ...changes }) => {
       const { set, facts } = crashed(changes);
-      expect(said(set, facts)[0]).toContain('ContainerCrashes');
+      expect(memberSummaryLines(set, facts)[0]).toContain('ContainerCrashes');
       expect(textAbout(set, facts).includes('used by a newer version')).toBe(isNamed);
     },
   );
@@ -127,7 +133,7 @@ describe('a crash', () => {
 });
 
 describe('members whose probes fail', () => {
-  const set = observed(buildSet({ serviceName: 'peers', replicas: 1 }));
+  const set = withObservedStatus(buildSet({ serviceName: 'peers', replicas: 1 }));
   const status = {
     name: 'c',
     image: '',
@@ -156,13 +162,13 @@ describe('members whose probes fail', () => {
 });
 
 it('the advice for a blocked drain never deletes a working pod', () => {
-  const set = observed(buildSet());
+  const set = withObservedStatus(buildSet());
   const textFor = (desiredHealthy: number, last: 'ready' | 'unready') => {
     const budget = build<PodDisruptionBudget>('PodDisruptionBudget', 'web', {
       spec: { selector: { matchLabels: { app: 'web' } } },
       status: { disruptionsAllowed: 0, expectedPods: 3, desiredHealthy },
     });
-    const facts: Partial<Facts> = {
+    const facts: Partial<ClusterFacts> = {
       pods: [memberOf(set, 0), memberOf(set, 1), memberOf(set, 2, { state: last })],
       nodes: [{ ...buildNode('a'), spec: { unschedulable: true } }],
       budgets: [budget],

@@ -24,9 +24,9 @@ import { explainClaimObject, explainLonePod, explainMemberOf, setOfPod } from '.
 import { explainOtherPods } from './pods/explain-others.ts';
 import { explainService } from './kinds/explain-service.ts';
 import { explainSet } from './sets/explain-set.ts';
-import type { Facts } from './facts.ts';
+import type { ClusterFacts } from './facts.ts';
 import { withHelmRemedies } from './helm-remedies.ts';
-import { SEVERITIES, type Explained } from './reason.ts';
+import { SEVERITIES, type DerivedExplanation } from './reason.ts';
 
 /**
  * Causes come before their effects. Objects with equally bad problems are reported in this order.
@@ -50,13 +50,13 @@ export const EXPLAINED_KINDS = {
 export type ExplainedKind = keyof typeof EXPLAINED_KINDS;
 
 interface KindRow {
-  objects(facts: Facts): readonly KubernetesObject[] | undefined;
-  explain(object: KubernetesObject, facts: Facts): Explained;
+  objects(facts: ClusterFacts): readonly KubernetesObject[] | undefined;
+  explain(object: KubernetesObject, facts: ClusterFacts): DerivedExplanation;
 }
 
 const row = <T extends KubernetesObject>(
-  objects: (facts: Facts) => readonly T[] | undefined,
-  explain: (object: T, facts: Facts) => Explained,
+  objects: (facts: ClusterFacts) => readonly T[] | undefined,
+  explain: (object: T, facts: ClusterFacts) => DerivedExplanation,
 ): KindRow => ({
   objects,
   explain: (object: T, facts) => withHelmRemedies(object, explain(object, facts)),
@@ -81,23 +81,29 @@ const ROWS: Readonly<Record<ExplainedKind, KindRow>> = {
   HorizontalPodAutoscaler: row(({ autoscalers }) => autoscalers, explainAutoscaler),
 };
 
-function explainAnyPod(pod: Pod, facts: Facts): Explained {
+function explainAnyPod(pod: Pod, facts: ClusterFacts): DerivedExplanation {
   const set = setOfPod(nameOf(pod), { sets: facts.sets ?? [], pod });
   return set ? explainMemberOf(set, nameOf(pod), facts) : explainLonePod(pod, facts);
 }
 
-export function objectsOfKind(kind: ExplainedKind, facts: Facts): readonly KubernetesObject[] {
+export function objectsOfKind(
+  kind: ExplainedKind,
+  facts: ClusterFacts,
+): readonly KubernetesObject[] {
   return ROWS[kind].objects(facts) ?? [];
 }
 
 /** `facts` must cover the object's namespace. Returns undefined for an unsupported kind. */
-export function explainObject(object: KubernetesObject, facts: Facts): Explained | undefined {
+export function explainObject(
+  object: KubernetesObject,
+  facts: ClusterFacts,
+): DerivedExplanation | undefined {
   if (!Object.hasOwn(ROWS, object.kind)) return undefined;
   return ROWS[object.kind as ExplainedKind].explain(object, facts);
 }
 
 /** Explains all sets and all other unhealthy objects of a namespace, reporting each cause once. */
-export function explainNamespace(facts: Facts): Explained[] {
+export function explainNamespace(facts: ClusterFacts): DerivedExplanation[] {
   const all = (kind: ExplainedKind, isOwn = (_object: KubernetesObject) => true) =>
     objectsOfKind(kind, facts)
       .filter(isOwn)
@@ -130,7 +136,7 @@ export function explainNamespace(facts: Facts): Explained[] {
  * Whether the Job is a healthy helper of a backup or restore. Such a Job's pods are never ready by
  * design, and a Job that only serves as a lock has no pods.
  */
-function isSoundHelper(job: Job, { pods }: Facts): boolean {
+function isSoundHelper(job: Job, { pods }: ClusterFacts): boolean {
   const { parallelism, template } = job.spec ?? {};
   const gates = template?.spec?.readinessGates ?? [];
   if (!gates.some(({ conditionType }) => conditionType === NEVER_READY_GATE.conditionType))
@@ -139,12 +145,12 @@ function isSoundHelper(job: Job, { pods }: Facts): boolean {
   return parallelism === 0 || pods.some(runs);
 }
 
-export const hasProblem = ({ severity }: Explained): boolean => severity !== 'well';
+export const hasProblem = ({ severity }: DerivedExplanation): boolean => severity !== 'well';
 
 const KIND_ORDER = Object.keys(EXPLAINED_KINDS);
 
 /** Sorts by severity, then by kind, and otherwise keeps the given order. */
-export function worstFirst<T extends Pick<Explained, 'object' | 'severity'>>(
+export function worstFirst<T extends Pick<DerivedExplanation, 'object' | 'severity'>>(
   all: readonly T[],
 ): T[] {
   const rank = ({ severity, object }: T) =>

@@ -9,19 +9,27 @@ import { explainClaim } from './volumes/explain-claim.ts';
 import { explainFullClaim } from './volumes/explain-full-volume.ts';
 import { explainPod, stateOf } from './pods/explain-pod.ts';
 import { explainSet } from './sets/explain-set.ts';
-import type { Facts } from './facts.ts';
-import { explained, type Explained, type MemberReport } from './reason.ts';
+import type { ClusterFacts } from './facts.ts';
+import { buildExplanation, type DerivedExplanation, type MemberReport } from './reason.ts';
 
 /** Explains a pod that belongs to no set. */
-export function explainLonePod(pod: Pod, facts: Facts): Explained {
+export function explainLonePod(pod: Pod, facts: ClusterFacts): DerivedExplanation {
   const summary = stateOf(pod);
-  return explained(pod, { summary, waits: explainPod(pod, facts), works: summary === 'ready' });
+  return buildExplanation(pod, {
+    summary,
+    waits: explainPod(pod, facts),
+    works: summary === 'ready',
+  });
 }
 
 /**
  * Explains the named member, even without a pod, and the members that it waits for transitively.
  */
-export function explainMemberOf(set: AnySet, podName: string, facts: Facts): Explained {
+export function explainMemberOf(
+  set: AnySet,
+  podName: string,
+  facts: ClusterFacts,
+): DerivedExplanation {
   const whole = explainSet(set, facts);
   const chain: MemberReport[] = [];
   const names = [podName];
@@ -38,7 +46,10 @@ export function explainMemberOf(set: AnySet, podName: string, facts: Facts): Exp
   return { ...whole, members: chain };
 }
 
-export function explainClaimObject(claim: PersistentVolumeClaim, facts: Facts): Explained {
+export function explainClaimObject(
+  claim: PersistentVolumeClaim,
+  facts: ClusterFacts,
+): DerivedExplanation {
   const own = explainClaim(claim, facts);
   const phase = claim.status?.phase ?? 'Pending';
   const isBound = phase === 'Bound';
@@ -46,7 +57,7 @@ export function explainClaimObject(claim: PersistentVolumeClaim, facts: Facts): 
   // A PVC that waits for its first consumer inherits the reasons of that pod.
   const ofUsers = own || isBound ? [] : users.flatMap((pod) => explainPod(pod, facts));
   const nobody = 'not bound; its StorageClass binds it when the first pod uses it';
-  return explained(claim, {
+  return buildExplanation(claim, {
     summary: isBound
       ? `bound to ${claim.spec?.volumeName}, ${claim.status?.capacity?.['storage'] ?? ''}`
       : own || users.length > 0

@@ -14,10 +14,10 @@ import {
 import { ownerReferenceToSet } from '../../../statefulset/controller/plan/identity.ts';
 import { commandText } from '../written.ts';
 import { explainSet } from './sets/explain-set.ts';
-import type { Facts } from './facts.ts';
+import type { ClusterFacts } from './facts.ts';
 
 /** Nothing is forbidden, and there is nothing but two nodes. */
-export function buildFacts(parts: Partial<Facts> = {}): Facts {
+export function buildFacts(parts: Partial<ClusterFacts> = {}): ClusterFacts {
   return {
     nowMs: NOW_MS,
     options: DEFAULT_OPTIONS,
@@ -39,7 +39,7 @@ export function buildFacts(parts: Partial<Facts> = {}): Facts {
 }
 
 /** The set as its controller has left it, in the midst of a rollout from `web-old` to `web-new`. */
-export function observed(set: StatefulSet, currentRevision = 'web-new'): StatefulSet {
+export function withObservedStatus(set: StatefulSet, currentRevision = 'web-new'): StatefulSet {
   return {
     ...set,
     status: {
@@ -94,7 +94,7 @@ export function warningAbout(object: KubernetesObject, reason: string, message: 
 }
 
 /** `web-1…2 missing: EarlierSlot`, a line for each member or run of members. */
-export function said(set: StatefulSet, parts: Partial<Facts>): string[] {
+export function memberSummaryLines(set: StatefulSet, parts: Partial<ClusterFacts>): string[] {
   return explainSet(set, buildFacts(parts)).members.map(({ object, ordinals, state, waits }) => {
     const { first, last } = ordinals;
     const name = `${object.replace('Pod/', '')}${last > first ? `…${last}` : ''}`;
@@ -103,7 +103,11 @@ export function said(set: StatefulSet, parts: Partial<Facts>): string[] {
 }
 
 /** The commands for a member, in order. */
-export function commandsFor(set: StatefulSet, index: number, parts: Partial<Facts>): string[] {
+export function commandsFor(
+  set: StatefulSet,
+  index: number,
+  parts: Partial<ClusterFacts>,
+): string[] {
   const member = explainSet(set, buildFacts(parts)).members[index];
   const steps = (member?.waits ?? []).flatMap(({ opens }) => opens);
   return steps.flatMap(({ commands }) => commands.map(commandText));

@@ -27,7 +27,7 @@ import type { FileSystem } from '../../../core/api/storage/volume-usage.ts';
 import type { EngineOptions } from '../../../statefulset/controller/plan/snapshot.ts';
 
 /** A list that is undefined was not read: it may be forbidden, or nothing asked for it. */
-export interface Facts {
+export interface ClusterFacts {
   readonly nowMs: number;
   /** The options of the cluster's StatefulSet controller. */
   readonly options: EngineOptions;
@@ -87,7 +87,7 @@ export function eventTime(event: Event): string {
 
 /** The newest event about an object for which `wanted` is true. */
 export function newestEvent(
-  { events = [] }: Facts,
+  { events = [] }: ClusterFacts,
   object: KubernetesObject,
   wanted: (event: Event) => boolean,
 ): Event | undefined {
@@ -105,7 +105,7 @@ export function newestEvent(
 
 /** The newest warning about an object. */
 export function newestWarning(
-  facts: Facts,
+  facts: ClusterFacts,
   object: KubernetesObject,
   reasons?: readonly string[],
 ): Event | undefined {

@@ -3,10 +3,13 @@
 import { helmReleaseOf, helmRollbackText } from '../../../core/api/meta/helm-release.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { objectArguments } from './command.ts';
-import type { Explained, Reason, Step } from './reason.ts';
+import type { DerivedExplanation, Reason, Step } from './reason.ts';
 
 /** Replaces the steps that would edit or roll back the object directly. */
-export function withHelmRemedies<T extends Explained>(object: KubernetesObject, explained: T): T {
+export function withHelmRemedies<T extends DerivedExplanation>(
+  object: KubernetesObject,
+  explained: T,
+): T {
   const release = helmReleaseOf(object);
   if (release === undefined) return explained;
   const [target] = objectArguments(object);

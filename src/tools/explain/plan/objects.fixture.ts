@@ -7,7 +7,7 @@ import { explanationText } from '../explanation-text.ts';
 import { writeExplanation, writeStep } from '../written.ts';
 import { explainObject } from './explain-any.ts';
 import { buildFacts } from './facts.fixture.ts';
-import type { Facts } from './facts.ts';
+import type { ClusterFacts } from './facts.ts';
 
 export const secondsAgo = (seconds: number): string => formatTime(NOW_MS - seconds * 1000);
 
@@ -66,18 +66,18 @@ export function podNamed(name: string, parts: PodParts = {}): Pod {
 
 export const CRASHED = { state: { terminated: { exitCode: 7 } } };
 
-function explanationOf(object: KubernetesObject, parts: Partial<Facts>) {
+function explanationOf(object: KubernetesObject, parts: Partial<ClusterFacts>) {
   const explained = explainObject(object, buildFacts(parts));
   if (!explained) throw new Error(`${object.kind} is not explained`);
   return writeExplanation({ ...explained, unread: [] }, writeStep);
 }
 
-export function textAbout(object: KubernetesObject, parts: Partial<Facts> = {}): string {
+export function textAbout(object: KubernetesObject, parts: Partial<ClusterFacts> = {}): string {
   return explanationText([explanationOf(object, parts)], NOW_MS);
 }
 
 /** `down: NoSuchPort, PolicyStops`. */
-export function verdictOn(object: KubernetesObject, parts: Partial<Facts> = {}): string {
+export function verdictOn(object: KubernetesObject, parts: Partial<ClusterFacts> = {}): string {
   const { severity, waits } = explanationOf(object, parts);
   return waits.length === 0
     ? severity

@@ -76,7 +76,7 @@ export interface Explanation<C = Command> {
 }
 
 /** The part of an explanation that is derived from `Facts`. */
-export type Explained = Omit<Explanation, 'unread'>;
+export type DerivedExplanation = Omit<Explanation, 'unread'>;
 
 /** `works` is true if the object is at least partly functional. */
 export function severityOf(waits: readonly Reason[], works: boolean): Severity {
@@ -103,7 +103,7 @@ interface Findings {
 }
 
 /** Builds the explanation of an object that has no members. */
-export function explained(object: KubernetesObject, findings: Findings): Explained {
+export function buildExplanation(object: KubernetesObject, findings: Findings): DerivedExplanation {
   const { summary, waits, works, notes = [] } = findings;
   return {
     object: `${object.kind}/${nameOf(object)}`,
@@ -149,7 +149,7 @@ export function makeReason(reason: string, parts: ReasonParts): Reason {
 const NAMED_MAX = 5;
 
 /** `a, b, c, d, e and 7 more`. */
-export function listed(names: readonly (string | number)[]): string {
+export function truncatedListText(names: readonly (string | number)[]): string {
   const more = names.length - NAMED_MAX;
   return `${names.slice(0, NAMED_MAX).join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
 }

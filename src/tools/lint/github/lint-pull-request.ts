@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { appendFileSync, readFileSync } from 'node:fs';
-import { TRAITS } from '../plan/rule-traits.ts';
+import { RULE_TRAITS } from '../plan/rule-traits.ts';
 import { failureMarkdown, lintMarkdown } from '../report/markdown.ts';
 import type { LintReport } from '../report/report.ts';
 import { lintText } from '../report/text.ts';
@@ -31,7 +31,7 @@ export async function lintPullRequest(step: Step): Promise<number> {
     ...report,
     findings: report.findings.filter(
       ({ severity, rule, unchanged }) =>
-        severity === 'error' || !(unchanged || TRAITS[rule].isCommon),
+        severity === 'error' || !(unchanged || RULE_TRAITS[rule].isCommon),
     ),
   };
   print(news ? annotationsOf(news) : workflowCommand('error', messages.trim()));

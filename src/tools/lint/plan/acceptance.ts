@@ -1,7 +1,7 @@
 // Matches the `accept` entries of the options file with findings.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { Acceptance, Finding, RuleName } from './finding.ts';
-import { TRAITS } from './rule-traits.ts';
+import { RULE_TRAITS } from './rule-traits.ts';
 
 /**
  * The prefix of the annotation that accepts a finding. The name of a rule follows it, and the
@@ -9,7 +9,7 @@ import { TRAITS } from './rule-traits.ts';
  */
 export const ACCEPT_ANNOTATION = 'lint.ordinal.dev/accept-';
 
-export type Target = Pick<Acceptance, 'object' | 'namespace' | 'from' | 'severity'> & {
+export type AcceptanceTarget = Pick<Acceptance, 'object' | 'namespace' | 'from' | 'severity'> & {
   readonly rule: string;
 };
 
@@ -35,7 +35,7 @@ const SHORT_KINDS: Readonly<Record<string, string>> = {
   Service: 'svc',
 };
 
-export const accepts = (entry: Target, { rule, object, from, severity }: Found) =>
+export const acceptsFinding = (entry: AcceptanceTarget, { rule, object, from, severity }: Found) =>
   entry.rule === rule &&
   isAbout(entry, object) &&
   (entry.from === undefined || entry.from === from) &&
@@ -46,7 +46,7 @@ export const accepts = (entry: Target, { rule, object, from, severity }: Found) 
  * the audit rather than for `lint`.
  */
 export const isAudited = (rule: RuleName) =>
-  TRAITS[rule].isStanding || rule === 'pvc-deleted-on-uninstall';
+  RULE_TRAITS[rule].isStanding || rule === 'pvc-deleted-on-uninstall';
 
 /**
  * Whether the rule's findings recur, so that an `accept` entry is needed for every change of the
@@ -69,7 +69,8 @@ interface Run {
 export function unusedEntries(accepted: readonly Acceptance[], run: Run): Acceptance[] {
   return accepted.filter((entry) => {
     const { rule, object, application } = entry;
-    if (application !== undefined || run.findings.some((one) => accepts(entry, one))) return false;
+    if (application !== undefined || run.findings.some((one) => acceptsFinding(entry, one)))
+      return false;
     // The rule has an open finding that the entry does not match, so the entry's `object` is
     // probably mistyped.
     if (run.findings.some((one) => one.rule === rule && one.accepted === undefined)) return true;
@@ -78,7 +79,10 @@ export function unusedEntries(accepted: readonly Acceptance[], run: Run): Accept
   });
 }
 
-function isAbout({ object: named, namespace }: Target, object: KubernetesObject): boolean {
+function isAbout(
+  { object: named, namespace }: AcceptanceTarget,
+  object: KubernetesObject,
+): boolean {
   if (namespace !== undefined && namespace !== namespaceOf(object)) return false;
   const kinds = [object.kind.toLowerCase(), SHORT_KINDS[object.kind]];
   const [kind = '', name] = named?.split('/') ?? [];

@@ -8,12 +8,12 @@ import {
   installedObjects,
   liveObjects,
   storageIn,
-  type Effect,
-  type Transition,
+  type UpgradeEffect,
+  type UpgradeTransition,
 } from './effect/effect.ts';
 import type { Problem } from './finding.ts';
 import { identityOf } from './object-names.ts';
-import type { Renders, RulesOf } from './renders.ts';
+import type { RenderedVersions, KindRulesLookup } from './renders.ts';
 
 export interface Change {
   /**
@@ -29,20 +29,24 @@ export interface Change {
    * What the deployer does to each object, assuming that the user has worked around anything that
    * is rejected.
    */
-  readonly effect: Effect;
+  readonly effect: UpgradeEffect;
   /** The effect of a rollback after the upgrade. */
-  readonly rollback: () => Effect;
+  readonly rollback: () => UpgradeEffect;
   /** The input from which `effect` was computed. */
-  readonly transition: Transition;
+  readonly transition: UpgradeTransition;
   /** By `identityOf`. Empty without a cluster. */
   readonly live: ReadonlyMap<string, KubernetesObject>;
-  readonly renders: Renders;
-  readonly rulesOf: RulesOf;
+  readonly renders: RenderedVersions;
+  readonly rulesOf: KindRulesLookup;
 }
 
 export type Rule = (change: Change) => Problem[];
 
-function transitionOf(renders: Renders, rulesOf: RulesOf, deployer: Deployer): Transition {
+function transitionOf(
+  renders: RenderedVersions,
+  rulesOf: KindRulesLookup,
+  deployer: Deployer,
+): UpgradeTransition {
   const { previous = [], current, upgraded, previousCrds = [], crds = [] } = renders;
   const from = { application: applicationOf(previous), crds: previousCrds };
   const to = {
@@ -55,8 +59,8 @@ function transitionOf(renders: Renders, rulesOf: RulesOf, deployer: Deployer): T
 }
 
 export function changeOf(
-  renders: Renders,
-  rulesOf: RulesOf,
+  renders: RenderedVersions,
+  rulesOf: KindRulesLookup,
   deployer = deployerOf(renders),
 ): Change {
   const transition = transitionOf(renders, rulesOf, deployer);
@@ -82,7 +86,7 @@ export function changeOf(
   };
 }
 
-const NO_EFFECT: Effect = {
+const NO_EFFECT: UpgradeEffect = {
   outcomes: new Map(),
   refusals: [],
   storage: storageIn([]),

@@ -15,14 +15,20 @@ import {
   withSubPaths,
   type ContainerInVersion,
 } from './data-paths.ts';
-import { allContainers, containersOn, mountsOf, type Disk, type Workload } from './workload.ts';
+import {
+  allContainers,
+  containersOn,
+  mountsOf,
+  type PvcVolume,
+  type Workload,
+} from './workload.ts';
 
-export interface Server extends ContainerInVersion {
+export interface DatabaseContainer extends ContainerInVersion {
   readonly database: Database;
 }
 
 /** `image` is a volume that the image declares, and `other` any further source, such as iSCSI. */
-export type Storage =
+export type StorageType =
   | 'pvc'
   | 'hostPath'
   | 'nfs'
@@ -32,8 +38,8 @@ export type Storage =
   | 'image'
   | 'container';
 
-export interface Location {
-  readonly storage: Storage;
+export interface PathLocation {
+  readonly storage: StorageType;
   /** The volume's name in the pod. */
   readonly volume?: string;
   /** The directory of the node, `SERVER:PATH` for NFS, or the path of the image's volume. */
@@ -42,7 +48,7 @@ export interface Location {
   readonly inner?: string;
 }
 
-export interface Directory extends Location {
+export interface Directory extends PathLocation {
   /**
    * What the directory holds, for messages: `files`, or a part of them such as `write-ahead log`.
    */
@@ -51,10 +57,13 @@ export interface Directory extends Location {
   readonly path: string;
 }
 
-export const outlivesPod = ({ storage }: Location) =>
+export const outlivesPod = ({ storage }: PathLocation) =>
   ['pvc', 'hostPath', 'nfs', 'other'].includes(storage);
 
-export function serverIn(workload: Workload, application: Application): Server | undefined {
+export function serverIn(
+  workload: Workload,
+  application: Application,
+): DatabaseContainer | undefined {
   // Further containers with the image of a database are usually its clients.
   const container = workload.pod.containers?.find(databaseOf);
   const database = container && databaseOf(container);
@@ -62,7 +71,7 @@ export function serverIn(workload: Workload, application: Application): Server |
 }
 
 /** Where a volume of the pods is. */
-export function locateVolume(volume: string, { disks, pod }: Workload): Location {
+export function locateVolume(volume: string, { disks, pod }: Workload): PathLocation {
   if (disks.some((disk) => disk.volume === volume)) return { storage: 'pvc', volume };
   const { hostPath, nfs, emptyDir, ephemeral } =
     pod.volumes?.find(({ name }) => name === volume) ?? {};
@@ -72,10 +81,10 @@ export function locateVolume(volume: string, { disks, pod }: Workload): Location
 }
 
 /** Where a path of a container is. */
-export function locate(
+export function locateContainerPath(
   path: string,
   { container, workload, application }: ContainerInVersion,
-): Location {
+): PathLocation {
   const database = databaseOf(container);
   const declared = database && imageVolumeOf(container.image, database);
   // The runtime mounts the image's VOLUME on top of a mount of a parent directory. A mount at the
@@ -96,7 +105,7 @@ export function locate(
  * Returns the server's data directories, with the main one first if it is known. Empty for a member
  * that stores no data.
  */
-export function directoriesOf(server: Server): Directory[] {
+export function directoriesOf(server: DatabaseContainer): Directory[] {
   const { files } = server.database;
   const settings = settingsText(server);
   if (files?.noneIf?.test(settings)) return [];
@@ -104,7 +113,7 @@ export function directoriesOf(server: Server): Directory[] {
   if (!main && !hasPvc(server)) return [];
   const further = (files?.further ?? []).flatMap(({ content, setting }) => {
     const path = valueOfOption(setting, [settings]);
-    return path ? { content, path, ...locate(path, server) } : [];
+    return path ? { content, path, ...locateContainerPath(path, server) } : [];
   });
   return main ? [main, ...further, ...mountedInside(main, server)] : further;
 }
@@ -113,11 +122,11 @@ export function directoriesOf(server: Server): Directory[] {
  * Finds temporary volumes that are mounted inside the data directory, and so hold a part of its
  * files.
  */
-function mountedInside(main: Directory, server: Server): Directory[] {
+function mountedInside(main: Directory, server: DatabaseContainer): Directory[] {
   return (server.container.volumeMounts ?? []).flatMap(({ name, mountPath, readOnly }) => {
     if (readOnly || !isBelow(mountPath, main.path) || name === main.volume) return [];
     const inner = mountPath.slice(main.path.length).replaceAll(/^\/|\/$/g, '');
-    const location = locate(mountPath, server);
+    const location = locateContainerPath(mountPath, server);
     const isData = !OTHER_FILES.test(inner) && !/cache|sock|plugin|dump|backup/.test(inner);
     return isData && ['emptyDir', 'ephemeral'].includes(location.storage) && outlivesPod(main)
       ? { content: `directory ${inner}`, path: mountPath, ...location }
@@ -126,7 +135,7 @@ function mountedInside(main: Directory, server: Server): Directory[] {
 }
 
 /** The data directories that a backup of the PVCs would miss. A cache has none. */
-export function directoriesOffPvc(server: Server): Directory[] {
+export function directoriesOffPvc(server: DatabaseContainer): Directory[] {
   if (server.database.mayBeCache && server.workload.disks.length === 0) return [];
   return directoriesOf(server).filter(({ storage }) => storage !== 'pvc');
 }
@@ -135,7 +144,7 @@ export const hasPvc = ({ container, workload }: ContainerInVersion) =>
   containersOn(workload, workload.disks).includes(container);
 
 /** The claim templates whose PVCs no container mounts. */
-export const unmountedTemplatesOf = (workload: Workload): Disk[] =>
+export const unmountedTemplatesOf = (workload: Workload): PvcVolume[] =>
   workload.disks.filter(
     (disk) =>
       disk.template &&
@@ -146,13 +155,13 @@ export const unmountedTemplatesOf = (workload: Workload): Disk[] =>
       ),
   );
 
-const filesAt = (path: string, server: Server): Directory => ({
+const filesAt = (path: string, server: DatabaseContainer): Directory => ({
   content: 'files',
   path,
-  ...locate(path, server),
+  ...locateContainerPath(path, server),
 });
 
-function dataDirectoryOf(server: Server, settings: string): Directory | undefined {
+function dataDirectoryOf(server: DatabaseContainer, settings: string): Directory | undefined {
   const { container, workload } = server;
   const path = backendOf(server, 'directory') ?? certainPathOf(server, settings);
   const directory = path === undefined ? likelyDirectoryOf(server) : filesAt(path, server);
@@ -166,7 +175,10 @@ function dataDirectoryOf(server: Server, settings: string): Directory | undefine
  * Reads the storage backend of a server that supports several. Undefined unless the manifests show
  * exactly one.
  */
-export function backendOf(server: Server, part: 'setting' | 'directory'): string | undefined {
+export function backendOf(
+  server: DatabaseContainer,
+  part: 'setting' | 'directory',
+): string | undefined {
   const pattern = server.database.backends?.[part];
   const found = pattern ? [...settingsText(server).matchAll(pattern)] : [];
   const [value, ...others] = new Set(found.map(([, name]) => name));
@@ -174,7 +186,7 @@ export function backendOf(server: Server, part: 'setting' | 'directory'): string
 }
 
 /** What the database's own option or variable says, or else the default of its image. */
-function certainPathOf(server: Server, settings: string): string | undefined {
+function certainPathOf(server: DatabaseContainer, settings: string): string | undefined {
   const { database, container, workload, application } = server;
   const { option, variable } = database.files ?? {};
   const paths = dataPathsOf(container, workload, application);
@@ -197,7 +209,7 @@ const SETTINGS_FOLDER = /conf|\.cnf|^\/etc\/my/;
  * Whether the data directory may be chosen by a setting that cannot be read, because it has an
  * unknown form or is not in the manifests.
  */
-function mayBeRedirected(server: Server, settings: string, usual = ''): boolean {
+function mayBeRedirected(server: DatabaseContainer, settings: string, usual = ''): boolean {
   const { container, workload, application } = server;
   const { command = [], args = [], volumeMounts = [], workingDir } = container;
   if (workingDir || STARTS_WITH_FILE.test([...command, ...args].join(' '))) return true;
@@ -214,7 +226,7 @@ function mayBeRedirected(server: Server, settings: string, usual = ''): boolean 
 }
 
 /** Guesses from the names of settings and volumes, and picks the safest plausible directory. */
-function likelyDirectoryOf(server: Server): Directory | undefined {
+function likelyDirectoryOf(server: DatabaseContainer): Directory | undefined {
   const { database, container, workload, application } = server;
   const settings = [...dataPathsOf(container, workload, application)].flatMap(([name, path]) =>
     isDataSetting(name) ? path : [],
@@ -233,7 +245,7 @@ function likelyDirectoryOf(server: Server): Directory | undefined {
 }
 
 /** The fallback if no name matches: a volume that is mounted at a usual data path. */
-function usualVolumeOf(server: Server): Directory | undefined {
+function usualVolumeOf(server: DatabaseContainer): Directory | undefined {
   const { database, container } = server;
   const isUsual = ({ name, mountPath, readOnly }: VolumeMount) =>
     !readOnly &&

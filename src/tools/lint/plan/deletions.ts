@@ -6,7 +6,7 @@ import type { Change } from './change.ts';
 import { keepAnnotationCommands } from './commands.ts';
 import { deletionPoliciesOf } from './effect/helm.ts';
 import { appliesHooks, RECENT_HELM } from './effect/helm-versions.ts';
-import { destroys, type Outcome } from './effect/outcome.ts';
+import { isDeletedOrReplaced, type ObjectOutcome } from './effect/outcome.ts';
 import type { Problem } from './finding.ts';
 import { identityOf, labelOf } from './object-names.ts';
 import { fieldsText, rejectedFields } from './rejected-fields.ts';
@@ -21,14 +21,16 @@ const SHORT_KINDS: Readonly<Record<string, string>> = {
 export const shortKindOf = ({ kind }: KubernetesObject) => SHORT_KINDS[kind] ?? kind;
 
 /** The outcomes in which an object of a built-in kind is deleted or replaced. */
-export const destroyed = ({ effect }: Change, kind: string) =>
-  [...effect.outcomes.values()].filter((one) => one.object.kind === kind && destroys(one));
+export const deletionOutcomesOf = ({ effect }: Change, kind: string) =>
+  [...effect.outcomes.values()].filter(
+    (one) => one.object.kind === kind && isDeletedOrReplaced(one),
+  );
 
 /**
  * Returns the root deletion that causes this one through ownership, or `outcome` itself if there is
  * none.
  */
-export function originOf(outcome: Outcome, { effect }: Change): Outcome {
+export function rootDeletionOf(outcome: ObjectOutcome, { effect }: Change): ObjectOutcome {
   const seen = new Set([outcome]);
   for (const { cause } of seen) {
     const parent = cause?.is === 'dependent' ? effect.outcomeOf(cause.of) : undefined;
@@ -41,8 +43,8 @@ export function originOf(outcome: Outcome, { effect }: Change): Outcome {
  * A deletion is only a warning if it is conditional, or if a script performs it, because the
  * manifests do not show whether a script's conditions hold.
  */
-export const severityOf = (outcome: Outcome, change: Change): Problem['severity'] =>
-  originOf(outcome, change).cause?.is === 'script' || isConditional(outcome, change)
+export const severityOf = (outcome: ObjectOutcome, change: Change): Problem['severity'] =>
+  rootDeletionOf(outcome, change).cause?.is === 'script' || isConditional(outcome, change)
     ? 'warning'
     : 'error';
 
@@ -50,8 +52,8 @@ export const severityOf = (outcome: Outcome, change: Change): Problem['severity'
  * Whether the deletion may not happen, because it needs a manual action or depends on something
  * outside the manifests.
  */
-export function isConditional(outcome: Outcome, change: Change): boolean {
-  const { cause } = originOf(outcome, change);
+export function isConditional(outcome: ObjectOutcome, change: Change): boolean {
+  const { cause } = rootDeletionOf(outcome, change);
   return cause?.is === 'removed' && cause.condition !== undefined;
 }
 
@@ -59,7 +61,7 @@ export function isConditional(outcome: Outcome, change: Change): boolean {
  * Describes why the object is deleted. The sentence has no full stop, and ends with "deletes it"
  * and any condition.
  */
-export function deletionText(outcome: Outcome, change: Change): string {
+export function deletionText(outcome: ObjectOutcome, change: Change): string {
   const { object, cause, action } = outcome;
   const [noun, deleter] = [shortKindOf(object), change.deployer.name];
   if (cause?.is === 'dependent') {
@@ -122,10 +124,10 @@ export function keepAnnotationObstacle(
 
 /** The steps that prevent a deletion. */
 export function preventionSteps(
-  outcome: Outcome,
+  outcome: ObjectOutcome,
   change: Change,
 ): Pick<Problem, 'steps' | 'solved'> {
-  const { object, cause } = originOf(outcome, change);
+  const { object, cause } = rootDeletionOf(outcome, change);
   const name = object === outcome.object ? `the ${shortKindOf(object)}` : labelOf(object);
   if (cause?.is === 'script') {
     return { steps: [{ how: `Read the script of ${labelOf(cause.of)} before you upgrade.` }] };

@@ -3,13 +3,13 @@ import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { Change } from './change.ts';
 import { keepAnnotationCommands, markCommand } from './commands.ts';
 import { keepAnnotationObstacle, shortKindOf } from './deletions.ts';
-import type { Refusal } from './effect/outcome.ts';
+import type { ObjectRefusal } from './effect/outcome.ts';
 import type { Problem } from './finding.ts';
 import { identityOf, labelOf } from './object-names.ts';
-import type { Renders } from './renders.ts';
+import type { RenderedVersions } from './renders.ts';
 
 export function refusedByDeployer(
-  refusal: Exclude<Refusal, { is: 'immutable' | 'cannot-expand' }>,
+  refusal: Exclude<ObjectRefusal, { is: 'immutable' | 'cannot-expand' }>,
   change: Change,
 ): Problem {
   const { object } = refusal;
@@ -61,7 +61,7 @@ function foreign(object: KubernetesObject, change: Change): Problem {
 }
 
 /** Stands for the release in findings that are about no single object. */
-export const releaseObject = (renders: Renders): KubernetesObject => ({
+export const releaseObject = (renders: RenderedVersions): KubernetesObject => ({
   apiVersion: 'helm.sh/v1',
   kind: 'Release',
   metadata: { name: renders.release ?? '', namespace: renders.namespace ?? 'default' },
@@ -71,7 +71,7 @@ export const releaseObject = (renders: Renders): KubernetesObject => ({
  * Reports that the upgrade could not be rendered. This is only a warning, because the chart may
  * look up something that only the real cluster has.
  */
-export function unrenderedUpgrade(renders: Renders): Problem[] {
+export function unrenderedUpgrade(renders: RenderedVersions): Problem[] {
   const { refusal } = renders;
   if (refusal === undefined) return [];
   const message = `Helm can render the chart for an installation, but not for this upgrade: ${refusal}`;

@@ -2,7 +2,7 @@
 // file may be a template or a patch, and no valid manifest.
 import type { ValuePath } from '../../../core/api/meta/decode-context.ts';
 import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
-import type { Place, SourceFile } from './repository/rendered-application.ts';
+import type { SourceLocation, SourceFile } from './repository/rendered-application.ts';
 
 export interface WrittenField {
   readonly object: KubernetesObject;
@@ -16,7 +16,7 @@ export interface WrittenField {
 export function fieldLocation(
   { object, path }: WrittenField,
   files: readonly SourceFile[],
-): Place | undefined {
+): SourceLocation | undefined {
   const candidates = files.flatMap(({ path: file, text }) => {
     let nextLine = 1;
     return text.split(/^---(?=\s|$)/m).flatMap((document) => {

@@ -1,5 +1,5 @@
 // Applies all rules, and marks the findings that the user has accepted.
-import { ACCEPT_ANNOTATION, accepts } from './acceptance.ts';
+import { ACCEPT_ANNOTATION, acceptsFinding } from './acceptance.ts';
 import { changeOf, withoutUpgrade, type Change, type Rule } from './change.ts';
 import {
   RULE_NAMES,
@@ -9,7 +9,7 @@ import {
   type RuleName,
 } from './finding.ts';
 import { identityOf } from './object-names.ts';
-import { TRAITS } from './rule-traits.ts';
+import { RULE_TRAITS } from './rule-traits.ts';
 import { backupRenamed } from './rules/backup-renamed.ts';
 import { budgetsOverlap } from './rules/budgets-overlap.ts';
 import { crdDeleted } from './rules/crd-deleted.ts';
@@ -78,7 +78,7 @@ function problemsOf(
   { toItself, rules }: { toItself: Change | undefined; rules: Rules },
 ): Problem[] {
   const find = rules[rule] ?? IMPLEMENTATIONS[rule];
-  if (toItself && TRAITS[rule].isOfEachUpgrade) {
+  if (toItself && RULE_TRAITS[rule].isOfEachUpgrade) {
     return find(toItself).map(({ object, message, steps }) => ({
       severity: 'warning',
       object,
@@ -126,8 +126,9 @@ export function findProblems(
         ...[problem.object, change.after.objects.get(identity), live.get(identity)].map(
           (object) => object?.metadata.annotations?.[`${ACCEPT_ANNOTATION}${rule}`],
         ),
-        accepted.find((one) => one.application === undefined && accepts(one, { rule, ...problem }))
-          ?.reason,
+        accepted.find(
+          (one) => one.application === undefined && acceptsFinding(one, { rule, ...problem }),
+        )?.reason,
       ].find((text) => typeof text === 'string' && text.trim() !== '');
       return { rule, ...problem, ...(reason === undefined ? {} : { accepted: reason }) };
     }),

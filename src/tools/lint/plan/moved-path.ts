@@ -11,13 +11,19 @@ import {
   withSubPaths,
 } from './data-paths.ts';
 import { nextContainer } from './successors.ts';
-import { allContainers, containersOn, mountsOf, type Disk, type Workload } from './workload.ts';
+import {
+  allContainers,
+  containersOn,
+  mountsOf,
+  type PvcVolume,
+  type Workload,
+} from './workload.ts';
 
 /** A disk in one version of the application. */
-export interface Side {
+export interface DiskInVersion {
   readonly application: Application;
   readonly workload: Workload;
-  readonly disk: Disk;
+  readonly disk: PvcVolume;
 }
 
 export interface MovedPath {
@@ -28,7 +34,7 @@ export interface MovedPath {
   readonly isCertain: boolean;
 }
 
-export function movedPath(old: Side, next: Side): MovedPath | undefined {
+export function movedPath(old: DiskInVersion, next: DiskInVersion): MovedPath | undefined {
   const moves = containersOn(old.workload, [old.disk]).flatMap((container) => {
     const successor = nextContainer(container, next.workload);
     // A sidecar may lose its mount without any harm.
@@ -41,7 +47,7 @@ export function movedPath(old: Side, next: Side): MovedPath | undefined {
   return { ...move, what: `${move.what}, but a script may move the files`, isCertain: false };
 }
 
-function viewOf(container: Container, { application, workload, disk }: Side) {
+function viewOf(container: Container, { application, workload, disk }: DiskInVersion) {
   const expanded = withSubPaths(container, workload, application);
   const onDisk = (path: string) => {
     const place = volumePathOf(expanded, path);
@@ -119,8 +125,8 @@ function whereIs(path: string, { onDisk }: View): string {
 }
 
 /** Whether a container with the disk gets a new script that moves or copies files. */
-export function movesFiles(old: Side, next: Side): boolean {
-  const linesOf = ({ application, workload, disk }: Side) =>
+export function movesFiles(old: DiskInVersion, next: DiskInVersion): boolean {
+  const linesOf = ({ application, workload, disk }: DiskInVersion) =>
     allContainers(workload)
       .filter((container) => mountsOf(container, disk).length > 0)
       .flatMap((container) => textsOf(container, workload, application))

@@ -6,27 +6,27 @@ import { stopCommands, stopBothVersions } from './commands.ts';
 import type { Command, Problem, Step } from './finding.ts';
 import { deleteJobPodsCommands, jobsMounting } from './jobs.ts';
 import { identityOf, listText } from './object-names.ts';
-import type { Disk, Workload } from './workload.ts';
+import type { PvcVolume, Workload } from './workload.ts';
 
 interface Move {
   readonly old: Workload;
   readonly next: Workload;
-  readonly disk: Disk;
-  readonly replacement: Disk;
+  readonly disk: PvcVolume;
+  readonly replacement: PvcVolume;
   readonly change: Change;
 }
 
 export function reassignment(move: Move): Pick<Problem, 'steps' | 'solved'> {
   const { old, next, disk, replacement, change } = move;
   const { before, after, renders } = change;
-  const usersOf = ({ users }: Application, { claims }: Disk) =>
+  const usersOf = ({ users }: Application, { claims }: PvcVolume) =>
     users.get(`${old.namespace}/${claims[0]}`) ?? [];
-  const adoption = (application: Application, { claims }: Disk) => {
+  const adoption = (application: Application, { claims }: PvcVolume) => {
     const claim = objectInNamespaceOf(application, old, ['PersistentVolumeClaim', claims[0]]);
     const isOfRelease = claim !== undefined && hookEventsOf(claim).length === 0;
     return isOfRelease && renders.release !== undefined ? ['--release', renders.release] : [];
   };
-  const reassign = (from: Disk, to: Disk, flags: readonly string[]) =>
+  const reassign = (from: PvcVolume, to: PvcVolume, flags: readonly string[]) =>
     disk.claims.map((_, index): Command => {
       const names = [`pvc/${from.claims[index]}`, '--to', to.claims[index] ?? ''];
       return { program: 'ordinal', args: ['reassign', ...names, ...flags, '-n', old.namespace] };

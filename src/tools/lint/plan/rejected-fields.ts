@@ -2,7 +2,7 @@
 import type { FieldChange } from '../../../core/api/meta/changed-fields.ts';
 import type { Json, KubernetesObject } from '../../../core/api/meta/object.ts';
 import { ALLOCATED_IP, type Rejection } from './effect/merged-update.ts';
-import type { Refusal } from './effect/outcome.ts';
+import type { ObjectRefusal } from './effect/outcome.ts';
 import { listText } from './object-names.ts';
 
 /** For these kinds the server rejects the spec as a whole, without naming the field. */
@@ -16,7 +16,7 @@ export const fieldsText = (object: KubernetesObject, fields: readonly FieldChang
   listText(fields.map((field) => fieldText(field, object)));
 
 /** Empty if the deployer refuses the object itself. */
-export function refusedFields(refusal: Refusal): FieldChange[] {
+export function refusedFields(refusal: ObjectRefusal): FieldChange[] {
   if (refusal.is === 'cannot-expand') return [refusal.size];
   return refusal.is === 'immutable' ? rejectedFields(refusal.object, refusal.rejection) : [];
 }

@@ -6,7 +6,7 @@ import type { HelmVersion } from './effect/helm-versions.ts';
 type Objects = readonly KubernetesObject[];
 
 /** All objects have their namespaces. */
-export interface Renders {
+export interface RenderedVersions {
   /** The objects of the new version, rendered as an installation. */
   readonly current: Objects;
   /**
@@ -42,4 +42,4 @@ export interface Renders {
 }
 
 /** The API server's rules for the kind of an object, if they are known. */
-export type RulesOf = (object: KubernetesObject) => KindRules | undefined;
+export type KindRulesLookup = (object: KubernetesObject) => KindRules | undefined;

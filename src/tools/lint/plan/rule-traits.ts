@@ -29,7 +29,7 @@ const PLAIN = {
 const DELETION = { ...PLAIN, isAboutDeletion: true };
 const STANDING = { ...PLAIN, isStanding: true };
 
-export const TRAITS: Readonly<Record<RuleName, Traits>> = {
+export const RULE_TRAITS: Readonly<Record<RuleName, Traits>> = {
   'pvc-deleted': { ...DELETION, isOfEachUpgrade: true, fields: /replicas|ordinals/ },
   'namespace-deleted': { ...DELETION, isOfEachUpgrade: true },
   'crd-deleted': { ...DELETION, isOfEachUpgrade: true },

@@ -4,7 +4,13 @@ import type { Container } from '../../../core/api/generated/types.ts';
 import { append } from '../../../core/base/pure/lists.ts';
 import { imageNameOf } from '../../catalog/plan/image.ts';
 import type { Change } from './change.ts';
-import { allContainers, containersOn, mountsOf, type Disk, type Workload } from './workload.ts';
+import {
+  allContainers,
+  containersOn,
+  mountsOf,
+  type PvcVolume,
+  type Workload,
+} from './workload.ts';
 
 export interface WorkloadSuccessor {
   readonly old: Workload;
@@ -123,15 +129,15 @@ export function nextContainer(old: Container, next: Workload): Container | undef
   );
 }
 
-export const mountPathsOf = (workload: Workload, disk: Disk) =>
+export const mountPathsOf = (workload: Workload, disk: PvcVolume) =>
   allContainers(workload).flatMap((one) => mountsOf(one, disk).map(({ mountPath }) => mountPath));
 
 /** Returns the successor's disk that replaces `disk` and uses new PVCs. */
 export function replacementOf(
   { old, next }: { old: Workload; next: Workload },
-  disk: Disk,
+  disk: PvcVolume,
   { before, after }: Change,
-): Disk | undefined {
+): PvcVolume | undefined {
   const fresh = next.disks.filter(
     ({ claims }) => !before.users.has(`${next.namespace}/${claims[0]}`),
   );

@@ -11,7 +11,7 @@ import { ORDINAL_GROUP, type AnySet } from '../../../core/api/ordinal/any-set.ts
 import { isBuiltIn } from './object-names.ts';
 
 /** A volume of the pods that is a PVC. */
-export interface Disk {
+export interface PvcVolume {
   /** The volume's name in the pod. */
   readonly volume: string;
   /** One PVC, or one for each member of a set. */
@@ -28,7 +28,7 @@ export interface Workload {
   readonly selector: LabelSelector | undefined;
   readonly labels: Readonly<Record<string, string>>;
   readonly pod: Partial<PodSpec>;
-  readonly disks: readonly Disk[];
+  readonly disks: readonly PvcVolume[];
   /** Deleting the set deletes the PVCs of its templates. */
   readonly deletesClaims: boolean;
 }
@@ -98,11 +98,11 @@ export function templateClaimsOf(object: KubernetesObject): KubernetesObject[] {
   );
 }
 
-export const mountsOf = ({ volumeMounts = [] }: Container, { volume }: Disk) =>
+export const mountsOf = ({ volumeMounts = [] }: Container, { volume }: PvcVolume) =>
   volumeMounts.filter(({ name }) => name === volume);
 
 /** The containers that mount one of the disks, without init containers. */
-export const containersOn = ({ pod }: Workload, disks: readonly Disk[]) =>
+export const containersOn = ({ pod }: Workload, disks: readonly PvcVolume[]) =>
   (pod.containers ?? []).filter((one) => disks.some((disk) => mountsOf(one, disk).length > 0));
 
 export const allContainers = ({ pod }: Workload) => [

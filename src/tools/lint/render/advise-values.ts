@@ -8,7 +8,7 @@ import {
 } from '../../catalog/plan/wanted-change.ts';
 import type { Finding, RuleName } from '../plan/finding.ts';
 import { quoteForUserShell } from '../../../core/shell/printed-commands.ts';
-import type { ChartSource, Tools } from './application-source.ts';
+import type { ChartSource, ProcessContext } from './application-source.ts';
 import { findSettings } from './find-settings.ts';
 
 /** What the first step of each rule recommends. */
@@ -29,7 +29,7 @@ function wantedBy({ rule, object, accepted, directory }: Finding): WantedChange 
 export async function adviseValues<T extends { readonly findings: readonly Finding[] }>(
   judgement: T,
   source: ChartSource,
-  tools: Tools,
+  tools: ProcessContext,
 ): Promise<T> {
   const changes = judgement.findings.flatMap((finding) => wantedBy(finding) ?? []);
   const settings = await findSettings(source, changes, tools);

@@ -35,12 +35,12 @@ export interface ChartSource extends Capabilities {
 
 export type ApplicationSource = ManifestSource | ChartSource;
 
-export interface Tools {
+export interface ProcessContext {
   readonly environment: NodeJS.ProcessEnv;
   readonly signal: AbortSignal;
 }
 
-export interface ToolsWithFolder extends Tools {
+export interface ProcessContextWithFolder extends ProcessContext {
   /** Where files are kept for as long as the sources are used. The caller deletes it. */
   readonly folder: string;
 }

@@ -3,7 +3,11 @@
 import { cpSync, existsSync, mkdtempSync, readdirSync, writeFileSync } from 'node:fs';
 import { basename, isAbsolute, join, resolve } from 'node:path';
 import { isJsonObject, type JsonObject } from '../../../core/api/meta/object.ts';
-import { inputError, type Tools, type ToolsWithFolder } from './application-source.ts';
+import {
+  inputError,
+  type ProcessContext,
+  type ProcessContextWithFolder,
+} from './application-source.ts';
 import { helmProblem, runHelm, runHelmWithRegistry } from './run-helm.ts';
 import { readYamlMapping } from '../../../core/user-files/user-file.ts';
 
@@ -12,7 +16,7 @@ interface Dependency {
   readonly repository: string;
 }
 
-interface Build extends Tools {
+interface Build extends ProcessContext {
   /**
    * The folder for the copies. Each is placed below it at its full path, so that relative `file://`
    * paths stay valid.
@@ -26,7 +30,10 @@ const FILE_MIB_MAX = 5;
 export const lacksDependencies = (chart: string) => missingIn(chart).length > 0;
 
 /** Returns `chart`, an absolute path, if nothing is missing, and otherwise a complete copy. */
-export async function withDependencies(chart: string, tools: ToolsWithFolder): Promise<string> {
+export async function withDependencies(
+  chart: string,
+  tools: ProcessContextWithFolder,
+): Promise<string> {
   if (!lacksDependencies(chart)) return chart;
   const root = mkdtempSync(join(tools.folder, 'build-'));
   return await buildCopy(chart, { ...tools, root, copied: new Set() });
@@ -109,7 +116,7 @@ async function repositoryArguments(dependencies: readonly Dependency[], build: B
   return [`--repository-config=${file}`, `--repository-cache=${folder}`];
 }
 
-export async function addedRepositories(tools: Tools): Promise<JsonObject[]> {
+export async function addedRepositories(tools: ProcessContext): Promise<JsonObject[]> {
   const { stdout } = await runHelm(['env', 'HELM_REPOSITORY_CONFIG'], tools);
   return listIn(stdout.trim(), 'repositories');
 }

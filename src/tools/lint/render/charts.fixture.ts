@@ -6,7 +6,7 @@ import type { TestContext } from 'vitest';
 import { skipWithout } from '../../../cluster/node/runtime/needs-tools.fixture.ts';
 import { runHelm } from './run-helm.ts';
 
-export function chartWorkshop(context: TestContext) {
+export function createChartFixture(context: TestContext) {
   skipWithout(context, ['helm']);
   const root = mkdtempSync(join(tmpdir(), 'ordinal-charts-'));
   context.onTestFinished(() => rmSync(root, { recursive: true }));

@@ -1,6 +1,6 @@
 import { expect, test, type TestContext } from 'vitest';
 import type { WantedChange } from '../../catalog/plan/wanted-change.ts';
-import { chartWorkshop } from './charts.fixture.ts';
+import { createChartFixture } from './charts.fixture.ts';
 import { findSettings } from './find-settings.ts';
 import { lintSources } from './lint-sources.ts';
 
@@ -44,7 +44,7 @@ const VALUES = {
 };
 
 function workshop(context: TestContext, set: string[] = []) {
-  const { chart, write, tools } = chartWorkshop(context);
+  const { chart, write, tools } = createChartFixture(context);
   write('web/values.yaml', JSON.stringify(VALUES));
   const names = { release: 'check', namespace: 'default' };
   const source = {

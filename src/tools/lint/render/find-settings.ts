@@ -7,7 +7,7 @@ import {
   type ChartSettings,
   type WantedChange,
 } from '../../catalog/plan/wanted-change.ts';
-import type { ChartSource, Tools } from './application-source.ts';
+import type { ChartSource, ProcessContext } from './application-source.ts';
 import { mappingIn, namedSubcharts, readChartFiles, type ChartFiles } from './chart-files.ts';
 import { renderSource } from './render-source.ts';
 import { experimentFor, type ChartValue } from './value-experiments.ts';
@@ -24,7 +24,7 @@ const known = new WeakMap<ChartSource, Map<string, Promise<string[] | undefined>
 export async function findSettings(
   source: ChartSource,
   changes: readonly WantedChange[],
-  tools: Tools,
+  tools: ProcessContext,
 ): Promise<ChartSettings> {
   const distinct = [...new Map(changes.map((one) => [keyOfChange(one), one]))].slice(
     0,
@@ -43,7 +43,7 @@ export async function findSettings(
   return settings;
 }
 
-function laboratoryOf(source: ChartSource, tools: Tools) {
+function laboratoryOf(source: ChartSource, tools: ProcessContext) {
   const render = (settings: readonly string[]) =>
     renderSource({ ...source, set: [...source.set, ...settings] }, tools).catch(
       (error: unknown) => {

@@ -5,14 +5,14 @@ import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/me
 import { objectsOf } from '../../../core/client/manifest-objects.ts';
 import type { Finding } from '../plan/finding.ts';
 import { identityOf } from '../plan/object-names.ts';
-import type { Place, SourceFile } from '../plan/repository/rendered-application.ts';
+import type { SourceLocation, SourceFile } from '../plan/repository/rendered-application.ts';
 import type { LintResult } from './lint-sources.ts';
 import { OPTIONS_FILE, optionsFileIn } from './options-file-names.ts';
 import type { ApplicationFlags } from './resolve-sources.ts';
 import { readUserFile } from '../../../core/user-files/user-file.ts';
 import { fieldLocation, type WrittenField } from '../plan/field-place.ts';
 
-type Finder = (object: KubernetesObject) => Place | undefined;
+type Finder = (object: KubernetesObject) => SourceLocation | undefined;
 
 /** The size limit of a manifest file. */
 const FILE_MIB_MAX = 64;
@@ -21,7 +21,7 @@ const FILE_MIB_MAX = 64;
  * Returns the location of each finding in report order, in which accepted findings come last. The
  * paths are relative to the root of the git repository, as code scanning services expect.
  */
-export function findingLocationsOf(result: LintResult, flags: ApplicationFlags): Place[] {
+export function findingLocationsOf(result: LintResult, flags: ApplicationFlags): SourceLocation[] {
   const find = flags.chart === undefined ? inManifests(flags) : inChart(result, flags);
   const findField = fieldFinder(flags);
   const root = repositoryRoot(resolve('.')) ?? '.';
@@ -41,7 +41,7 @@ export function fieldFinder({ filename, kustomize, chart, recursive }: Applicati
   const isDeep = recursive === true || filename === undefined;
   const paths = filename ?? [kustomize ?? (chart && join(chart, 'templates'))];
   let files: SourceFile[] | undefined;
-  return (field: WrittenField): Place | undefined => {
+  return (field: WrittenField): SourceLocation | undefined => {
     files ??= paths
       .flatMap((path) => (path === undefined ? [] : filesIn(path, isDeep)))
       .map((path) => ({ path, text: readSource(path) }));
@@ -95,7 +95,7 @@ function inChart({ releases = [] }: LintResult, flags: ApplicationFlags): Finder
  * Finds an object's line in a template. The template may have several objects of that kind, so the
  * literal parts of their names are compared.
  */
-function inTemplate(file: string, object: KubernetesObject): Place {
+function inTemplate(file: string, object: KubernetesObject): SourceLocation {
   const text = readSource(file);
   const starts = Array.from(text.matchAll(kindPattern(object)), ({ index }) => index);
   const scores = starts.map((start) => {
@@ -141,7 +141,7 @@ function filesIn(path: string, isDeep: boolean): string[] {
     .filter(isFile);
 }
 
-function documentsIn(file: string): (Place & { object: KubernetesObject })[] {
+function documentsIn(file: string): (SourceLocation & { object: KubernetesObject })[] {
   let firstLine = 1;
   return readSource(file)
     .split(/^---(?=\s|$)/m)

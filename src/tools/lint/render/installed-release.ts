@@ -4,7 +4,7 @@ import type { JsonObject, KubernetesObject } from '../../../core/api/meta/object
 import { configMaps, secrets } from '../../../core/api/resources.ts';
 import { decodeHelmRecord } from '../../../core/archive/helm-record.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
-import { inputError, type Tools } from './application-source.ts';
+import { inputError, type ProcessContext } from './application-source.ts';
 import { objectsOfRelease, withNamespaces } from './render-source.ts';
 
 export interface InstalledRelease {
@@ -21,7 +21,7 @@ export interface InstalledRelease {
 export async function readRelease(
   name: string,
   { client, namespace }: OpenCluster,
-  { environment }: Tools,
+  { environment }: ProcessContext,
 ): Promise<InstalledRelease> {
   const selection = {
     namespace,

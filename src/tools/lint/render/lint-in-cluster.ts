@@ -12,7 +12,7 @@ import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { lintObjects } from '../lint-objects.ts';
 import type { Acceptance } from '../plan/finding.ts';
 import { identityOf } from '../plan/object-names.ts';
-import type { ChartSource, ToolsWithFolder } from './application-source.ts';
+import type { ChartSource, ProcessContextWithFolder } from './application-source.ts';
 import { readChartFiles } from './chart-files.ts';
 import { readRelease } from './installed-release.ts';
 import { lintChart } from './lint-sources.ts';
@@ -43,7 +43,11 @@ export async function lintApply(manifests: Objects, { cluster, accepted }: Setti
  * Lints the change that `helm upgrade --reset-then-reuse-values` would make to the installed
  * release.
  */
-export async function lintRelease(chart: ChartSource, setting: Setting, tools: ToolsWithFolder) {
+export async function lintRelease(
+  chart: ChartSource,
+  setting: Setting,
+  tools: ProcessContextWithFolder,
+) {
   const { cluster, accepted } = setting;
   const installed = await readRelease(chart.release, cluster, tools);
   const { objects: previous, revision, lastRevision } = installed;

@@ -1,12 +1,12 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { chartWorkshop } from './charts.fixture.ts';
+import { createChartFixture } from './charts.fixture.ts';
 import { findingLocationsOf } from './finding-places.ts';
 import { lintSources } from './lint-sources.ts';
 import { resolveSources, type ApplicationFlags } from './resolve-sources.ts';
 
-type Tools = ReturnType<typeof chartWorkshop>['tools'];
+type Tools = ReturnType<typeof createChartFixture>['tools'];
 
 const lint = async (flags: ApplicationFlags, tools: Tools) =>
   await lintSources(await resolveSources(flags, { ...tools, allowsNoPods: true }), tools);
@@ -24,7 +24,7 @@ data:
 `;
 
 test('each chart version is rendered with its own values, and both with the same cluster capabilities', async (context) => {
-  const { chart, write, tools } = chartWorkshop(context);
+  const { chart, write, tools } = createChartFixture(context);
   const factsOf = async (flags: ApplicationFlags) => {
     const { change } = await lint({ chart: chart('db', FACTS), ...flags }, tools);
     return [change.before, change.after].map(({ objects }) => [...objects.values()][0]);
@@ -49,7 +49,7 @@ test('each chart version is rendered with its own values, and both with the same
 });
 
 test('the renamed values of a subchart are found in an archive', async (context) => {
-  const { chart, write, helm, root, tools } = chartWorkshop(context);
+  const { chart, write, helm, root, tools } = createChartFixture(context);
   for (const [side, values] of [
     ['old', 'persistent: false'],
     ['new', 'durable: {enabled: false}'],
@@ -73,7 +73,7 @@ test('the renamed values of a subchart are found in an archive', async (context)
 });
 
 test('a finding points at its object in the template, or in the manifests', async (context) => {
-  const { chart, write, tools } = chartWorkshop(context);
+  const { chart, write, tools } = createChartFixture(context);
   const claim = (name: string) =>
     `apiVersion: v1\nkind: PersistentVolumeClaim\nmetadata:\n  name: ${name}\n`;
   const linesOf = async (flags: ApplicationFlags) =>

@@ -2,20 +2,20 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
-import type { Judgement } from '../lint-objects.ts';
+import type { ObjectLintResult } from '../lint-objects.ts';
 import type { Acceptance, Finding } from '../plan/finding.ts';
-import type { Renders } from '../plan/renders.ts';
+import type { RenderedVersions } from '../plan/renders.ts';
 import { adviseValues } from './advise-values.ts';
-import type { ChartSource, ToolsWithFolder } from './application-source.ts';
+import type { ChartSource, ProcessContextWithFolder } from './application-source.ts';
 import { readChartFiles } from './chart-files.ts';
 import { modelClusterReader } from './cluster-reader.ts';
 import { crdsInUse, crdsOf, renderRelease, type RenderedRelease } from './render-release.ts';
 import { renderSource } from './render-source.ts';
-import type { Sources } from './resolve-sources.ts';
+import type { ApplicationSources } from './resolve-sources.ts';
 import { unreadValuesOf } from './unread-values.ts';
 import { valuePathsOf } from './value-paths.ts';
 
-export interface LintResult extends Judgement {
+export interface LintResult extends ObjectLintResult {
   /** For charts: the new version as the upgrade renders it, and the installed one. */
   readonly releases?: readonly RenderedRelease[];
   readonly usesPlainHttp?: boolean | undefined;
@@ -28,8 +28,8 @@ const loadRules = () => import('../lint-objects.ts');
 
 /** `writeFindings` makes a report of the result. */
 export async function lintSources(
-  sources: Sources,
-  tools: ToolsWithFolder,
+  sources: ApplicationSources,
+  tools: ProcessContextWithFolder,
   accepted: readonly Acceptance[] = [],
 ): Promise<LintResult> {
   const source = sources.current;
@@ -66,8 +66,8 @@ const installation = ({ source, definitions }: Chart) => ({
  * itself.
  */
 export async function renderCharts(
-  sources: Sources & { current: ChartSource },
-  tools: ToolsWithFolder,
+  sources: ApplicationSources & { current: ChartSource },
+  tools: ProcessContextWithFolder,
 ) {
   const next = chartOf(sources.current);
   const old = sources.previous?.kind === 'chart' ? chartOf(sources.previous) : undefined;
@@ -103,7 +103,7 @@ export async function renderCharts(
   const latest = upgrade instanceof OrdinalError ? fresh : upgrade;
   if (latest instanceof OrdinalError) throw latest;
   const second = (fresh instanceof OrdinalError ? latest : fresh).objects;
-  const renders: Renders = {
+  const renders: RenderedVersions = {
     ...common,
     crds: crdsInUse(next.crds, latest),
     ...(upgrade instanceof OrdinalError
@@ -133,12 +133,15 @@ function asValue(error: unknown): OrdinalError {
 
 interface ChartContext {
   readonly source: ChartSource;
-  readonly tools: ToolsWithFolder;
+  readonly tools: ProcessContextWithFolder;
   readonly accepted?: readonly Acceptance[] | undefined;
 }
 
 /** As `lintObjects`, but it asks the chart how to pin a password that would change. */
-export async function lintChart(renders: Renders, { source, tools, accepted }: ChartContext) {
+export async function lintChart(
+  renders: RenderedVersions,
+  { source, tools, accepted }: ChartContext,
+) {
   const { lintObjects } = await loadRules();
   const judgement = lintObjects(renders, accepted);
   const needsPin = ({ rule, severity, accepted: reason }: Finding) =>

@@ -7,8 +7,8 @@ import { withoutLogin } from '../../catalog/plan/hide-secrets.ts';
 import {
   inputError,
   type ChartSource,
-  type Tools,
-  type ToolsWithFolder,
+  type ProcessContext,
+  type ProcessContextWithFolder,
 } from './application-source.ts';
 import { withDependencies } from './chart-dependencies.ts';
 import { helmProblem, runHelm, runHelmWithRegistry } from './run-helm.ts';
@@ -41,7 +41,7 @@ export function remoteName({ chart, repo }: ChartReference) {
  */
 export async function locateChart(
   reference: ChartReference,
-  tools: ToolsWithFolder,
+  tools: ProcessContextWithFolder,
 ): Promise<Pick<ChartSource, 'chart' | 'usesPlainHttp'>> {
   const { chart, version } = reference;
   if (!isLocalChart(reference)) return await pull(reference, tools);
@@ -60,7 +60,7 @@ export async function locateChart(
 }
 
 /** The name and the version of a local chart. */
-export async function identityOf(chart: string, tools: Tools) {
+export async function identityOf(chart: string, tools: ProcessContext) {
   const outcome = await runHelm(['show', 'chart', '--', resolve(chart)], tools);
   const { value } = parseYaml(outcome.stdout);
   const { name, version } = isJsonObject(value) ? value : {};
@@ -68,7 +68,7 @@ export async function identityOf(chart: string, tools: Tools) {
   throw inputError(`helm cannot read the chart ${chart}: ${helmProblem(outcome)}`);
 }
 
-async function pull(reference: ChartReference, tools: ToolsWithFolder) {
+async function pull(reference: ChartReference, tools: ProcessContextWithFolder) {
   const { version } = reference;
   const destination = mkdtempSync(join(tools.folder, 'chart-'));
   const { name, repo } = remoteName(reference);

@@ -5,8 +5,12 @@ import { basename, join } from 'node:path';
 import type { JsonObject, KubernetesObject } from '../../../core/api/meta/object.ts';
 import { objectsOf } from '../../../core/client/manifest-objects.ts';
 import { identityOf } from '../plan/object-names.ts';
-import type { Renders } from '../plan/renders.ts';
-import { inputError, type ChartSource, type ToolsWithFolder } from './application-source.ts';
+import type { RenderedVersions } from '../plan/renders.ts';
+import {
+  inputError,
+  type ChartSource,
+  type ProcessContextWithFolder,
+} from './application-source.ts';
 import { namedSubcharts, type ChartFiles } from './chart-files.ts';
 import { withLookupServer, type ApiReader } from './lookup-server.ts';
 import { objectsOfRelease, renderError, withNamespaces } from './render-source.ts';
@@ -24,7 +28,7 @@ export interface RenderedRelease {
   /** The user's values, merged. */
   readonly values: JsonObject;
   readonly chartVersion: string | undefined;
-  readonly helmVersion: Renders['helmVersion'];
+  readonly helmVersion: RenderedVersions['helmVersion'];
 }
 
 interface Cluster {
@@ -48,7 +52,7 @@ interface Printed {
 export async function renderRelease(
   source: ChartSource,
   { read, revision, definitions = [], similar }: Cluster,
-  tools: ToolsWithFolder,
+  tools: ProcessContextWithFolder,
 ): Promise<RenderedRelease> {
   const { outcome, userAgent } = await withLookupServer(
     { read, folder: tools.folder },

@@ -13,7 +13,7 @@ import {
   inputError,
   type ApplicationSource,
   type ChartSource,
-  type Tools,
+  type ProcessContext,
 } from './application-source.ts';
 import { servedKindsOf, serverVersionOf } from './cluster-apis.ts';
 import { chartArguments, helmProblem, runHelm } from './run-helm.ts';
@@ -25,19 +25,23 @@ import { secretTextsOf } from './secret-texts.ts';
  */
 export async function renderSource(
   source: ApplicationSource,
-  tools: Tools,
+  tools: ProcessContext,
 ): Promise<KubernetesObject[]> {
   if (source.kind === 'chart') return await renderChart(source, tools);
   return withNamespaces(source.objects, source.namespace);
 }
 
-async function renderChart(source: ChartSource, tools: Tools) {
+async function renderChart(source: ChartSource, tools: ProcessContext) {
   const text = await templateChart(source, ['--include-crds'], tools);
   return withNamespaces(objectsOfRelease(text, basename(source.chart)), source.namespace);
 }
 
 /** As Argo CD renders it: with the capabilities of a cluster, but without `lookup`. */
-export async function templateChart(source: ChartSource, given: readonly string[], tools: Tools) {
+export async function templateChart(
+  source: ChartSource,
+  given: readonly string[],
+  tools: ProcessContext,
+) {
   const apis = servedKindsOf(source).map(({ apiVersion, kind }) =>
     [apiVersion, kind].filter(Boolean),
   );

@@ -9,8 +9,8 @@ import { hookEventsOf } from '../../../core/api/helm-hooks.ts';
 import { keyOf, nameOf } from '../../../core/api/meta/object.ts';
 import { startRegistryServer } from '../../../cluster/node/image/registry/testing/registry-server.ts';
 import { skipWithout } from '../../../cluster/node/runtime/needs-tools.fixture.ts';
-import type { ToolsWithFolder } from './application-source.ts';
-import { chartWorkshop } from './charts.fixture.ts';
+import type { ProcessContextWithFolder } from './application-source.ts';
+import { createChartFixture } from './charts.fixture.ts';
 import { renderSource } from './render-source.ts';
 import { buildKustomization, resolveSources, type ApplicationFlags } from './resolve-sources.ts';
 
@@ -19,7 +19,7 @@ const configMap = (name: string, more = '') =>
 const NAMED = configMap('{{ .Chart.Name }}-{{ .Chart.Version }}{{ .Values.suffix }}');
 
 /** The names of the objects of the current version, and then of the previous one. */
-async function namesOf(flags: ApplicationFlags, tools: ToolsWithFolder) {
+async function namesOf(flags: ApplicationFlags, tools: ProcessContextWithFolder) {
   const { current, previous } = await resolveSources(flags, tools);
   const objects = await renderSource(current, tools);
   return [...objects, ...(previous ? await renderSource(previous, tools) : [])].map(nameOf);
@@ -27,7 +27,7 @@ async function namesOf(flags: ApplicationFlags, tools: ToolsWithFolder) {
 
 /** Has the versions 1.0.0 and 2.0.0 of the chart `db`. */
 async function withRepository(context: TestContext) {
-  const shop = chartWorkshop(context);
+  const shop = createChartFixture(context);
   const files = join(shop.root, 'repository');
   for (const version of ['1.0.0', '2.0.0']) {
     await shop.helm('package', shop.chart(version, NAMED, { version }), '-d', files);
@@ -96,7 +96,7 @@ test('missing dependencies are built in a copy, also nested and locked ones', as
 
 test('values from a pipe or in UTF-16 are saved in a private file', async (context) => {
   skipWithout(context, ['mkfifo']);
-  const { tools, chart, write, root } = chartWorkshop(context);
+  const { tools, chart, write, root } = createChartFixture(context);
   const [db, pipe] = [chart('db', NAMED), join(root, 'pipe')];
   execFileSync('mkfifo', [pipe]);
   execFile('sh', ['-c', 'echo "suffix: -piped" >"$0"', pipe]);
@@ -116,7 +116,7 @@ test('values from a pipe or in UTF-16 are saved in a private file', async (conte
 });
 
 test('a render has CRDs, namespaces and hooks, but no tests', async (context) => {
-  const { tools, chart, write } = chartWorkshop(context);
+  const { tools, chart, write } = createChartFixture(context);
   const hook = (name: string) => configMap(name, `annotations: { helm.sh/hook: ${name} }`);
   const thing = '{ apiVersion: a.example/v1, kind: Thing, metadata: { name: thing } }';
   const db = chart('db', `${hook('test')}${hook('pre-upgrade')}${thing}`);
@@ -132,7 +132,7 @@ test('a render has CRDs, namespaces and hooks, but no tests', async (context) =>
 });
 
 test('bad input is refused with its cause', async (context) => {
-  const { tools, chart, write, root } = chartWorkshop(context);
+  const { tools, chart, write, root } = createChartFixture(context);
   const db = chart('db', '{{ fail (print "bad password " .Values.password) }}');
   const dependencies = [{ name: 'gone', version: '1.0.0', repository: 'file://../gone' }];
   const unreachable = [{ name: 'far', version: '1.0.0', repository: 'http://127.0.0.1:1' }];

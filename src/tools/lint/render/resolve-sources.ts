@@ -13,8 +13,8 @@ import {
   notInstalled,
   type ApplicationSource,
   type Capabilities,
-  type Tools,
-  type ToolsWithFolder,
+  type ProcessContext,
+  type ProcessContextWithFolder,
 } from './application-source.ts';
 import { servedKindsOf } from './cluster-apis.ts';
 import { identityOf, isLocalChart, locateChart } from './locate-chart.ts';
@@ -47,7 +47,7 @@ export interface ApplicationFlags extends ValueFlags, Capabilities {
   readonly config?: string | undefined;
 }
 
-export interface Sources {
+export interface ApplicationSources {
   readonly current: ApplicationSource;
   readonly previous?: ApplicationSource;
   /** The previous chart has no values of its own, and gets those of the current one. */
@@ -64,7 +64,7 @@ export function previousValuesOf(flags: ApplicationFlags): ValueFlags | undefine
   return hasValues(own) ? own : undefined;
 }
 
-interface ResolveOptions extends ToolsWithFolder {
+interface ResolveOptions extends ProcessContextWithFolder {
   /** Accepts manifests from which no pod can come. */
   readonly allowsNoPods?: boolean;
 }
@@ -83,7 +83,7 @@ export function refuseArguments([path]: readonly string[], hint?: string): void 
 export async function resolveSources(
   flags: ApplicationFlags,
   options: ResolveOptions,
-): Promise<Sources> {
+): Promise<ApplicationSources> {
   refuseContradictions(flags);
   const { filename, kustomize = '', chart, previous } = flags;
   if (chart !== undefined) return await resolveCharts(chart, flags, options);
@@ -116,7 +116,11 @@ function refuseContradictions(flags: ApplicationFlags): void {
   }
 }
 
-async function resolveCharts(chart: string, flags: ApplicationFlags, tools: ToolsWithFolder) {
+async function resolveCharts(
+  chart: string,
+  flags: ApplicationFlags,
+  tools: ProcessContextWithFolder,
+) {
   const {
     version,
     repo,
@@ -144,7 +148,7 @@ async function resolveCharts(chart: string, flags: ApplicationFlags, tools: Tool
   return { current, previous: { ...current, ...previousValues, ...located }, sharesValues: !own };
 }
 
-async function previousChart(chart: string, flags: ApplicationFlags, tools: Tools) {
+async function previousChart(chart: string, flags: ApplicationFlags, tools: ProcessContext) {
   const { previous, previousVersion: version, repo } = flags;
   if (previous !== undefined) return { chart: previous, version, repo };
   if (version === undefined) return undefined;
@@ -210,7 +214,7 @@ export function readFilesBesideOptions(
   }
 }
 
-export async function buildKustomization(folder: string, tools: ToolsWithFolder) {
+export async function buildKustomization(folder: string, tools: ProcessContextWithFolder) {
   const outcome =
     (await runTool(['kustomize', 'build', '--', folder], tools)) ??
     (await runTool(['kubectl', 'kustomize', '--', folder], tools));

@@ -1,7 +1,12 @@
 // Runs helm for work that must not reach a cluster of the user.
 import { devNull } from 'node:os';
 import { runTool, type ToolOutcome } from '../../../core/shell/run-tool.ts';
-import { inputError, notInstalled, type ChartSource, type Tools } from './application-source.ts';
+import {
+  inputError,
+  notInstalled,
+  type ChartSource,
+  type ProcessContext,
+} from './application-source.ts';
 
 /** Enough to download a large index and a chart over a slow connection. */
 const HELM_MINUTES_MAX = 5;
@@ -9,7 +14,7 @@ const LEADS_TO_A_CLUSTER = /^(HELM_(KUBE|NAMESPACE|DRIVER)|KUBERNETES_)/;
 
 export async function runHelm(
   args: readonly string[],
-  tools: Tools,
+  tools: ProcessContext,
   { cwd, variables }: { cwd?: string; variables?: Readonly<Record<string, string>> } = {},
 ): Promise<ToolOutcome> {
   const own = Object.entries(tools.environment).filter(([name]) => !LEADS_TO_A_CLUSTER.test(name));
@@ -32,7 +37,7 @@ export async function runHelm(
  */
 export async function runHelmWithRegistry(
   [...args]: readonly string[],
-  tools: Tools,
+  tools: ProcessContext,
 ): Promise<ToolOutcome & { usesPlainHttp?: true }> {
   const outcome = await runHelm(args, tools);
   const isLocalAndPlain =

@@ -1,6 +1,6 @@
 // Finds the given values that only one of two charts reads. Helm ignores unknown values silently.
 import { isJsonObject, type Json } from '../../../core/api/meta/object.ts';
-import type { Renders } from '../plan/renders.ts';
+import type { RenderedVersions } from '../plan/renders.ts';
 import { dependenciesIn, mappingIn, namedSubcharts, type ChartFiles } from './chart-files.ts';
 
 type Path = readonly string[];
@@ -10,7 +10,7 @@ export function unreadValuesOf(
   previous: ChartFiles,
   current: ChartFiles,
   { values, isShared }: { values: Json; isShared: boolean },
-): NonNullable<Renders['unreadValues']> {
+): NonNullable<RenderedVersions['unreadValues']> {
   const paths = leavesOf(values, []);
   if (paths.length === 0) return { byPrevious: [], byCurrent: [] };
   const [old, next] = [readerOf(previous), readerOf(current)];

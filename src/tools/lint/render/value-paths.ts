@@ -6,7 +6,7 @@ import { parseYaml } from '../../../core/api/meta/parse-yaml.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { isSecretPath } from '../../catalog/plan/secret-names.ts';
 import { valuesOf } from '../plan/credentials.ts';
-import type { ChartSource, Tools } from './application-source.ts';
+import type { ChartSource, ProcessContext } from './application-source.ts';
 import { renderSource } from './render-source.ts';
 import { runHelm } from './run-helm.ts';
 
@@ -19,7 +19,7 @@ const NOT_MARKED = /(^|\.)(use|create|enable|allow)[A-Z]\w*$|tls/i;
 const SINGLE_ATTEMPTS_MAX = 8;
 
 /** By `NAMESPACE/SECRET/KEY`. Keys that no value sets are missing. */
-export async function valuePathsOf(source: ChartSource, tools: Tools) {
+export async function valuePathsOf(source: ChartSource, tools: ProcessContext) {
   const candidates = await candidatesOf(source.chart, tools);
   const together = await pathsAmong(candidates, source, tools);
   if (together.size > 0 || candidates.length < 2) return together;
@@ -30,7 +30,11 @@ export async function valuePathsOf(source: ChartSource, tools: Tools) {
   return new Map(found.flatMap((paths) => [...paths]));
 }
 
-async function pathsAmong(candidates: readonly string[], source: ChartSource, tools: Tools) {
+async function pathsAmong(
+  candidates: readonly string[],
+  source: ChartSource,
+  tools: ProcessContext,
+) {
   const paths = new Map<string, string[]>();
   if (candidates.length === 0) return paths;
   const markOf = (index: number) => `OrdinalMark${String(index).padStart(21, '0')}`;
@@ -52,7 +56,7 @@ async function pathsAmong(candidates: readonly string[], source: ChartSource, to
   return paths;
 }
 
-async function candidatesOf(chart: string, tools: Tools): Promise<string[]> {
+async function candidatesOf(chart: string, tools: ProcessContext): Promise<string[]> {
   const isFolder = statSync(chart).isDirectory();
   const paths = isFolder
     ? candidatesInFolder(chart)

@@ -2,13 +2,13 @@ import { expect, test } from 'vitest';
 import { lintObjects } from '../lint-objects.ts';
 import { claim, deployment, hook, object, set, workload } from '../manifests.fixture.ts';
 import type { Acceptance } from '../plan/finding.ts';
-import type { Renders } from '../plan/renders.ts';
+import type { RenderedVersions } from '../plan/renders.ts';
 import { lintText } from '../report/text.ts';
 import { upgradeCommand, type PrintedCommandFlags } from './printed-helm.ts';
 import { writeFindings } from './write-findings.ts';
 
 const FLAGS = { chart: './chart', release: 'db' };
-const reportOf = (renders: Renders, accepted: Acceptance[] = []) =>
+const reportOf = (renders: RenderedVersions, accepted: Acceptance[] = []) =>
   writeFindings(lintObjects({ release: 'db', ...renders }, accepted), FLAGS);
 
 test('the upgrade is printed only if the commands resolve all errors', () => {

@@ -29,7 +29,7 @@ const quoted = (text: string) =>
   );
 
 /** `{ rule: pvc-deleted, object: pvc/cache, reason: WHY }`. */
-export function entryText(entry: Entry): string {
+export function acceptEntryText(entry: Entry): string {
   const members = KEYS.flatMap((key) => {
     const value = entry[key];
     return value === undefined ? [] : `${key}: ${isPlain(value) ? value : quoted(value)}`;
@@ -38,7 +38,7 @@ export function entryText(entry: Entry): string {
 }
 
 /** Adds to each open finding, and each application that was not examined, its narrowest entry. */
-export function withEntries(report: LintReport, optionsFile: string): LintReport {
+export function withAcceptEntries(report: LintReport, optionsFile: string): LintReport {
   const ofFinding = (finding: WrittenFinding): WrittenFinding => {
     const { rule, application, from, namespace, object } = finding;
     // An object with generateName has no name.
@@ -47,12 +47,12 @@ export function withEntries(report: LintReport, optionsFile: string): LintReport
     // same risk as an error.
     const severity = finding.severity === 'warning' && !isAudited(rule) ? 'warning' : undefined;
     const entry = { rule, application, from, namespace, object: named, severity };
-    return { ...finding, accept: entryText({ ...entry, reason: REASON_PLACEHOLDER }) };
+    return { ...finding, accept: acceptEntryText({ ...entry, reason: REASON_PLACEHOLDER }) };
   };
   const ofApplication = (one: WrittenApplication): WrittenApplication => {
     if (one.examined || one.accepted !== undefined) return one;
     const { name: application, from } = one;
-    const accept = entryText({
+    const accept = acceptEntryText({
       rule: 'not-examined',
       application,
       from,

@@ -11,12 +11,12 @@ import {
   groupedUnexamined,
   unexaminedText,
   type LintReport,
-  type View,
+  type ReportViewOptions,
   type WrittenFinding,
   type WrittenStep,
 } from './report.ts';
 
-export function lintMarkdown(report: LintReport, view: View): string {
+export function lintMarkdown(report: LintReport, view: ReportViewOptions): string {
   const { accepted, resolved, upgrade, rollback, note } = report;
   const unexamined = groupedUnexamined(report);
   const paragraphs = [

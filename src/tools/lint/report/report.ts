@@ -136,7 +136,7 @@ export function groupedUnexamined(report: LintReport): WrittenApplication[] {
   });
 }
 
-export interface View {
+export interface ReportViewOptions {
   /** Warnings that the upgrade does not change are only counted. */
   readonly folds?: boolean;
   /**
@@ -146,7 +146,7 @@ export interface View {
   readonly listsEach?: boolean;
 }
 
-const unfolded = ({ findings }: LintReport, { folds }: View) =>
+const unfolded = ({ findings }: LintReport, { folds }: ReportViewOptions) =>
   findings.filter(({ unchanged }) => !(folds && unchanged));
 
 const isOfUninstall = ({ rule }: WrittenFinding) => rule === 'pvc-deleted-on-uninstall';
@@ -155,7 +155,7 @@ const isOfUninstall = ({ rule }: WrittenFinding) => rule === 'pvc-deleted-on-uni
  * The findings to show. Those about PVCs that are deleted with their application are merged into
  * one, because they are so common that they would bury the others.
  */
-export function shownFindings(report: LintReport, view: View): WrittenFinding[] {
+export function shownFindings(report: LintReport, view: ReportViewOptions): WrittenFinding[] {
   const shown = unfolded(report, view);
   const alike = shown.filter(isOfUninstall);
   if (alike.length < 2 || view.listsEach) return shown;
@@ -171,7 +171,7 @@ export function shownFindings(report: LintReport, view: View): WrittenFinding[] 
   const summary: WrittenFinding = {
     rule: 'pvc-deleted-on-uninstall',
     severity: 'warning',
-    object: counted(alike.length, 'object'),
+    object: countWithNoun(alike.length, 'object'),
     message:
       'Uninstalling, removing or renaming their application deletes these PVCs, or the PVCs of these sets, and with most storage classes also their data.',
     fix: steps.map(stepText).join('\n'),
@@ -187,7 +187,7 @@ export const REASON_PLACEHOLDER = 'WHY';
 type Snippet = readonly [text: string, lines: readonly string[]];
 
 /** What to add to the options file, and what to remove from it. */
-export function acceptanceAdvice(report: LintReport, view: View): Snippet[] {
+export function acceptanceAdvice(report: LintReport, view: ReportViewOptions): Snippet[] {
   const { optionsFile: file, unusedEntries = [] } = report;
   // Without --all, findings that the report merges get only one entry here as well.
   const findings = view.folds ? shownFindings(report, view) : report.findings;
@@ -216,21 +216,21 @@ export function earlierBaseTexts({ applications = [] }: LintReport): string[] {
   );
 }
 
-export const counted = (count: number, noun: string) =>
+export const countWithNoun = (count: number, noun: string) =>
   `${count === 0 ? 'no' : count} ${noun}${count === 1 ? '' : 's'}`;
 
 /** One line: what was found, and what was examined. */
-export function summaryOf(report: LintReport, view: View): string {
+export function summaryOf(report: LintReport, view: ReportViewOptions): string {
   const shown = shownFindings(report, view);
   const errors = shown.filter(({ severity }) => severity === 'error').length;
   const accepted = report.accepted.length;
   const folded = report.findings.length - unfolded(report, view).length;
   const others = [
     accepted > 0 && `${accepted} accepted`,
-    folded > 0 && `${counted(folded, 'unchanged warning')} (see --all)`,
+    folded > 0 && `${countWithNoun(folded, 'unchanged warning')} (see --all)`,
   ].filter(Boolean);
   const rest = others.length === 0 ? '' : `, besides ${others.join(' and ')}`;
-  const found = `${counted(errors, 'error')} and ${counted(shown.length - errors, 'warning')}`;
+  const found = `${countWithNoun(errors, 'error')} and ${countWithNoun(shown.length - errors, 'warning')}`;
   const { applications = [], compared, examined } = report;
   if (applications.length === 0 && !compared) {
     return `Found ${found}${rest}. Examined ${examinedText(examined)}`;
@@ -248,10 +248,10 @@ export function summaryOf(report: LintReport, view: View): string {
 }
 
 function examinedText({ workloads, pvcs, customResources, notExamined }: ExaminedCounts): string {
-  const ifAny = (count: number, noun: string) => (count > 0 ? [counted(count, noun)] : []);
+  const ifAny = (count: number, noun: string) => (count > 0 ? [countWithNoun(count, noun)] : []);
   const done = [
-    counted(workloads, 'workload'),
-    counted(pvcs, 'PVC'),
+    countWithNoun(workloads, 'workload'),
+    countWithNoun(pvcs, 'PVC'),
     ...ifAny(customResources, 'custom resource'),
   ];
   const left = [

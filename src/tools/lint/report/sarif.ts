@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { VERSION } from '../../../core/base/version.ts';
 import { RULES } from '../plan/finding.ts';
-import type { Place } from '../plan/repository/rendered-application.ts';
+import type { SourceLocation } from '../plan/repository/rendered-application.ts';
 import {
   summaryOf,
   unexaminedOf,
@@ -12,7 +12,7 @@ import {
 } from './report.ts';
 
 /** Outside a repository, `places` has an entry for each finding, and then for each accepted one. */
-export function lintSarif(report: LintReport, places: readonly Place[] = []): string {
+export function lintSarif(report: LintReport, places: readonly SourceLocation[] = []): string {
   const all = [...report.findings, ...report.accepted];
   const { examined, applications } = report;
   return sarifLog({

@@ -12,7 +12,7 @@ import {
   groupedUnexamined,
   unexaminedText,
   type LintReport,
-  type View,
+  type ReportViewOptions,
   type WrittenFinding,
   type WrittenStep,
 } from './report.ts';
@@ -41,7 +41,7 @@ const rollbackLines = (steps: readonly WrittenStep[]) => [
   ...steps.flatMap(({ how, commands }) => [`  ← ${how}`, ...commands.map((one) => `    ${one}`)]),
 ];
 
-export function lintText(report: LintReport, view: View = {}): string {
+export function lintText(report: LintReport, view: ReportViewOptions = {}): string {
   const { accepted, resolved, upgrade, rollback, note } = report;
   const paragraphs = [
     ...shownFindings(report, view).map(findingLines),

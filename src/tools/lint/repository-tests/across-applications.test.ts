@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import {
   argo,
-  family,
+  parentWithChildren,
   helmRelease,
   kustomization,
   newFindings,
@@ -17,7 +17,7 @@ import {
   secret,
   secretAs,
   set,
-  unplaced,
+  clusterScopedObject,
   workload,
 } from '../manifests.fixture.ts';
 import type { RenderedApplication } from '../plan/repository/rendered-application.ts';
@@ -86,7 +86,7 @@ test('applications of other clusters do not take a PVC over', () => {
 
 test("pointing a chart's existingClaim at a new PVC outside the chart gives data-left-behind", () => {
   const version = (name: string, claims: string[]) =>
-    family(
+    parentWithChildren(
       kustomization(
         'app',
         claims.map((one) => claim(one)),
@@ -123,7 +123,7 @@ test('deleting a Namespace is reported as deleting the PVCs of unchanged applica
   const other = context(
     helmRelease('db', [annotated(data, { 'helm.sh/resource-policy': 'keep' })]),
   );
-  const old = kustomization('namespaces', [unplaced('v1 Namespace', 'shop')]);
+  const old = kustomization('namespaces', [clusterScopedObject('v1 Namespace', 'shop')]);
   expect(verdicts([old, other], [kustomization('namespaces', []), other])).toEqual([
     ...DELETED,
     'error namespace-deleted namespace/shop',
@@ -135,14 +135,14 @@ test('deleting a Namespace is reported as deleting the PVCs of unchanged applica
 
 test('removing an application without data together with its Namespace gives only a warning', () => {
   const web = deployment('web', { pod: { volumes: [] } });
-  expect(verdicts([kustomization('web', [unplaced('v1 Namespace', 'shop'), web])], [])).toEqual([
-    'warning namespace-deleted namespace/shop',
-  ]);
+  expect(
+    verdicts([kustomization('web', [clusterScopedObject('v1 Namespace', 'shop'), web])], []),
+  ).toEqual(['warning namespace-deleted namespace/shop']);
 });
 
 test('the data of a retained PersistentVolume outlives its PVC', () => {
   const removing = (spec: object) => {
-    const volume = { ...unplaced('v1 PersistentVolume', 'nas'), spec };
+    const volume = { ...clusterScopedObject('v1 PersistentVolume', 'nas'), spec };
     return verdicts([kustomization('db', [volume, claim('data', { volumeName: 'nas' })])], []);
   };
   expect(removing({})).toEqual(['warning pvc-deleted persistentvolumeclaim/data']);
@@ -156,7 +156,7 @@ test.for([
   "a removed PVC whose volume's reclaim policy changes from %s to %s may lose its data",
   ([from, to]) => {
     const volume = (persistentVolumeReclaimPolicy?: string) => ({
-      ...unplaced('v1 PersistentVolume', 'nas'),
+      ...clusterScopedObject('v1 PersistentVolume', 'nas'),
       spec: { persistentVolumeReclaimPolicy },
     });
     const previous = [kustomization('db', [volume(from), claim('data', { volumeName: 'nas' })])];

@@ -1,5 +1,11 @@
 import { expect, test } from 'vitest';
-import { argo, family, newFindings, verdicts, withFinalizer } from '../applications.fixture.ts';
+import {
+  argo,
+  parentWithChildren,
+  newFindings,
+  verdicts,
+  withFinalizer,
+} from '../applications.fixture.ts';
 import { annotated, claim, hook, object, secret, secretAs, set } from '../manifests.fixture.ts';
 
 const OPTIONS = 'argocd.argoproj.io/sync-options';
@@ -73,9 +79,12 @@ test.for([
     const generated = (name: string) => ({ ...withFinalizer(argo(name, [data])), generator });
     expect(verdicts([generated('db')], [generated('store')])).toEqual(expected);
     const root = { ...argo('root', []), isContext: true };
-    expect(verdicts(family(root, generated('db')), family(root, generated('store')))).toEqual(
-      expected,
-    );
+    expect(
+      verdicts(
+        parentWithChildren(root, generated('db')),
+        parentWithChildren(root, generated('store')),
+      ),
+    ).toEqual(expected);
   },
 );
 
@@ -95,7 +104,7 @@ test('an ApplicationSet deletes an Application that something else now declares'
 test('an Application is deleted only if its parent prunes it', () => {
   const child = withFinalizer(argo('db', [data]));
   const removing = (root: ReturnType<typeof argo>, one = child) =>
-    verdicts(family(root, one), [root]);
+    verdicts(parentWithChildren(root, one), [root]);
   expect(removing(argo('root', [settings]))).toEqual(DELETED);
   expect(removing(argo('root', [settings], { syncPolicy: {} }))).toEqual(MAYBE);
   const declaration = annotated(child.declaration!, { [OPTIONS]: 'Prune=false' });
@@ -105,7 +114,10 @@ test('an Application is deleted only if its parent prunes it', () => {
 test('a pending manual prune of the old Application does not hide findings about the renamed one', () => {
   const root = argo('root', [settings], { syncPolicy: { automated: {} } });
   const renaming = (old: typeof data, next = old) =>
-    verdicts(family(root, withFinalizer(argo('db', [old]))), family(root, argo('store', [next])));
+    verdicts(
+      parentWithChildren(root, withFinalizer(argo('db', [old]))),
+      parentWithChildren(root, argo('store', [next])),
+    );
   expect(renaming(data)).toEqual(MAYBE);
   expect(renaming(annotated(data, { [OPTIONS]: 'Force=true,Replace=true' }))).toEqual(DELETED);
   expect(renaming(data, claim('data', { accessModes: ['ReadWriteMany'] }))).toEqual([
@@ -116,7 +128,7 @@ test('a pending manual prune of the old Application does not hide findings about
 
 test('a renamed parent deletes an unchanged Application of another cluster', () => {
   const child = { ...withFinalizer(argo('db', [data])), cluster: 'edge', isContext: true };
-  const named = (name: string) => family(withFinalizer(argo(name, [])), child);
+  const named = (name: string) => parentWithChildren(withFinalizer(argo(name, [])), child);
   expect(verdicts(named('root'), named('apps'))).toEqual(DELETED);
 });
 

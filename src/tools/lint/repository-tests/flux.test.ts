@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import {
-  family,
+  parentWithChildren,
   helmRelease,
   kustomization,
   newFindings,
@@ -44,7 +44,7 @@ test.for([
   'lint predicts whether renaming a Kustomization with %o deletes its PVC',
   ([spec, expected]) => {
     const named = (name: string) =>
-      family(kustomization('root', []), kustomization(name, [data], spec));
+      parentWithChildren(kustomization('root', []), kustomization(name, [data], spec));
     expect(verdicts(named('db'), named('store'))).toEqual(expected);
   },
 );
@@ -60,13 +60,16 @@ test('adding prune: disabled is an error if Flux would not apply the change', ()
   expect(marking({}, { suspend: true })).toEqual(REJECTED);
   const below = (spec: object) => {
     const version = (one: typeof data, values: object) =>
-      family(kustomization('apps', [], spec), helmRelease('db', [one], { values }));
+      parentWithChildren(kustomization('apps', [], spec), helmRelease('db', [one], { values }));
     return verdicts(version(data, {}), version(kept, { keep: true }));
   };
   expect(below({})).toEqual([]);
   expect(below({ suspend: true })).toEqual(REJECTED);
   const child = (spec: object) =>
-    family(kustomization('apps', [], { suspend: true }), kustomization('db', [data], spec));
+    parentWithChildren(
+      kustomization('apps', [], { suspend: true }),
+      kustomization('db', [data], spec),
+    );
   expect(verdicts(child({}), child({ deletionPolicy: 'Orphan' }))).toEqual([
     'error upgrade-rejected kustomization/db',
   ]);
@@ -77,7 +80,7 @@ test('a renamed Kustomization uninstalls a HelmRelease that itself stays the sam
     ...helmRelease('db', [data], { values: { persistence: {} } }),
     isContext: true,
   };
-  const named = (name: string) => family(kustomization(name, []), release);
+  const named = (name: string) => parentWithChildren(kustomization(name, []), release);
   expect(newFindings(named('old'), named('new'))).toMatchObject([
     {
       severity: 'error',
@@ -157,8 +160,8 @@ test.for([
 test('a PVC moves from a chart to its Kustomization only if Helm keeps it', () => {
   const moved = (old: typeof data) =>
     verdicts(
-      family(kustomization('app', []), helmRelease('db', [old])),
-      family(kustomization('app', [data]), helmRelease('db', [])),
+      parentWithChildren(kustomization('app', []), helmRelease('db', [old])),
+      parentWithChildren(kustomization('app', [data]), helmRelease('db', [])),
     );
   expect(moved(data)).toEqual(DELETED);
   expect(moved(kept)).toEqual([]);

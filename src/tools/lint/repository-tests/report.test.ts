@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import {
   argo,
-  family,
+  parentWithChildren,
   helmRelease,
   kustomization,
   newFindings,
@@ -136,7 +136,7 @@ test('a partly rendered application gets findings for its rendered objects, but 
 test('the children of a parent that was not rendered are not treated as removed', () => {
   const root = kustomization('root', []);
   const report = lintApplications({
-    previous: family(root, kustomization('db', [data])),
+    previous: parentWithChildren(root, kustomization('db', [data])),
     current: [failed(root)],
   });
   expect(report).toMatchObject({

@@ -8,7 +8,7 @@ import {
   helmRelease,
   OWN_URL,
   pvc,
-  repositoryWorkshop,
+  createRepositoryFixture,
   type Contents,
 } from './repositories.fixture.ts';
 
@@ -109,7 +109,7 @@ const CASES: [string, before: Contents, change: Contents, isAtRisk: boolean][] =
 test.for(CASES)(
   'accepting an unexamined application requires a pvc-deleted entry only if data is at risk: %s',
   async ([, before, change, isAtRisk], context) => {
-    const { edit, lint } = repositoryWorkshop(context, before, ['kustomize', 'helmfile']);
+    const { edit, lint } = createRepositoryFixture(context, before, ['kustomize', 'helmfile']);
     edit(change);
     const { revisions } = await lint({ offline: true });
     const entry = {
@@ -127,7 +127,7 @@ test.for(CASES)(
 );
 
 test('a repaired kustomization is reported with its fault, not with its chart', async (context) => {
-  const { edit, lint } = repositoryWorkshop(context, inflating(['pvc.yaml']));
+  const { edit, lint } = createRepositoryFixture(context, inflating(['pvc.yaml']));
   edit(inflating([]));
   const { reasons } = await lint({ offline: true });
   expect(reasons).toEqual([expect.stringContaining('db/pvc.yaml does not exist')]);

@@ -5,14 +5,20 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import { identityOf, isBuiltIn, listText } from '../plan/object-names.ts';
 import { inputError, type ApplicationSource } from '../render/application-source.ts';
 import { renderSource } from '../render/render-source.ts';
-import type { Sources } from '../render/resolve-sources.ts';
+import type { ApplicationSources } from '../render/resolve-sources.ts';
 import type { ControllerName } from '../plan/repository/rendered-application.ts';
 import { isRelease } from './application.ts';
-import { expand } from './deployment.ts';
-import { ancestorsOf, nodesOf, objectsOf, type Deployment, type Node } from './node.ts';
+import { renderDescendants } from './deployment.ts';
+import {
+  ancestorsOf,
+  nodesOf,
+  objectsOf,
+  type ApplicationTree,
+  type ApplicationNode,
+} from './node.ts';
 import { findAffected } from './find-affected.ts';
 import { groupOf } from './manifest-index.ts';
-import { pairApplications, SIDES, sidesOf, type Pair } from './pair-applications.ts';
+import { pairApplications, SIDES, sidesOf, type ApplicationNodePair } from './pair-applications.ts';
 import type { Repository } from './read-repository.ts';
 import { displayName } from './render-revisions.ts';
 
@@ -22,16 +28,16 @@ const NAMES_MAX = 8;
 export async function sourcesOfApplication(
   name: string,
   { deployments, changedFiles }: Repository,
-): Promise<Sources & { readonly leftOut: readonly string[] }> {
+): Promise<ApplicationSources & { readonly leftOut: readonly string[] }> {
   const { changed } = await findAffected(deployments, changedFiles);
   const changedNodes = new Set([...changed].flatMap(sidesOf));
   const last = name.replace(/ \(.*/, '').split('/').at(-1) ?? '';
   for (const deployment of SIDES.flatMap((side) => deployments[side] ?? [])) {
-    const mentions = ({ application }: Node) =>
+    const mentions = ({ application }: ApplicationNode) =>
       !application.isRelease &&
       (application.name.includes(last) ||
         application.inputs.some((file) => deployment.revision.index.readText(file).includes(last)));
-    await expand(nodesOf(deployment).filter(mentions), deployment);
+    await renderDescendants(nodesOf(deployment).filter(mentions), deployment);
   }
   const pair = chosenPair(name, pairApplications(deployments));
   const [previous, current] = SIDES.map((side) => {
@@ -53,8 +59,8 @@ export async function sourcesOfApplication(
   return { current: after ?? next, ...(before && { previous: before }), leftOut: [...leftOut] };
 }
 
-function chosenPair(name: string, pairs: readonly Pair[]): Pair {
-  const namesOf = (pair: Pair) => {
+function chosenPair(name: string, pairs: readonly ApplicationNodePair[]): ApplicationNodePair {
+  const namesOf = (pair: ApplicationNodePair) => {
     const { name: own, declaration } = sidesOf(pair).at(-1)?.application ?? {};
     // Users usually name an Application by its destination namespace.
     const spec = declaration as {
@@ -71,7 +77,7 @@ function chosenPair(name: string, pairs: readonly Pair[]): Pair {
   const matching = [0, 1, 2, 3]
     .map((form) => pairs.filter((pair) => namesOf(pair)[form] === name))
     .find((found) => found.length > 0);
-  const listed = (some: readonly Pair[]) => {
+  const listed = (some: readonly ApplicationNodePair[]) => {
     const names = [...new Set(some.map(displayName))];
     return listText([
       ...names.slice(0, NAMES_MAX),
@@ -94,14 +100,14 @@ function chosenPair(name: string, pairs: readonly Pair[]): Pair {
   throw inputError(`${name} stands for several applications`, `choose one of ${listed(outer)}`);
 }
 
-const childrenOf = (parent: Node, deployment: Deployment) =>
+const childrenOf = (parent: ApplicationNode, deployment: ApplicationTree) =>
   nodesOf(deployment).filter((node) => node.parent === parent);
 
 /**
  * The applications that are installed together: a Kustomization with its releases, or a release
  * with its parent if it is the only child.
  */
-function partsOf(node: Node, deployment: Deployment): Node[] {
+function partsOf(node: ApplicationNode, deployment: ApplicationTree): ApplicationNode[] {
   const { parent, application } = node;
   if (!application.isRelease) {
     return [node, ...childrenOf(node, deployment).filter((one) => one.application.isRelease)];
@@ -110,11 +116,11 @@ function partsOf(node: Node, deployment: Deployment): Node[] {
 }
 
 interface Version {
-  readonly parts: readonly Node[];
-  readonly deployment: Deployment;
+  readonly parts: readonly ApplicationNode[];
+  readonly deployment: ApplicationTree;
 }
 
-async function resultOf(node: Node) {
+async function resultOf(node: ApplicationNode) {
   const result = await node.render();
   if (!(result instanceof OrdinalError)) return result;
   throw inputError(`cannot render the application ${node.application.name}: ${result.message}`);

@@ -14,7 +14,7 @@ import type { DeclaringKind } from './unread-declarations.ts';
 
 type Objects = readonly KubernetesObject[];
 
-export interface Output {
+export interface RenderOutput {
   /** With their namespaces. */
   readonly objects: Objects;
   /**
@@ -97,9 +97,9 @@ export interface Application {
   readonly build?: (() => Promise<Objects>) | undefined;
   /** `render` gives a `Release`. */
   readonly isRelease?: boolean | undefined;
-  readonly render: () => Promise<Output | Release>;
+  readonly render: () => Promise<RenderOutput | Release>;
   /** Renders in another mode. Set if the application's folder may have charts or remote bases. */
-  readonly renderAgain?: ((mode: RenderMode) => Promise<Output>) | undefined;
+  readonly renderAgain?: ((mode: RenderMode) => Promise<RenderOutput>) | undefined;
 }
 
 export interface Reference {
@@ -109,7 +109,7 @@ export interface Reference {
 }
 
 /** What an application sees of its revision and its cluster. */
-export interface Scope extends Revision {
+export interface RenderScope extends Revision {
   /**
    * Looks up a referenced object without rendering anything. It searches the objects of the parent
    * applications, and the unrendered files.
@@ -143,7 +143,10 @@ export interface DeclaredSource {
    * are rendered in every run.
    */
   readonly isBranch: boolean;
-  applications(declaration: KubernetesObject, scope: Scope): Application[] | Promise<Application[]>;
+  applications(
+    declaration: KubernetesObject,
+    scope: RenderScope,
+  ): Application[] | Promise<Application[]>;
 }
 
 /**
@@ -160,10 +163,13 @@ export interface FileSource {
    * The installations that the file describes, such as one per environment. Each may be for a
    * different cluster.
    */
-  variants(file: string, revision: Revision): Variant[] | Promise<Variant[]>;
+  variants(
+    file: string,
+    revision: Revision,
+  ): InstallationVariant[] | Promise<InstallationVariant[]>;
 }
 
-export interface Variant {
+export interface InstallationVariant {
   readonly name?: string | undefined;
   readonly applications: readonly Application[];
   /**
@@ -173,7 +179,8 @@ export interface Variant {
   readonly isGuess?: boolean | undefined;
 }
 
-export const isRelease = (rendered: Output | Release): rendered is Release => 'source' in rendered;
+export const isRelease = (rendered: RenderOutput | Release): rendered is Release =>
+  'source' in rendered;
 
 /**
  * The fields that all declared applications have. Spread them last in an object literal, because V8

@@ -5,7 +5,7 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import { buildError } from '../render/application-source.ts';
 import { at, orElse } from './fields.ts';
 import { isManifestName, objectsIn } from './manifest-index.ts';
-import { nodesOf, type Deployment, type Node } from './node.ts';
+import { nodesOf, type ApplicationTree, type ApplicationNode } from './node.ts';
 import type { Revision } from './revision.ts';
 import { sourceOf } from './sources/declarations.ts';
 
@@ -15,7 +15,7 @@ interface Blocker {
    * The node of the unreadable file or generator, which takes the place of the applications that it
    * would declare.
    */
-  readonly node?: Node;
+  readonly node?: ApplicationNode;
 }
 
 /**
@@ -23,8 +23,8 @@ interface Blocker {
  * application in the revision that has it, and `deployment` is the other revision.
  */
 export function missingApplicationCause(
-  node: Node,
-  deployment: Deployment,
+  node: ApplicationNode,
+  deployment: ApplicationTree,
   changedFiles: readonly string[],
 ): Blocker | undefined {
   const { generator, declaration } = node.application;

@@ -6,7 +6,7 @@ import {
   helmRelease,
   OWN_URL,
   pvc,
-  repositoryWorkshop,
+  createRepositoryFixture,
 } from './repositories.fixture.ts';
 
 const fromRepository = (spec: object) => ({
@@ -17,7 +17,7 @@ const fromRepository = (spec: object) => ({
 
 test("Flux applies a chart's keep annotation only with a new chart version or reconcileStrategy Revision", async (context) => {
   const files = { ...chartAt('chart'), 'db.yaml': helmRelease('db') };
-  const { edit, lint } = repositoryWorkshop(context, files, ['helm']);
+  const { edit, lint } = createRepositoryFixture(context, files, ['helm']);
   const annotations = { 'helm.sh/resource-policy': 'keep' };
   const kept = {
     'chart/templates/pvc.yaml': { ...pvc('db'), metadata: { name: 'db', annotations } },
@@ -36,7 +36,7 @@ test("Flux applies a chart's keep annotation only with a new chart version or re
 });
 
 test("valuesFiles take the place of the chart's own values", async (context) => {
-  const { edit, lint } = repositoryWorkshop(
+  const { edit, lint } = createRepositoryFixture(
     context,
     {
       ...chartAt('chart'),
@@ -76,7 +76,7 @@ test('a change of readable values gives a finding, and a change of unreadable va
   });
   const valuesFrom = ['ConfigMap', 'Secret'].map((kind) => ({ kind, name: 'db' }));
   const base = { ...settings('disk: true'), ...secret('a') };
-  const { edit, lint } = repositoryWorkshop(
+  const { edit, lint } = createRepositoryFixture(
     context,
     {
       ...base,
@@ -95,7 +95,7 @@ test('a change of readable values gives a finding, and a change of unreadable va
 });
 
 test('a HelmRelease moves to another cluster together with its Kustomization', async (context) => {
-  const { edit, lint } = repositoryWorkshop(
+  const { edit, lint } = createRepositoryFixture(
     context,
     {
       ...chartAt('chart'),
@@ -126,7 +126,7 @@ test('a generator that switches to another branch is not examined', async (conte
     },
   });
   const files = { ...on('main'), 'db/pvc.yaml': pvc('db') };
-  const { edit, lint } = repositoryWorkshop(context, files, []);
+  const { edit, lint } = createRepositoryFixture(context, files, []);
   edit(on('dev'));
   expect((await lint()).reasons).toEqual([expect.stringContaining('the branch dev')]);
 });
@@ -135,7 +135,7 @@ test('an application that switches to a repository that is not a git remote is n
   const from = (repoURL: string) => ({
     'argo/db.yaml': argo('db', { source: { repoURL, path: 'db' } }),
   });
-  const { edit, git, lint } = repositoryWorkshop(
+  const { edit, git, lint } = createRepositoryFixture(
     context,
     { ...from(OWN_URL), 'db/pvc.yaml': pvc('db') },
     [],

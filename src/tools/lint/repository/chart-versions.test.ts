@@ -10,7 +10,7 @@ import {
   helmRelease,
   OWN_URL,
   pvc,
-  repositoryWorkshop,
+  createRepositoryFixture,
 } from './repositories.fixture.ts';
 import { cacheFolder } from './workspace.ts';
 
@@ -29,7 +29,7 @@ test.for([
 );
 
 test('the lock file of a helmfile decides the version', async (context) => {
-  const workshop = repositoryWorkshop(context, {}, ['helm']);
+  const workshop = createRepositoryFixture(context, {}, ['helm']);
   const { url } = await chartServer(workshop, context);
   const locking = (version: string) => ({
     'helmfile.lock': { dependencies: [{ name: 'db', repository: url, version }] },
@@ -57,7 +57,7 @@ const umbrella = (version: string, repository: string) => ({
 test('a dependency vendored in charts/ is used, whatever version Chart.yaml asks for', async (context) => {
   const asking = (version: string) => umbrella(version, 'https://charts.example.com');
   const files = { ...asking('1.0.0'), ...chartAt('shop/charts/db') };
-  const { edit, lint } = repositoryWorkshop(context, files, ['helm']);
+  const { edit, lint } = createRepositoryFixture(context, files, ['helm']);
   edit({ ...asking('2.0.0'), 'shop/charts/db/values.yaml': 'size: 1Gi' });
   expect(await lint({ offline: true })).toMatchObject({
     errors: ['upgrade-rejected shop/shop'],
@@ -73,7 +73,7 @@ test('a Chart.lock that does not match Chart.yaml is reported', async (context) 
   const lock = (version: string) => ({
     'shop/Chart.lock': { dependencies: [{ name: 'db', version }] },
   });
-  const { edit, lint } = repositoryWorkshop(context, { ...at('1.0.0'), ...lock('1.0.0') }, [
+  const { edit, lint } = createRepositoryFixture(context, { ...at('1.0.0'), ...lock('1.0.0') }, [
     'helm',
   ]);
   edit(at('1.0.1'));
@@ -95,7 +95,7 @@ test('an OCIRepository is resolved by its digest, and by its tag only if the tag
       },
     ],
   });
-  const workshop = repositoryWorkshop(context, pinned({ tag: '1.0.0', digest: 'sha256:a' }), [
+  const workshop = createRepositoryFixture(context, pinned({ tag: '1.0.0', digest: 'sha256:a' }), [
     'helm',
   ]);
   const { root, edit, helm, lint, tools } = workshop;
@@ -124,7 +124,7 @@ test('an OCIRepository is resolved by its digest, and by its tag only if the tag
 });
 
 test('a file is downloaded in each run unless its path has a version', async (context) => {
-  const workshop = repositoryWorkshop(context, {});
+  const workshop = createRepositoryFixture(context, {});
   const files = {
     '/main/a.yaml': JSON.stringify(pvc('a')),
     '/v1.0.0/b.yaml': JSON.stringify(pvc('b')),

@@ -10,9 +10,9 @@ import {
   ancestorsOf,
   hasFailed,
   objectsOf,
-  type Deployment,
-  type Node,
-  type Root,
+  type ApplicationTree,
+  type ApplicationNode,
+  type ApplicationRoot,
 } from './node.ts';
 import type { Revision } from './revision.ts';
 import { scopeOf } from './scope.ts';
@@ -56,13 +56,13 @@ export function asFailure(error: unknown, { workspace }: Revision): OrdinalError
   return inputError(`its manifests cannot be read: ${String(error)}`);
 }
 
-type Position = Pick<Node, 'root' | 'parent'>;
+type Position = Pick<ApplicationNode, 'root' | 'parent'>;
 
-export function addNode(application: Application, position: Position, deployment: Deployment) {
+export function addNode(application: Application, position: Position, deployment: ApplicationTree) {
   const { root, parent } = position;
   const plain = `${parent?.destination ?? ''} ${application.key}`;
   const twin = root.nodes.get(plain);
-  const isSame = (one: Node) =>
+  const isSame = (one: ApplicationNode) =>
     ancestorsOf(position).includes(one) ||
     jsonText(one.application.declaration) === jsonText(application.declaration);
   if (twin && isSame(twin)) return undefined;
@@ -76,7 +76,16 @@ export function addNode(application: Application, position: Position, deployment
   const render = async () => (node.result ??= await rendered());
   const destination = application.destination ?? parent?.destination ?? '';
   const isBranch = mayDeclareApplications(application, deployment.revision);
-  const node: Node = { application, key, root, parent, twin, destination, isBranch, render };
+  const node: ApplicationNode = {
+    application,
+    key,
+    root,
+    parent,
+    twin,
+    destination,
+    isBranch,
+    render,
+  };
   root.nodes.set(key, node);
   const { tree } = deployment.revision;
   for (const file of [...application.inputs, ...(application.reads ?? [])]) {
@@ -89,7 +98,7 @@ export function addNode(application: Application, position: Position, deployment
 export async function applicationsOf(
   declaration: KubernetesObject,
   position: Position,
-  deployment: Deployment,
+  deployment: ApplicationTree,
 ): Promise<Application[]> {
   const source = sourceOf(declaration);
   if (!source) return [];
@@ -121,13 +130,16 @@ export const mayDeclareApplications = (application: Application, revision: Revis
  * Renders the applications and adds their children. Repeats this for the children that may declare
  * further applications.
  */
-export async function expand(nodes: readonly Node[], deployment: Deployment): Promise<void> {
+export async function renderDescendants(
+  nodes: readonly ApplicationNode[],
+  deployment: ApplicationTree,
+): Promise<void> {
   const { revision } = deployment;
   const open = nodes.filter(({ isExpanded }) => !isExpanded);
   if (open.length === 0) return;
   for (const node of open) node.isExpanded = true;
   await inParallel(open, (node) => node.render());
-  const children: Node[] = [];
+  const children: ApplicationNode[] = [];
   for (const parent of open) {
     const position = { root: parent.root, parent };
     const declarations = hasFailed(parent)
@@ -144,7 +156,7 @@ export async function expand(nodes: readonly Node[], deployment: Deployment): Pr
     }
   }
   for (const root of new Set(children.map((child) => child.root))) stopGrowth(root);
-  await expand(
+  await renderDescendants(
     children.filter((child) => child.isBranch && child.root.nodes.get(child.key) === child),
     deployment,
   );
@@ -154,14 +166,15 @@ export async function expand(nodes: readonly Node[], deployment: Deployment): Pr
  * Stops the recursion of an application that keeps declaring copies of itself. That application
  * fails, and everything that it has declared is dropped.
  */
-function stopGrowth({ nodes }: Root): void {
-  const below = new Map<Node, Node[]>();
+function stopGrowth({ nodes }: ApplicationRoot): void {
+  const below = new Map<ApplicationNode, ApplicationNode[]>();
   for (const node of nodes.values()) {
     for (const ancestor of ancestorsOf(node)) cached(below, ancestor, () => []).push(node);
   }
   for (const [top, all] of below) {
     const [path] = top.application.inputs;
-    const isCopy = ({ application }: Node) => path !== undefined && application.inputs[0] === path;
+    const isCopy = ({ application }: ApplicationNode) =>
+      path !== undefined && application.inputs[0] === path;
     const further = all.filter((one) => isCopy(one) && ancestorsOf(one).filter(isCopy).length > 1);
     if (further.length <= SELF_DECLARED_MAX || !nodes.has(top.key)) continue;
     top.result = inputError(
@@ -175,7 +188,7 @@ function stopGrowth({ nodes }: Root): void {
  * The declarations to assume for a parent that cannot be rendered. They come from a partial render
  * if that works, so that patches are applied, and otherwise from its files.
  */
-async function assumedDeclarations(parent: Node, revision: Revision) {
+async function assumedDeclarations(parent: ApplicationNode, revision: Revision) {
   const { application } = parent;
   const written = application.inputs.flatMap((file) => declarationsIn(file, revision));
   if (written.length === 0) return written;

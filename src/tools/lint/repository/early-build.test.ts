@@ -9,7 +9,7 @@ import {
   fluxFolder,
   OWN_URL,
   pvc,
-  repositoryWorkshop,
+  createRepositoryFixture,
   type Contents,
 } from './repositories.fixture.ts';
 
@@ -38,7 +38,7 @@ function largeParent(
 
 /** Counts the builds of kustomize, whose version is in a file. */
 function countingWorkshop(context: TestContext, files: Contents) {
-  const workshop = repositoryWorkshop(context, files);
+  const workshop = createRepositoryFixture(context, files);
   const { root, tools, write } = workshop;
   const real = execFileSync('sh', ['-c', 'command -v kustomize'], { encoding: 'utf8' }).trim();
   const log = write('runs', '');
@@ -104,7 +104,7 @@ test('a failed speculative build of a folder that is not deployed is ignored', a
 });
 
 test('a speculative build downloads nothing and runs no plugin', async (context) => {
-  const workshop = repositoryWorkshop(context, SWITCHED_OFF);
+  const workshop = createRepositoryFixture(context, SWITCHED_OFF);
   const { url, requests } = await chartServer(workshop, context);
   const ran = join(workshop.root, 'ran');
   const annotations = { 'config.kubernetes.io/function': 'exec: {path: ./run.sh}' };

@@ -2,7 +2,7 @@
 // for hundreds of applications both take about equally long. A wrong guess only costs time, because
 // a build is reused only for the same files.
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
-import type { Application, Scope } from './application.ts';
+import type { Application, RenderScope } from './application.ts';
 import { declarationsIn, mayDeclareApplications } from './deployment.ts';
 import { depthOf, type FileTree } from './git/file-tree.ts';
 import { startBuild } from './render/run-kustomize.ts';
@@ -26,7 +26,7 @@ export async function startEarlyBuild(tree: FileTree, clone: Clone, workspace: W
   if (!revision) return undefined;
   // This scope resolves no references, because looking up a source would first read the whole
   // repository.
-  const scope: Scope = {
+  const scope: RenderScope = {
     ...revision,
     siblings: [],
     known: () => undefined,
@@ -56,7 +56,7 @@ function* topDeclarations(revision: Revision): Generator<KubernetesObject> {
 
 async function guessApplications(
   declaration: KubernetesObject,
-  scope: Scope,
+  scope: RenderScope,
 ): Promise<Application[]> {
   try {
     return (await sourceOf(declaration)?.applications(declaration, scope)) ?? [];

@@ -3,14 +3,14 @@ import { posix } from 'node:path';
 import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { OPTIONS_FILES } from '../render/options-file-names.ts';
-import { expand } from './deployment.ts';
+import { renderDescendants } from './deployment.ts';
 import {
   ancestorsOf,
   hasFailed,
   objectsOf,
-  type Deployment,
-  type Node,
-  type Root,
+  type ApplicationTree,
+  type ApplicationNode,
+  type ApplicationRoot,
 } from './node.ts';
 import { at, jsonText, textAt } from './fields.ts';
 import { isWithin } from './git/file-tree.ts';
@@ -18,16 +18,16 @@ import {
   pairApplications,
   SIDES,
   sidesOf,
-  type Deployments,
-  type Pair,
+  type ApplicationTrees,
+  type ApplicationNodePair,
 } from './pair-applications.ts';
 import { dashPrefixesOf } from './related-applications.ts';
 import { chartInputs } from './render/assemble-chart.ts';
 import { sourcesIn } from './sources/declarations.ts';
 
-export interface Affected {
-  readonly pairs: readonly Pair[];
-  readonly changed: ReadonlySet<Pair>;
+export interface AffectedApplications {
+  readonly pairs: readonly ApplicationNodePair[];
+  readonly changed: ReadonlySet<ApplicationNodePair>;
   /** Changed files that may be manifests or values, and that no application reads. */
   readonly unread: readonly string[];
 }
@@ -38,11 +38,11 @@ const REFERRED_KINDS =
 
 /** Without a previous revision, all are affected. */
 export async function findAffected(
-  deployments: Deployments,
+  deployments: ApplicationTrees,
   changedFiles: readonly string[],
-): Promise<Affected> {
+): Promise<AffectedApplications> {
   if (deployments.previous) dropLeftovers(deployments.previous, deployments.current, changedFiles);
-  const prints = new Map<Node, string>();
+  const prints = new Map<ApplicationNode, string>();
   const namesInFiles = changedNames(deployments, changedFiles);
   for (;;) {
     dropAssumed(pairApplications(deployments));
@@ -62,7 +62,7 @@ export async function findAffected(
       ...[...changed].flatMap(changedObjects),
       ...[...changed].flatMap(newReleases),
     ]);
-    const isNeeded = (pair: Pair) =>
+    const isNeeded = (pair: ApplicationNodePair) =>
       changed.has(pair) ||
       sidesOf(pair).some(({ isExpanded }) => isExpanded) ||
       mayRefer(pair.current, names, deployments.current);
@@ -79,7 +79,7 @@ export async function findAffected(
       SIDES.map(async (side) => {
         const deployment = deployments[side];
         if (deployment)
-          await expand(
+          await renderDescendants(
             open.flatMap((pair) => pair[side] ?? []),
             deployment,
           );
@@ -92,8 +92,8 @@ export async function findAffected(
  * Returns the applications below a root that no longer declares itself. Such a root is pruned,
  * which may delete all of them.
  */
-function belowAbandonedRoots(pairs: readonly Pair[]): Pair[] {
-  const declaresItself = (node: Node) =>
+function belowAbandonedRoots(pairs: readonly ApplicationNodePair[]): ApplicationNodePair[] {
+  const declaresItself = (node: ApplicationNode) =>
     objectsOf(node).some(
       (one) =>
         one.kind === node.application.declaration?.kind &&
@@ -118,9 +118,10 @@ function belowAbandonedRoots(pairs: readonly Pair[]): Pair[] {
  * Whether the application has yet to be expanded. A Helm release never is: it declares no
  * applications, and is rendered only on request.
  */
-const isOpen = ({ isExpanded, application }: Node) => !isExpanded && !application.isRelease;
+const isOpen = ({ isExpanded, application }: ApplicationNode) =>
+  !isExpanded && !application.isRelease;
 
-async function fingerprintOf(node: Node, { revision }: Deployment) {
+async function fingerprintOf(node: ApplicationNode, { revision }: ApplicationTree) {
   const { application } = node;
   // The ancestors are part of the fingerprint, because deleting any of them deletes the
   // application.
@@ -137,12 +138,16 @@ async function fingerprintOf(node: Node, { revision }: Deployment) {
  * switched off, archived or is not deployed yet, and as an application of its own it would seem to
  * keep that application's objects.
  */
-function dropLeftovers(previous: Deployment, current: Deployment, changed: readonly string[]) {
-  const readersOf = (file: string, { readers }: Deployment) => readers.get(file) ?? [];
-  const isUsed = ({ file, nodes }: Root, other: Deployment) =>
+function dropLeftovers(
+  previous: ApplicationTree,
+  current: ApplicationTree,
+  changed: readonly string[],
+) {
+  const readersOf = (file: string, { readers }: ApplicationTree) => readers.get(file) ?? [];
+  const isUsed = ({ file, nodes }: ApplicationRoot, other: ApplicationTree) =>
     !other.roots.some((root) => root.file === file) &&
     readersOf(file, other).some(({ key }) => !nodes.has(key));
-  const readText = (file: string, { revision }: Deployment) => revision.index.readText(file);
+  const readText = (file: string, { revision }: ApplicationTree) => revision.index.readText(file);
   const moved = new Set(
     changed
       .filter((file) => !current.revision.tree.entries.has(file))
@@ -152,7 +157,7 @@ function dropLeftovers(previous: Deployment, current: Deployment, changed: reado
       .filter((file) => !previous.roots.some((root) => root.file === file))
       .map((file) => readText(file, previous)),
   );
-  const isArchived = ({ file }: Root) =>
+  const isArchived = ({ file }: ApplicationRoot) =>
     !previous.revision.tree.entries.has(file) && moved.has(readText(file, current));
   const kept = [
     previous.roots.filter((root) => root.isDeclared || !isUsed(root, current)),
@@ -167,18 +172,18 @@ function dropLeftovers(previous: Deployment, current: Deployment, changed: reado
  * If a parent fails in only one revision, drops the children that were assumed from its raw files,
  * because they cannot be compared with rendered ones.
  */
-function dropAssumed(pairs: readonly Pair[]): void {
+function dropAssumed(pairs: readonly ApplicationNodePair[]): void {
   for (const pair of pairs) {
     const [failed, ...others] = sidesOf(pair).filter(hasFailed);
     if (!failed || others.length > 0 || sidesOf(pair).length < 2) continue;
-    const isBelow = (node: Node | undefined): boolean =>
+    const isBelow = (node: ApplicationNode | undefined): boolean =>
       !!node && (node.parent === failed || isBelow(node.parent));
     for (const node of [...failed.root.nodes.values()].filter(isBelow))
       failed.root.nodes.delete(node.key);
   }
 }
 
-function changedObjects(pair: Pair): string[] {
+function changedObjects(pair: ApplicationNodePair): string[] {
   const [before = new Map(), after = new Map()] = sidesOf(pair).map(
     (node) =>
       new Map(
@@ -198,15 +203,15 @@ function changedObjects(pair: Pair): string[] {
  * The names of the HelmReleases that the change adds, which are needed because another
  * Kustomization may already declare a release of the same name.
  */
-function newReleases({ previous, current }: Pair): string[] {
-  const namesIn = (node: Node | undefined) =>
+function newReleases({ previous, current }: ApplicationNodePair): string[] {
+  const namesIn = (node: ApplicationNode | undefined) =>
     (node ? objectsOf(node) : []).filter(({ kind }) => kind === 'HelmRelease').map(nameOf);
   const old = new Set(namesIn(previous));
   return namesIn(current).filter((name) => !old.has(name));
 }
 
 /** The names by which a declaration could refer to a changed file, its objects or its chart. */
-function changedNames(deployments: Deployments, changed: readonly string[]): string[] {
+function changedNames(deployments: ApplicationTrees, changed: readonly string[]): string[] {
   const files = new Set(changed);
   return SIDES.flatMap((side) => deployments[side] ?? []).flatMap(({ revision, readers }) => {
     const { tree, index } = revision;
@@ -229,7 +234,11 @@ function changedNames(deployments: Deployments, changed: readonly string[]): str
   });
 }
 
-function mayRefer(node: Node | undefined, names: ReadonlySet<string>, { revision }: Deployment) {
+function mayRefer(
+  node: ApplicationNode | undefined,
+  names: ReadonlySet<string>,
+  { revision }: ApplicationTree,
+) {
   if (!node || names.size === 0) return false;
   const { inputs, declaration } = node.application;
   if (!inputs.some((file) => sourcesIn(file, revision).length > 0)) return false;
@@ -249,7 +258,7 @@ function mayRefer(node: Node | undefined, names: ReadonlySet<string>, { revision
   );
 }
 
-const isUndeclared = ({ application: { deployer }, isBranch }: Node) =>
+const isUndeclared = ({ application: { deployer }, isBranch }: ApplicationNode) =>
   !isBranch && (deployer === 'kubectl' || deployer === 'helm');
 
 /**
@@ -258,10 +267,10 @@ const isUndeclared = ({ application: { deployer }, isBranch }: Node) =>
  * that use them.
  */
 function withUnread(
-  { pairs, changed }: { pairs: readonly Pair[]; changed: Set<Pair> },
-  deployments: Deployments,
+  { pairs, changed }: { pairs: readonly ApplicationNodePair[]; changed: Set<ApplicationNodePair> },
+  deployments: ApplicationTrees,
   changedFiles: readonly string[],
-): Affected {
+): AffectedApplications {
   const all = SIDES.flatMap((side) => deployments[side] ?? []);
   const rootFiles = new Set(all.flatMap(({ roots }) => roots.map(({ file }) => file)));
   const isSubmodule = (file: string) => all.some(({ revision }) => revision.tree.submoduleOf(file));

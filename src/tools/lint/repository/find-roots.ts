@@ -2,8 +2,14 @@
 // folder of an application, but that nothing reads, is switched off and is no root.
 import { posix } from 'node:path';
 import { unreadableApplication, type Application, type FileSource } from './application.ts';
-import { addNode, applicationsOf, asFailure, declarationsIn, expand } from './deployment.ts';
-import type { Deployment, Root } from './node.ts';
+import {
+  addNode,
+  applicationsOf,
+  asFailure,
+  declarationsIn,
+  renderDescendants,
+} from './deployment.ts';
+import type { ApplicationTree, ApplicationRoot } from './node.ts';
 import { once } from './fields.ts';
 import { depthOf, pathFrom } from './git/file-tree.ts';
 import { objectsIn } from './manifest-index.ts';
@@ -24,10 +30,10 @@ interface Candidate {
   /** The files to which it leads, as far as they are known without rendering. */
   readonly inputs: readonly string[];
   readonly leadsAnywhere?: boolean | undefined;
-  readonly open: () => Promise<[Root, readonly Application[]][]>;
+  readonly open: () => Promise<[ApplicationRoot, readonly Application[]][]>;
 }
 
-export async function findDeployment(revision: Revision): Promise<Deployment> {
+export async function findApplicationTree(revision: Revision): Promise<ApplicationTree> {
   const first = await searchRoots(revision, new Set());
   // A patch or a replacement may set an application's path. Only a render shows that, so a supposed
   // root may turn out to belong to a later root.
@@ -41,8 +47,11 @@ export async function findDeployment(revision: Revision): Promise<Deployment> {
 }
 
 /** The files in `leading` are opened before the others. */
-async function searchRoots(revision: Revision, leading: ReadonlySet<string>): Promise<Deployment> {
-  const deployment: Deployment = { revision, roots: [], readers: new Map() };
+async function searchRoots(
+  revision: Revision,
+  leading: ReadonlySet<string>,
+): Promise<ApplicationTree> {
+  const deployment: ApplicationTree = { revision, roots: [], readers: new Map() };
   const files = [...revision.tree.entries.keys()].filter((file) => !file.startsWith('.github/'));
   const candidates = new Map<string, Candidate>();
   for (const file of files) {
@@ -85,9 +94,9 @@ function fileCandidate(file: string, source: FileSource, revision: Revision): Ca
   };
 }
 
-async function declaredCandidate(file: string, deployment: Deployment): Promise<Candidate> {
+async function declaredCandidate(file: string, deployment: ApplicationTree): Promise<Candidate> {
   const { revision } = deployment;
-  const root: Root = { file, isDeclared: true, nodes: new Map() };
+  const root: ApplicationRoot = { file, isDeclared: true, nodes: new Map() };
   const read = once(async () => {
     const all: Application[] = [];
     for (const declaration of declarationsIn(file, revision)) {
@@ -162,7 +171,7 @@ function commentedOutIn(file: string, { index }: Revision): string[] {
   return Array.from(paths, ([, path = '']) => pathFrom(posix.dirname(file), path));
 }
 
-function coverageOf(candidates: ReadonlyMap<string, Candidate>, deployment: Deployment) {
+function coverageOf(candidates: ReadonlyMap<string, Candidate>, deployment: ApplicationTree) {
   const { readers } = deployment;
   const [managed, plain, reached] = [new Set<string>(), new Set<string>(), new Set<string>()];
   const isIn = (path: string, folders: ReadonlySet<string>): boolean =>
@@ -182,7 +191,7 @@ function coverageOf(candidates: ReadonlyMap<string, Candidate>, deployment: Depl
         (one) => addNode(one, { root, parent: undefined }, deployment) ?? [],
       );
     });
-    await expand(
+    await renderDescendants(
       nodes.filter(({ isBranch }) => isBranch),
       deployment,
     );

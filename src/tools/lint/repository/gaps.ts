@@ -4,14 +4,14 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import { isRelease } from './application.ts';
 import { at, jsonText, mappingsAt, textAt } from './fields.ts';
 import { pathFrom } from './git/file-tree.ts';
-import type { Node } from './node.ts';
-import { sidesOf, type Deployments, type Pair } from './pair-applications.ts';
+import type { ApplicationNode } from './node.ts';
+import { sidesOf, type ApplicationTrees, type ApplicationNodePair } from './pair-applications.ts';
 import { readMapping } from './render/assemble-chart.ts';
 import { lockedVersion } from './render/chart-lock.ts';
 import type { Revision } from './revision.ts';
 
 /** Why the application is not fully examined. `revision` is the current one. */
-export const whyNotExamined = (pair: Pair, revision: Revision) =>
+export const whyNotExamined = (pair: ApplicationNodePair, revision: Revision) =>
   [sourceGap, repositoryGap, branchGap, digestGap, lockGap]
     .map((find) => find(pair, revision))
     .find(Boolean);
@@ -21,8 +21,8 @@ export const whyNotExamined = (pair: Pair, revision: Revision) =>
  * the render lacks their files.
  */
 export function submoduleChangeText(
-  pair: Pair,
-  { previous, current }: Deployments,
+  pair: ApplicationNodePair,
+  { previous, current }: ApplicationTrees,
 ): string | undefined {
   if (!previous) return undefined;
   const [before, after] = [previous.revision.tree, current.revision.tree];
@@ -37,7 +37,7 @@ export function submoduleChangeText(
  * Reports a `sourceRef` that now names a source outside the repository, which may be a typo. A
  * source that was already missing before is assumed to be defined elsewhere.
  */
-function sourceGap({ previous, current }: Pair): string | undefined {
+function sourceGap({ previous, current }: ApplicationNodePair): string | undefined {
   const { missingSource, declaration } = current?.application ?? {};
   const [before, after] = [previous?.application.declaration, declaration].map((one) =>
     jsonText(at(one, 'spec', 'sourceRef')),
@@ -50,7 +50,10 @@ function sourceGap({ previous, current }: Pair): string | undefined {
  * Reports a switch to another repository. That repository's content is unknown, even if the same
  * path exists in this one.
  */
-function repositoryGap({ previous, current }: Pair, { remotes }: Revision): string | undefined {
+function repositoryGap(
+  { previous, current }: ApplicationNodePair,
+  { remotes }: Revision,
+): string | undefined {
   const [before = [], after = []] = [previous, current].map(
     (node) => node?.application.repositories,
   );
@@ -59,15 +62,15 @@ function repositoryGap({ previous, current }: Pair, { remotes }: Revision): stri
   return `it now follows ${other}, which is no remote of this clone, and the repositories were not compared`;
 }
 
-function branchGap({ previous, current }: Pair): string | undefined {
+function branchGap({ previous, current }: ApplicationNodePair): string | undefined {
   const [before = [], after = []] = [previous, current].map((node) => node?.application.branches);
   const other = before.length > 0 ? after.find((branch) => !before.includes(branch)) : undefined;
   if (other === undefined) return undefined;
   return `it now follows ${other ? `the branch ${other}` : 'the default branch'}, and the branches were not compared`;
 }
 
-function digestGap({ previous, current }: Pair): string | undefined {
-  const pinOf = ({ result }: Partial<Node> = {}) =>
+function digestGap({ previous, current }: ApplicationNodePair): string | undefined {
+  const pinOf = ({ result }: Partial<ApplicationNode> = {}) =>
     result && !(result instanceof OrdinalError) && isRelease(result) ? result.pin : undefined;
   const [from, to] = [pinOf(previous), pinOf(current)];
   if (!from || !to || from.version !== to.version || from.digest === to.digest) return undefined;
@@ -79,7 +82,7 @@ function digestGap({ previous, current }: Pair): string | undefined {
  * Reports a lock file that does not match Chart.yaml. `lint` renders the versions in Chart.yaml,
  * but a deployer that finds such a lock file does not use them.
  */
-function lockGap({ current }: Pair, { tree }: Revision): string | undefined {
+function lockGap({ current }: ApplicationNodePair, { tree }: Revision): string | undefined {
   const { inputs = [], declaration } = current?.application ?? {};
   const dependenciesIn = (file: string) =>
     tree.isFile(file) ? mappingsAt(readMapping(file, tree.text(file)), 'dependencies') : [];

@@ -2,7 +2,7 @@
 // the user's folder.
 import { readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { join, parse, relative, sep } from 'node:path';
-import { inputError, type ToolsWithFolder } from '../render/application-source.ts';
+import { inputError, type ProcessContextWithFolder } from '../render/application-source.ts';
 import { decodeUserFile } from '../../../core/user-files/user-file.ts';
 import { pathFrom, type FileTree } from './git/file-tree.ts';
 import { askGit } from './git/run-git.ts';
@@ -10,7 +10,7 @@ import { readKustomization } from './render/kustomization-file.ts';
 import { buildKustomization } from './render/run-kustomize.ts';
 import { revisionsOf } from './revision.ts';
 
-export async function kustomizeWithCharts(given: string, tools: ToolsWithFolder) {
+export async function kustomizeWithCharts(given: string, tools: ProcessContextWithFolder) {
   const folder = realpathSync(given);
   const top = await askGit(['rev-parse', '--show-toplevel'], { ...tools, cwd: folder }).catch(
     () => undefined,

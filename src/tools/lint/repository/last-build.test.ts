@@ -7,7 +7,7 @@ import {
   helmRelease,
   OWN_URL,
   pvc,
-  repositoryWorkshop,
+  createRepositoryFixture,
   type Contents,
 } from './repositories.fixture.ts';
 
@@ -44,7 +44,7 @@ const BREAKS: [string, intact: Contents, broken: Contents, shrinking?: Contents]
 
 test.for(BREAKS)('the repair of %s passes unless it is dangerous', async (row, context) => {
   const [, intact, broken, shrinking = SMALLER] = row;
-  const { commit, edit, lint } = repositoryWorkshop(context, intact);
+  const { commit, edit, lint } = createRepositoryFixture(context, intact);
   commit(broken);
   commit({ 'README.md': 'Another commit follows.' });
   edit(intact);
@@ -54,7 +54,7 @@ test.for(BREAKS)('the repair of %s passes unless it is dangerous', async (row, c
 });
 
 test('commits merged while an application was broken are linted only for that application', async (context) => {
-  const { commit, edit, lint } = repositoryWorkshop(context, FLUX);
+  const { commit, edit, lint } = createRepositoryFixture(context, FLUX);
   commit(listing('pvc.yaml', 'forgotten.yaml'));
   commit({ ...SMALLER, 'db/pvc.yaml': pvc('db', '1Gi') });
   edit({ ...listing('pvc.yaml'), 'db/pvc.yaml': pvc('db', '2Gi') });
@@ -62,7 +62,7 @@ test('commits merged while an application was broken are linted only for that ap
 });
 
 test('the children of a broken parent are compared with the base revision, not with an older commit', async (context) => {
-  const { commit, edit, lint } = repositoryWorkshop(context, FLUX);
+  const { commit, edit, lint } = createRepositoryFixture(context, FLUX);
   commit(parent('forgotten.yaml'));
   commit({ 'db/more.yaml': pvc('more'), ...SMALLER });
   edit({ ...parent(), 'db/more.yaml': null });
@@ -70,7 +70,7 @@ test('the children of a broken parent are compared with the base revision, not w
 });
 
 test('a parent and a child may be repaired together', async (context) => {
-  const { commit, edit, lint } = repositoryWorkshop(context, FLUX);
+  const { commit, edit, lint } = createRepositoryFixture(context, FLUX);
   commit({ ...parent('forgotten.yaml'), ...listing('forgotten.yaml') });
   edit({ ...FLUX, ...SMALLER });
   expect(await lint()).toMatchObject({ errors: ['upgrade-rejected default/wiki'], reasons: [] });
@@ -78,7 +78,7 @@ test('a parent and a child may be repaired together', async (context) => {
 
 test('an application that was never built is new, and a removed one loses its PVC', async (context) => {
   const onlyDb = { 'cluster/apps.yaml': fluxFolder('db', './db') };
-  const { commit, edit, lint } = repositoryWorkshop(context, { ...FLUX, ...onlyDb });
+  const { commit, edit, lint } = createRepositoryFixture(context, { ...FLUX, ...onlyDb });
   commit({ ...FLUX, ...listing('forgotten.yaml') });
   edit({ ...FLUX, ...SMALLER });
   expect(await lint()).toMatchObject({ errors: [], reasons: [] });
@@ -89,7 +89,7 @@ test('an application that was never built is new, and a removed one loses its PV
 });
 
 test('if only lint cannot render the base revision, it does not fall back to an older commit', async (context) => {
-  const { commit, edit, lint } = repositoryWorkshop(context, ARGO);
+  const { commit, edit, lint } = createRepositoryFixture(context, ARGO);
   commit({ 'wiki/more.jsonnet': '{}' });
   edit({ 'wiki/more.jsonnet': null });
   expect((await lint()).reasons).toEqual([expect.stringContaining('In the base revision')]);

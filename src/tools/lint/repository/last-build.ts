@@ -2,15 +2,23 @@
 // of it. A change that repairs it is therefore compared with that commit. All other applications
 // are still compared with the base.
 import { repairedApplicationIds } from '../plan/repository/pairs.ts';
-import type { RenderedApplication, Revisions } from '../plan/repository/rendered-application.ts';
+import type {
+  RenderedApplication,
+  ApplicationsByRevision,
+} from '../plan/repository/rendered-application.ts';
 import { findAffected } from './find-affected.ts';
-import { findDeployment } from './find-roots.ts';
+import { findApplicationTree } from './find-roots.ts';
 import { isWithin } from './git/file-tree.ts';
 import { historyOf } from './git/read-history.ts';
 import { changedPaths, commitEntries, storedTree } from './git/read-trees.ts';
 import type { Git } from './git/run-git.ts';
-import { ancestorsOf, type Node } from './node.ts';
-import { SIDES, sidesOf, type Deployments, type Pair } from './pair-applications.ts';
+import { ancestorsOf, type ApplicationNode } from './node.ts';
+import {
+  SIDES,
+  sidesOf,
+  type ApplicationTrees,
+  type ApplicationNodePair,
+} from './pair-applications.ts';
 import { pathsOf, referredPaths } from './places.ts';
 import { renderRevisions } from './render-revisions.ts';
 import { revisionsOf, type Clone } from './revision.ts';
@@ -23,9 +31,9 @@ export interface GitHistory {
 }
 
 interface Comparison {
-  readonly revisions: Revisions;
-  readonly pairs: readonly Pair[];
-  readonly deployments: Deployments;
+  readonly revisions: ApplicationsByRevision;
+  readonly pairs: readonly ApplicationNodePair[];
+  readonly deployments: ApplicationTrees;
   readonly changedFiles: readonly string[];
 }
 
@@ -47,7 +55,10 @@ interface Repair {
  */
 const ATTEMPTS_MAX = 10;
 
-export async function withLastBuilds(first: Comparison, past: GitHistory): Promise<Revisions> {
+export async function withLastBuilds(
+  first: Comparison,
+  past: GitHistory,
+): Promise<ApplicationsByRevision> {
   let { revisions } = first;
   let repairs = repairsIn(first);
   let history = repairs.length > 0 ? await historyOf(past.commit, past.git) : [];
@@ -76,7 +87,7 @@ export async function withLastBuilds(first: Comparison, past: GitHistory): Promi
 
 function repairsIn({ revisions, pairs, deployments }: Comparison): Repair[] {
   const ids = new Set(repairedApplicationIds(revisions));
-  const pathsIn = (pair: Pair) =>
+  const pathsIn = (pair: ApplicationNodePair) =>
     SIDES.flatMap((side) => {
       const [node, revision] = [pair[side], deployments[side]?.revision];
       return node && revision ? [...pathsOf(node, revision), ...referredPaths(node, revision)] : [];
@@ -93,7 +104,7 @@ function repairsIn({ revisions, pairs, deployments }: Comparison): Repair[] {
     }));
 }
 
-const isBelow = (node: Node, pairs: readonly Pair[]) =>
+const isBelow = (node: ApplicationNode, pairs: readonly ApplicationNodePair[]) =>
   ancestorsOf(node).some((one) => pairs.some((pair) => sidesOf(pair).includes(one)));
 
 async function compareWith(
@@ -112,12 +123,12 @@ async function compareWith(
   ]);
   const deployed = storedTree(entries, git, tree);
   const [current = first.deployments.current, previous] = await Promise.all(
-    revisionsOf([tree, deployed], clone, workspace).map(findDeployment),
+    revisionsOf([tree, deployed], clone, workspace).map(findApplicationTree),
   );
   const [deployments, changedFiles] = [{ previous, current }, changedPaths(deployed, tree)];
   const { pairs, changed } = await findAffected(deployments, changedFiles);
   const own = pairs.filter((pair) => repairs.some(({ id }) => id === pair.id));
-  const isOwn = (pair: Pair) => sidesOf(pair).some((node) => isBelow(node, own));
+  const isOwn = (pair: ApplicationNodePair) => sidesOf(pair).some((node) => isBelow(node, own));
   const chosen = [...new Set([...own, ...[...changed].filter(isOwn)])];
   const choice = { pairs, chosen, context: [], changedFiles };
   const revisions = await renderRevisions(choice, deployments);
@@ -126,11 +137,11 @@ async function compareWith(
 
 /** Takes the applications with the `ids`, and those that they declare, from `earlier`. */
 function replaced(
-  revisions: Revisions,
-  earlier: Revisions,
+  revisions: ApplicationsByRevision,
+  earlier: ApplicationsByRevision,
   { ids, commit }: { readonly ids: ReadonlySet<string>; readonly commit: string },
-): Revisions {
-  const listed = ({ previous = [], current }: Revisions) => [...previous, ...current];
+): ApplicationsByRevision {
+  const listed = ({ previous = [], current }: ApplicationsByRevision) => [...previous, ...current];
   const known = new Set(listed(earlier).map(({ id }) => id));
   const all = [...listed(revisions), ...listed(earlier)];
   // An application that is missing in the earlier commit had another name there or was never

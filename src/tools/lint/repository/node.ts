@@ -2,10 +2,10 @@
 // application declare its children.
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
-import { isRelease, type Application, type Output, type Release } from './application.ts';
+import { isRelease, type Application, type RenderOutput, type Release } from './application.ts';
 import type { Revision } from './revision.ts';
 
-export interface Root {
+export interface ApplicationRoot {
   readonly file: string;
   /** Names the installation, if the file describes several. */
   readonly variant?: string | undefined;
@@ -16,42 +16,46 @@ export interface Root {
    */
   readonly isDeclared: boolean;
   /** All applications below this root, by `key`. */
-  readonly nodes: Map<string, Node>;
+  readonly nodes: Map<string, ApplicationNode>;
 }
 
-export interface Node {
+export interface ApplicationNode {
   readonly application: Application;
   /** Unique in its root. */
   readonly key: string;
-  readonly root: Root;
-  readonly parent: Node | undefined;
+  readonly root: ApplicationRoot;
+  readonly parent: ApplicationNode | undefined;
   /** An earlier node in its root whose declaration is the same object, with other content. */
-  readonly twin: Node | undefined;
+  readonly twin: ApplicationNode | undefined;
   /** The cluster that gets its objects, as seen from the root. */
   readonly destination: string;
   /** The application may declare applications that name folders, so it is rendered in each run. */
   readonly isBranch: boolean;
-  readonly render: () => Promise<Output | Release | OrdinalError>;
+  readonly render: () => Promise<RenderOutput | Release | OrdinalError>;
   /** Set once `render` has ended. */
-  result?: Output | Release | OrdinalError;
+  result?: RenderOutput | Release | OrdinalError;
   /** For an application that has failed and is expanded: the objects of its partial render. */
   ownObjects?: readonly KubernetesObject[] | undefined;
   isExpanded?: boolean;
 }
 
-export interface Deployment {
+export interface ApplicationTree {
   readonly revision: Revision;
-  readonly roots: Root[];
+  readonly roots: ApplicationRoot[];
   /** The applications that read a file. */
-  readonly readers: Map<string, Node[]>;
+  readonly readers: Map<string, ApplicationNode[]>;
 }
 
-export const nodesOf = ({ roots }: Deployment) => roots.flatMap(({ nodes }) => [...nodes.values()]);
+export const nodesOf = ({ roots }: ApplicationTree) =>
+  roots.flatMap(({ nodes }) => [...nodes.values()]);
 
-export const ancestorsOf = ({ parent }: Pick<Node, 'parent'>): Node[] =>
+export const ancestorsOf = ({ parent }: Pick<ApplicationNode, 'parent'>): ApplicationNode[] =>
   parent ? [parent, ...ancestorsOf(parent)] : [];
 
-export const hasFailed = ({ result }: Node) => result instanceof OrdinalError;
+export const hasFailed = ({ result }: ApplicationNode) => result instanceof OrdinalError;
 
-export const objectsOf = ({ result, ownObjects = [] }: Node): readonly KubernetesObject[] =>
+export const objectsOf = ({
+  result,
+  ownObjects = [],
+}: ApplicationNode): readonly KubernetesObject[] =>
   !result || result instanceof OrdinalError || isRelease(result) ? ownObjects : result.objects;

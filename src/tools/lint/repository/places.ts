@@ -1,8 +1,8 @@
 // Where an application is written, and which files the report may point to.
 import { posix } from 'node:path';
 import { nameOf } from '../../../core/api/meta/object.ts';
-import type { Place, SourceFile } from '../plan/repository/rendered-application.ts';
-import type { Node } from './node.ts';
+import type { SourceLocation, SourceFile } from '../plan/repository/rendered-application.ts';
+import type { ApplicationNode } from './node.ts';
 import { mappingAt, mappingsAt, textAt } from './fields.ts';
 import { isWithin } from './git/file-tree.ts';
 import type { Revision } from './revision.ts';
@@ -15,7 +15,7 @@ const OWN_FILES_MAX = 60;
 
 const documentsOf = (text: string) => text.split(/^(?=---(?:\s|$))/m);
 
-export function placeOf(node: Node, revision: Revision): Place {
+export function sourceLocationOf(node: ApplicationNode, revision: Revision): SourceLocation {
   const { application, parent, root } = node;
   const written = application.generator ?? application.declaration;
   if (!written) return { file: application.reads?.[0] ?? root.file, line: 1 };
@@ -43,8 +43,8 @@ export function placeOf(node: Node, revision: Revision): Place {
 }
 
 /** An application's own files, the file of its declaration, and its parent's files for it. */
-export function pathsOf(node: Node, revision: Revision): string[] {
-  const { file } = placeOf(node, revision);
+export function pathsOf(node: ApplicationNode, revision: Revision): string[] {
+  const { file } = sourceLocationOf(node, revision);
   const ofParent = node.parent?.application.inputs ?? [];
   const isDedicated = ofParent.length <= OWN_FILES_MAX && node.application.isRelease === true;
   const beside = ofParent.filter(
@@ -56,7 +56,7 @@ export function pathsOf(node: Node, revision: Revision): string[] {
 
 /** The files of the objects from which a declaration takes its values, variables or chart. */
 export function referredPaths(
-  { application: { declaration } }: Node,
+  { application: { declaration } }: ApplicationNode,
   { index }: Revision,
 ): string[] {
   const spec = mappingAt(declaration, 'spec');
@@ -74,7 +74,7 @@ export function referredPaths(
   );
 }
 
-export const filesOf = (node: Node, revision: Revision): SourceFile[] =>
+export const filesOf = (node: ApplicationNode, revision: Revision): SourceFile[] =>
   [...new Set([...pathsOf(node, revision), ...referredPaths(node, revision)])]
     .filter(
       (path) => /\.(ya?ml|json|tpl|gotmpl|env|lock)$/.test(path) && revision.tree.isFile(path),

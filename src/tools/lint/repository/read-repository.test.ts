@@ -9,13 +9,13 @@ import {
   fluxFolder,
   helmRelease,
   pvc,
-  repositoryWorkshop,
+  createRepositoryFixture,
 } from './repositories.fixture.ts';
 
 const FOLDERS = { 'db/pvc.yaml': pvc('db'), 'wiki/pvc.yaml': pvc('wiki') };
 
 test('the working tree is compared with the merge base, and git is left as it was', async (context) => {
-  const { git, commit, edit, lint, cwd } = repositoryWorkshop(context, FOLDERS, []);
+  const { git, commit, edit, lint, cwd } = createRepositoryFixture(context, FOLDERS, []);
   expect(await lint()).toMatchObject({
     examined: ['db', 'wiki'],
     revisions: { previous: undefined },
@@ -49,7 +49,7 @@ test('the working tree is compared with the merge base, and git is left as it wa
 });
 
 test('a chart is downloaded once with the login that Helm has, and --offline makes no request', async (context) => {
-  const workshop = repositoryWorkshop(context, {});
+  const workshop = createRepositoryFixture(context, {});
   const { commit, edit, lint, write, tools } = workshop;
   const { url, requests } = await chartServer(workshop, context, { login: 'a:b' });
   const kustomization = (size: string) => ({
@@ -80,7 +80,7 @@ test('a chart is downloaded once with the login that Helm has, and --offline mak
 
 test('a plain chart has an installation for each of its values files', async (context) => {
   const files = { ...chartAt('db'), 'db/values-prod.yaml': 'size: 9Gi', 'db/values-test.yaml': '' };
-  const { edit, lint } = repositoryWorkshop(context, files, []);
+  const { edit, lint } = createRepositoryFixture(context, files, []);
   edit({ 'db/values-prod.yaml': 'size: 8Gi', 'db/README.md': 'text', 'other.yaml': 'a: b' });
   expect(await lint()).toMatchObject({
     errors: ['upgrade-rejected default/db'],
@@ -95,13 +95,13 @@ test('manifests next to a HelmRelease are linted as one application, in any file
     'db/a.yaml': pvc('a'),
     'db/b.yaml': [helmRelease('db'), pvc('b')],
   };
-  const { edit, lint } = repositoryWorkshop(context, files, []);
+  const { edit, lint } = createRepositoryFixture(context, files, []);
   edit({ 'db/a.yaml': null, 'db/b.yaml': [helmRelease('db'), pvc('a'), pvc('b', '1Gi')] });
   expect(await lint()).toMatchObject({ errors: ['upgrade-rejected default/b'], examined: ['db'] });
 });
 
 test('sourcesOfApplication() returns a release as a chart, or as manifests if it has sibling objects', async (context) => {
-  const { edit, read } = repositoryWorkshop(context, {
+  const { edit, read } = createRepositoryFixture(context, {
     ...chartAt('chart'),
     'cluster/all.yaml': [fluxFolder('db', 'db'), fluxFolder('wiki', 'wiki')],
     'db/all.yaml': helmRelease('db'),

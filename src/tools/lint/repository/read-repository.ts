@@ -1,35 +1,40 @@
 // Finds the applications of the git repository around a folder, and those that a change affects.
 import { realpathSync } from 'node:fs';
 import { relative, resolve, sep } from 'node:path';
-import type { Revisions } from '../plan/repository/rendered-application.ts';
+import type { ApplicationsByRevision } from '../plan/repository/rendered-application.ts';
 import {
   inputError,
   type Capabilities,
-  type ToolsWithFolder,
+  type ProcessContextWithFolder,
 } from '../render/application-source.ts';
 import { servedKindsOf } from '../render/cluster-apis.ts';
 import { startEarlyBuild } from './early-build.ts';
-import { findAffected, type Affected } from './find-affected.ts';
-import { findDeployment } from './find-roots.ts';
+import { findAffected, type AffectedApplications } from './find-affected.ts';
+import { findApplicationTree } from './find-roots.ts';
 import { isWithin } from './git/file-tree.ts';
 import { findBase, repositoryRoot } from './git/find-base.ts';
 import { changedPaths, commitTree, workingTree } from './git/read-trees.ts';
 import { askGit, type Git } from './git/run-git.ts';
 import { withLastBuilds, type GitHistory } from './last-build.ts';
-import { SIDES, sidesOf, type Deployments, type Pair } from './pair-applications.ts';
+import {
+  SIDES,
+  sidesOf,
+  type ApplicationTrees,
+  type ApplicationNodePair,
+} from './pair-applications.ts';
 import { pathsOf } from './places.ts';
 import { renderRevisions } from './render-revisions.ts';
 import { revisionsOf, type Clone } from './revision.ts';
-import type { Permissions, Workspace } from './workspace.ts';
+import type { RenderPermissions, Workspace } from './workspace.ts';
 
-export interface RepositoryOptions extends Permissions, Capabilities {
+export interface RepositoryOptions extends RenderPermissions, Capabilities {
   readonly cwd: string;
   /** Without it, the merge base with the default branch. */
   readonly since?: string | undefined;
 }
 
 export interface Repository {
-  readonly deployments: Deployments;
+  readonly deployments: ApplicationTrees;
   readonly changedFiles: readonly string[];
   /** The base's name in messages. Undefined if there is no commit yet. */
   readonly baseName: string | undefined;
@@ -39,7 +44,7 @@ export interface Repository {
 
 export async function readRepository(
   options: RepositoryOptions,
-  given: ToolsWithFolder,
+  given: ProcessContextWithFolder,
 ): Promise<Repository> {
   const { cwd, since, offline, allowExec, kubeVersion, apiVersions } = options;
   servedKindsOf(options);
@@ -74,7 +79,7 @@ export async function readRepository(
   const changedFiles = old ? changedPaths(old, tree) : [];
   const trees = old && changedFiles.length > 0 ? [tree, old] : [tree];
   const [current, previous] = await Promise.all(
-    revisionsOf(trees, clone, workspace).map(findDeployment),
+    revisionsOf(trees, clone, workspace).map(findApplicationTree),
   );
   await earlyBuild?.ended;
   if (!current || current.roots.length + (previous?.roots.length ?? 0) === 0) {
@@ -98,8 +103,8 @@ async function cloneOf(git: Git): Promise<Clone> {
   };
 }
 
-export interface RenderedRepository extends Pick<Affected, 'unread'> {
-  readonly revisions: Revisions;
+export interface RenderedRepository extends Pick<AffectedApplications, 'unread'> {
+  readonly revisions: ApplicationsByRevision;
   /** The folders that are left out, because nothing deploys them and they cannot be built. */
   readonly unused: readonly string[];
 }
@@ -114,7 +119,7 @@ export async function renderRepository(
   const places = paths.map(
     (path) => relative(root, resolve(realpathSync(cwd), path)).replaceAll(sep, '/') || '.',
   );
-  const isAt = (pair: Pair, place: string) =>
+  const isAt = (pair: ApplicationNodePair, place: string) =>
     SIDES.some((side) => {
       const [node, deployment] = [pair[side], deployments[side]];
       return (
@@ -128,7 +133,8 @@ export async function renderRepository(
       'check the path, or leave it out',
     );
   }
-  const isChosen = (pair: Pair) => places.length === 0 || places.some((place) => isAt(pair, place));
+  const isChosen = (pair: ApplicationNodePair) =>
+    places.length === 0 || places.some((place) => isAt(pair, place));
   const chosen = [...changed].filter(isChosen);
   const context = [...changed].filter((pair) => sidesOf(pair).every(({ result }) => result));
   const { unused, ...revisions } = await renderRevisions(

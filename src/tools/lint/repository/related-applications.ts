@@ -6,9 +6,9 @@ import { applicationOf } from '../plan/application.ts';
 import { sizeOf } from '../plan/effect/growth.ts';
 import { identityOf } from '../plan/object-names.ts';
 import { jsonText, textAt } from './fields.ts';
-import type { Deployment, Node } from './node.ts';
+import type { ApplicationTree, ApplicationNode } from './node.ts';
 
-export type Versions = Record<'previous' | 'current', readonly KubernetesObject[]>;
+export type ObjectsByRevision = Record<'previous' | 'current', readonly KubernetesObject[]>;
 
 /** As in `existingSecret: db`, `secretName: db`, or `secretKeyRef:` with a `name` below it. */
 const SECRET_REFERENCE =
@@ -19,14 +19,14 @@ const SECRET_REFERENCE =
  * Secret's name.
  */
 export async function usersOfSecrets(
-  changed: readonly Versions[],
-  candidates: readonly Node[],
-  { revision: { index } }: Deployment,
-): Promise<Node[]> {
+  changed: readonly ObjectsByRevision[],
+  candidates: readonly ApplicationNode[],
+  { revision: { index } }: ApplicationTree,
+): Promise<ApplicationNode[]> {
   const secrets = new Set(changed.flatMap(changedSecrets));
   if (secrets.size === 0) return [];
   const starts = new Set([...secrets].flatMap(dashPrefixesOf));
-  const isUser = async ({ application }: Node) => {
+  const isUser = async ({ application }: ApplicationNode) => {
     const { declaration, inputs, settings, isRelease } = application;
     const mayBeChart = isRelease === true || application.deployer === 'argocd';
     if (mayBeChart && starts.has(application.name.split('/').at(-1) ?? '')) return true;
@@ -47,7 +47,10 @@ export async function usersOfSecrets(
 export const dashPrefixesOf = (name: string) =>
   name.split('-').map((_, index, parts) => parts.slice(0, index + 1).join('-'));
 
-export function providersOfStorage(changed: readonly Versions[], deployment: Deployment): Node[] {
+export function providersOfStorage(
+  changed: readonly ObjectsByRevision[],
+  deployment: ApplicationTree,
+): ApplicationNode[] {
   const providersOf = (kind: string, names: readonly string[]) =>
     (names.length > 0 ? deployment.revision.index.objectsOfKind(kind) : [])
       .filter(([, one]) => names.includes(nameOf(one)))
@@ -58,7 +61,7 @@ export function providersOfStorage(changed: readonly Versions[], deployment: Dep
   ];
 }
 
-function classesOfResizedClaims({ previous, current }: Versions): string[] {
+function classesOfResizedClaims({ previous, current }: ObjectsByRevision): string[] {
   const isClaim = ({ kind }: KubernetesObject) => kind === 'PersistentVolumeClaim';
   const sizes = new Map(previous.filter(isClaim).map((one) => [identityOf(one), sizeOf(one)]));
   return current
@@ -66,7 +69,7 @@ function classesOfResizedClaims({ previous, current }: Versions): string[] {
     .flatMap((one) => textAt(one, 'spec', 'storageClassName') ?? []);
 }
 
-function changedSecrets({ previous, current }: Versions): string[] {
+function changedSecrets({ previous, current }: ObjectsByRevision): string[] {
   const { manifests } = applicationOf(current);
   const contentOf = (secret: KubernetesObject | undefined) => ({ ...secret, metadata: {} });
   return previous
@@ -76,7 +79,7 @@ function changedSecrets({ previous, current }: Versions): string[] {
 }
 
 /** The names of the PVCs of other applications that only one version mounts. */
-function exchangedClaims(versions: Versions): string[] {
+function exchangedClaims(versions: ObjectsByRevision): string[] {
   const [before, after] = [applicationOf(versions.previous), applicationOf(versions.current)];
   const own = new Set(
     [...versions.previous, ...versions.current]

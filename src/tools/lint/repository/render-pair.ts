@@ -5,14 +5,14 @@ import { withoutLogin } from '../../catalog/plan/hide-secrets.ts';
 import type { RenderedApplication } from '../plan/repository/rendered-application.ts';
 import { BuildError } from '../render/application-source.ts';
 import { renderCharts } from '../render/lint-sources.ts';
-import { isRelease, type Output, type Release } from './application.ts';
+import { isRelease, type RenderOutput, type Release } from './application.ts';
 import { asFailure } from './deployment.ts';
 import { whyNotExamined } from './gaps.ts';
 import { hasFailed } from './node.ts';
-import { SIDES, sidesOf, type Pair } from './pair-applications.ts';
+import { SIDES, sidesOf, type ApplicationNodePair } from './pair-applications.ts';
 import type { Revision } from './revision.ts';
 
-export type Rendered = Pick<
+export type RenderResult = Pick<
   RenderedApplication,
   | 'objects'
   | 'repeated'
@@ -26,7 +26,7 @@ export type Rendered = Pick<
   | 'cannotBeBuilt'
 >;
 
-type Result = Output | Release | OrdinalError | undefined;
+type Result = RenderOutput | Release | OrdinalError | undefined;
 type Renders = Awaited<ReturnType<typeof renderCharts>>['renders'];
 
 /**
@@ -35,7 +35,11 @@ type Renders = Awaited<ReturnType<typeof renderCharts>>['renders'];
  */
 const REASON_LENGTH_MAX = 600;
 
-export async function renderPair(pair: Pair, revision: Revision, { isJudged = true }) {
+export async function renderPair(
+  pair: ApplicationNodePair,
+  revision: Revision,
+  { isJudged = true },
+) {
   const [previous, current] = await Promise.all([pair.previous?.render(), pair.current?.render()]);
   const error = [current, previous].find((one) => one instanceof OrdinalError);
   const parts = isJudged && error ? await partsOf(pair, error, revision) : undefined;
@@ -69,24 +73,28 @@ export async function renderPair(pair: Pair, revision: Revision, { isJudged = tr
  * Prefers the error of the partial render if that fails in only this revision, because a fault in
  * the files matters more than a chart that both revisions lack.
  */
-const orBroken = (whole?: Rendered, part?: Rendered, otherPart?: Rendered) =>
+const orBroken = (whole?: RenderResult, part?: RenderResult, otherPart?: RenderResult) =>
   whole?.failure && part?.failure && otherPart && !otherPart.failure
     ? { ...part, isBroken: true }
     : whole;
 
-type Parts = Record<(typeof SIDES)[number], Rendered | undefined>;
+type Parts = Record<(typeof SIDES)[number], RenderResult | undefined>;
 
 /**
  * Renders both versions without downloads, so that a chart that cannot be downloaded does not hide
  * the manifests beside it.
  */
-async function partsOf(pair: Pair, error: OrdinalError, revision: Revision): Promise<Parts> {
-  const gap = failed(error, revision).failure;
-  const part = async (node: Pair['current']) =>
+async function partsOf(
+  pair: ApplicationNodePair,
+  error: OrdinalError,
+  revision: Revision,
+): Promise<Parts> {
+  const gap = failedRenderResult(error, revision).failure;
+  const part = async (node: ApplicationNodePair['current']) =>
     await node?.application.renderAgain?.({ isPartial: true }).then(
-      ({ objects }): Rendered => ({ objects, gap }),
+      ({ objects }): RenderResult => ({ objects, gap }),
       (cause: unknown) => {
-        const failure = failed(asFailure(cause, revision), revision);
+        const failure = failedRenderResult(asFailure(cause, revision), revision);
         // A failed patch does not prove that the files are broken, because it may target an object
         // of the chart that the partial render omits.
         return failure.failure?.includes('patch') ? { ...failure, cannotBeBuilt: false } : failure;
@@ -96,7 +104,7 @@ async function partsOf(pair: Pair, error: OrdinalError, revision: Revision): Pro
   return { previous, current };
 }
 
-function isEnough(parts: Parts, pair: Pair): boolean {
+function isEnough(parts: Parts, pair: ApplicationNodePair): boolean {
   const isComplete = SIDES.every(
     (side) => !pair[side] || (parts[side] && parts[side].failure === undefined),
   );
@@ -111,14 +119,14 @@ function isEnough(parts: Parts, pair: Pair): boolean {
 const releaseIn = (result: Result) =>
   result && !(result instanceof OrdinalError) && isRelease(result) ? result : undefined;
 
-async function alone(result: Result, revision: Revision): Promise<Rendered | undefined> {
-  if (result instanceof OrdinalError) return failed(result, revision);
+async function alone(result: Result, revision: Revision): Promise<RenderResult | undefined> {
+  if (result instanceof OrdinalError) return failedRenderResult(result, revision);
   if (!result || !isRelease(result)) return result;
   try {
     const { renders } = await renderCharts({ current: result.source }, revision.workspace);
     return await rendered(result, renders);
   } catch (error) {
-    const failure = failed(asFailure(error, revision), revision);
+    const failure = failedRenderResult(asFailure(error, revision), revision);
     // With unknown values, the failure does not prove that the chart is broken. It may only lack a
     // value that exists in the cluster.
     return result.unknown?.length ? { ...failure, cannotBeBuilt: false } : failure;
@@ -135,7 +143,7 @@ async function renderUpgrade(old: Release, next: Release, { workspace }: Revisio
   return { previous: before, current: after };
 }
 
-async function rendered(release: Release, renders: Renders): Promise<Rendered> {
+async function rendered(release: Release, renders: Renders): Promise<RenderResult> {
   const { source, chartName, versioned, valuesSources, unknown, postRender } = release;
   const finish = async (objects: readonly KubernetesObject[] | undefined) =>
     objects && postRender ? await postRender(objects) : objects;
@@ -148,7 +156,7 @@ async function rendered(release: Release, renders: Renders): Promise<Rendered> {
   return { objects, repeated, unknown, chart };
 }
 
-export function failed(error: OrdinalError, { workspace }: Revision): Rendered {
+export function failedRenderResult(error: OrdinalError, { workspace }: Revision): RenderResult {
   const text = withoutLogin(error.message)
     .replaceAll(workspace.folder, '')
     .replaceAll(/\/(render|values)-\w{6}\//g, '')

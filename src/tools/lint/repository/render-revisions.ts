@@ -1,48 +1,63 @@
 // Renders the chosen applications, and gives them the form that the rules take.
 import { posix } from 'node:path';
-import type { RenderedApplication, Revisions } from '../plan/repository/rendered-application.ts';
+import type {
+  RenderedApplication,
+  ApplicationsByRevision,
+} from '../plan/repository/rendered-application.ts';
 import { missingApplicationCause } from './blockers.ts';
 import { inParallel } from './deployment.ts';
 import { mappingsAt, orElse, textAt } from './fields.ts';
 import { submoduleChangeText } from './gaps.ts';
 import { isWithin, pathFrom } from './git/file-tree.ts';
-import { ancestorsOf, nodesOf, type Node } from './node.ts';
-import { SIDES, sidesOf, type Deployments, type Pair } from './pair-applications.ts';
-import { filesOf, placeOf } from './places.ts';
+import { ancestorsOf, nodesOf, type ApplicationNode } from './node.ts';
+import {
+  SIDES,
+  sidesOf,
+  type ApplicationTrees,
+  type ApplicationNodePair,
+} from './pair-applications.ts';
+import { filesOf, sourceLocationOf } from './places.ts';
 import { providersOfStorage, usersOfSecrets } from './related-applications.ts';
-import { failed, renderPair, type Rendered } from './render-pair.ts';
+import { failedRenderResult, renderPair, type RenderResult } from './render-pair.ts';
 import { readMapping } from './render/assemble-chart.ts';
 import { helmChartsIn } from './render/kustomization-file.ts';
 import type { Revision } from './revision.ts';
-import { unknownIn } from './unknown-values.ts';
+import { unknownValuesIn } from './unknown-values.ts';
 
-export interface Choice {
-  readonly pairs: readonly Pair[];
+export interface ApplicationSelection {
+  readonly pairs: readonly ApplicationNodePair[];
   /** These are judged. Their parents are added. */
-  readonly chosen: readonly Pair[];
+  readonly chosen: readonly ApplicationNodePair[];
   /** These may have taken objects from the chosen ones. */
-  readonly context: readonly Pair[];
+  readonly context: readonly ApplicationNodePair[];
   readonly changedFiles: readonly string[];
 }
 
-type Results = Map<Pair, Partial<Record<keyof Deployments, Rendered | undefined>>>;
+type Results = Map<
+  ApplicationNodePair,
+  Partial<Record<keyof ApplicationTrees, RenderResult | undefined>>
+>;
 
-export const displayName = (pair: Pair) => {
+export const displayName = (pair: ApplicationNodePair) => {
   const name = sidesOf(pair).at(-1)?.application.name ?? '';
   const isPlain = sidesOf(pair).every(({ application }) => application.deployer === 'helm');
   return pair.cluster === '' || isPlain ? name : `${name} (${pair.cluster})`;
 };
 
-type PairOf = ReadonlyMap<Node, Pair>;
+type PairOf = ReadonlyMap<ApplicationNode, ApplicationNodePair>;
 
 /** Renders the chosen applications, and those that the rules need beside them. */
-async function renderNeeded(choice: Choice, deployments: Deployments, pairOf: PairOf) {
+async function renderNeeded(
+  choice: ApplicationSelection,
+  deployments: ApplicationTrees,
+  pairOf: PairOf,
+) {
   const { revision } = deployments.current;
   const chosen = new Set(choice.chosen);
   const results: Results = new Map();
-  const render = async (pairs: readonly (Pair | undefined)[]) => {
+  const render = async (pairs: readonly (ApplicationNodePair | undefined)[]) => {
     const open = [...new Set(pairs)].flatMap((pair) => (pair && !results.has(pair) ? pair : []));
-    const each = async (pair: Pair) =>
+    const each = async (pair: ApplicationNodePair) =>
       [pair, await renderPair(pair, revision, { isJudged: chosen.has(pair) })] as const;
     for (const [pair, result] of await inParallel(open, each)) results.set(pair, result);
   };
@@ -70,9 +85,9 @@ async function renderNeeded(choice: Choice, deployments: Deployments, pairOf: Pa
 }
 
 export async function renderRevisions(
-  choice: Choice,
-  deployments: Deployments,
-): Promise<Revisions & { readonly unused: readonly string[] }> {
+  choice: ApplicationSelection,
+  deployments: ApplicationTrees,
+): Promise<ApplicationsByRevision & { readonly unused: readonly string[] }> {
   const { revision } = deployments.current;
   const pairOf = new Map(choice.pairs.flatMap((pair) => sidesOf(pair).map((node) => [node, pair])));
   const { chosen, results } = await renderNeeded(choice, deployments, pairOf);
@@ -88,13 +103,13 @@ export async function renderRevisions(
     if ((isGuess && hasNoRender) || isLeftOver) results.delete(pair);
   }
   addUnread(results, { deployments, pairOf, ...choice });
-  const list = (side: keyof Deployments) =>
+  const list = (side: keyof ApplicationTrees) =>
     [...results].flatMap(([pair, result]): RenderedApplication[] => {
       const written = pair[side] ? side : otherSide(side);
       const [node, rendered, own] = [pair[written], result[side], deployments[written]?.revision];
       if (!node || !rendered || !own) return [];
       const { deployer, declaration, generator } = node.application;
-      const marked = unknownIn(
+      const marked = unknownValuesIn(
         [...rendered.objects, ...(declaration ? [declaration] : [])],
         own.workspace,
       );
@@ -112,7 +127,7 @@ export async function renderRevisions(
           parent: node.parent && pairOf.get(node.parent)?.id,
           twin: node.twin && pairOf.get(node.twin)?.id,
           leftBehind: side === 'current' ? leftBehind(pair, revision) : undefined,
-          place: placeOf(node, own),
+          place: sourceLocationOf(node, own),
           unknown: [...(rendered.unknown ?? []), ...marked],
           targets: () => targetsOf(node, own),
           files: () => filesOf(node, own),
@@ -127,12 +142,15 @@ export async function renderRevisions(
   };
 }
 
-const otherSide = (side: keyof Deployments) => (side === 'current' ? 'previous' : 'current');
+const otherSide = (side: keyof ApplicationTrees) => (side === 'current' ? 'previous' : 'current');
 
 /** Records what the renders do not show, because a submodule or a declaration is not read. */
 function addUnread(
   results: Results,
-  surroundings: Choice & { readonly deployments: Deployments; readonly pairOf: PairOf },
+  surroundings: ApplicationSelection & {
+    readonly deployments: ApplicationTrees;
+    readonly pairOf: PairOf;
+  },
 ): void {
   const { deployments, changedFiles, pairOf } = surroundings;
   for (const [pair, result] of results) {
@@ -150,7 +168,7 @@ function addUnread(
         deployment &&
         missingApplicationCause(other, deployment, changedFiles);
       if (!blocker) continue;
-      result[side] = failed(blocker.error, deployment.revision);
+      result[side] = failedRenderResult(blocker.error, deployment.revision);
       // The entry for the unreadable file is dropped, because its applications are reported
       // instead.
       const ofFile = blocker.node?.application.key.startsWith('file ') && pairOf.get(blocker.node);
@@ -160,7 +178,10 @@ function addUnread(
 }
 
 /** A manifest that is still in a folder from which a root has moved away. */
-function leftBehind({ previous, current }: Pair, { tree, index }: Revision): string | undefined {
+function leftBehind(
+  { previous, current }: ApplicationNodePair,
+  { tree, index }: Revision,
+): string | undefined {
   if (!previous || previous.parent) return undefined;
   const { folders = [], inputs } = previous.application;
   const to = [...(current?.application.folders ?? []), ...(current?.application.inputs ?? [])];
@@ -172,16 +193,16 @@ function leftBehind({ previous, current }: Pair, { tree, index }: Revision): str
 }
 
 interface ChangedDeployments {
-  readonly deployments: Deployments;
+  readonly deployments: ApplicationTrees;
   readonly changedFiles: readonly string[];
 }
 
-const isDeclared = ({ application }: Node) => application.declaration !== undefined;
+const isDeclared = ({ application }: ApplicationNode) => application.declaration !== undefined;
 
 /** Recognizes a leftover kustomization: nothing declares it, and nobody can build it. */
 function isUnused(
-  pair: Pair,
-  renders: Partial<Record<keyof Deployments, Rendered | undefined>>,
+  pair: ApplicationNodePair,
+  renders: Partial<Record<keyof ApplicationTrees, RenderResult | undefined>>,
   { deployments, changedFiles }: ChangedDeployments,
 ): boolean {
   const nodes = sidesOf(pair);
@@ -197,7 +218,7 @@ function isUnused(
    * Whether each changed file that this folder reads is also read by another application, so that
    * the change reaches the folder only through shared files.
    */
-  const isFor = (isOther: (node: Node) => boolean) =>
+  const isFor = (isOther: (node: ApplicationNode) => boolean) =>
     readersOfChanges.length > 0 && readersOfChanges.every((readers) => readers.some(isOther));
   const wasBroken = deployments.previous === undefined || renders.previous?.cannotBeBuilt === true;
   if (!wasBroken) return isFor(isDeclared);
@@ -206,7 +227,7 @@ function isUnused(
 }
 
 /** What an application installs and where, as far as that is known without rendering it. */
-function targetsOf({ application, destination }: Node, revision: Revision): string[] {
+function targetsOf({ application, destination }: ApplicationNode, revision: Revision): string[] {
   const charts = application.inputs.flatMap((file) =>
     orElse(() => [...helmChartsIn(file, revision), ...dependenciesIn(file, revision)], []),
   );

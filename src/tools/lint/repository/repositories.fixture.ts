@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { vi, type TestContext } from 'vitest';
 import { lintApplications } from '../lint-applications.ts';
 import { skipWithout } from '../../../cluster/node/runtime/needs-tools.fixture.ts';
-import { chartWorkshop } from '../render/charts.fixture.ts';
+import { createChartFixture } from '../render/charts.fixture.ts';
 import { readRepository, renderRepository, type RepositoryOptions } from './read-repository.ts';
 
 /** A list is several documents, and null deletes the file. */
@@ -24,9 +24,13 @@ const fileContent = (content: string | object) =>
         .map((one) => JSON.stringify(one))
         .join('\n---\n');
 
-export function repositoryWorkshop(context: TestContext, files: Contents, needs = ['kustomize']) {
+export function createRepositoryFixture(
+  context: TestContext,
+  files: Contents,
+  needs = ['kustomize'],
+) {
   skipWithout(context, ['git', ...needs]);
-  const workshop = chartWorkshop(context);
+  const workshop = createChartFixture(context);
   const cwd = join(workshop.root, 'repository');
   vi.stubEnv('XDG_CACHE_HOME', join(workshop.root, 'cache'));
   context.onTestFinished(() => void vi.unstubAllEnvs());
@@ -119,7 +123,7 @@ export const helmRelease = (name: string, spec: object = {}) => ({
 
 /** Serves the chart `db` in the version 1.0.0, and `files`. With `login`, only to that user. */
 export async function chartServer(
-  { root, write, helm }: ReturnType<typeof chartWorkshop>,
+  { root, write, helm }: ReturnType<typeof createChartFixture>,
   context: TestContext,
   { files = {}, login }: { files?: Record<string, string>; login?: string } = {},
 ) {

@@ -1,11 +1,16 @@
 // Finds the objects that a declaration refers to, such as a HelmRepository or a ConfigMap with
 // variables. It renders only the applications whose files seem to have them.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
-import type { Reference, Scope } from './application.ts';
-import { objectsOf, type Deployment, type Node, type Root } from './node.ts';
+import type { Reference, RenderScope } from './application.ts';
+import {
+  objectsOf,
+  type ApplicationTree,
+  type ApplicationNode,
+  type ApplicationRoot,
+} from './node.ts';
 import { isKustomizationFile } from './render/kustomization-file.ts';
 import type { Revision } from './revision.ts';
-import { decrypted } from './unknown-values.ts';
+import { withPlaceholdersForEncrypted } from './unknown-values.ts';
 
 type Objects = readonly KubernetesObject[];
 
@@ -28,9 +33,12 @@ function nearness(path: string, other: string): number {
 }
 
 export function scopeOf(
-  { root, parent }: { readonly root: Root; readonly parent: Node | undefined },
-  { revision, readers }: Deployment,
-): Scope {
+  {
+    root,
+    parent,
+  }: { readonly root: ApplicationRoot; readonly parent: ApplicationNode | undefined },
+  { revision, readers }: ApplicationTree,
+): RenderScope {
   const here = parent?.application.inputs[0] ?? root.file;
   const inAncestors = (reference: Reference, node = parent): KubernetesObject | undefined =>
     node &&
@@ -42,12 +50,12 @@ export function scopeOf(
       .filter(([, one]) => nameOf(one) === name && ['', namespace].includes(namespaceOf(one)))
       .sort(([left], [right]) => rank(right) - rank(left));
     const placed = object && { ...object, metadata: { ...object.metadata, namespace } };
-    return placed && decrypted(placed, revision.workspace);
+    return placed && withPlaceholdersForEncrypted(placed, revision.workspace);
   };
-  const find: Scope['find'] = async (reference, { isBuilt = false } = {}) => {
+  const find: RenderScope['find'] = async (reference, { isBuilt = false } = {}) => {
     const inherited = inAncestors(reference);
     if (inherited) return inherited;
-    const affinity = (node: Node) =>
+    const affinity = (node: ApplicationNode) =>
       node.root === root ? 1000 : nearness(node.root.file, root.file);
     const providers = [
       ...new Set(filesFor(reference, revision).flatMap((file) => readers.get(file) ?? [])),

@@ -6,7 +6,7 @@ import {
   helmRelease,
   OWN_URL,
   pvc,
-  repositoryWorkshop,
+  createRepositoryFixture,
 } from './repositories.fixture.ts';
 
 const inShop = (name: string, spec = {}) =>
@@ -53,7 +53,7 @@ const FILES = {
 };
 
 test('a database is linted together with the Secret and the PVC that other applications declare', async (context) => {
-  const { edit, lint } = repositoryWorkshop(context, FILES);
+  const { edit, lint } = createRepositoryFixture(context, FILES);
   edit(password('new'));
   expect(await lint()).toMatchObject({
     errors: ['secret-regenerated shop/auth'],
@@ -73,7 +73,7 @@ test("a changed Secret is reported for a release whose chart derives the Secret'
     'chart/templates/db.yaml': database().replace('name: auth', 'name: {{ .Release.Name }}-auth'),
     ...password('old', 'db-auth'),
   };
-  const { commit, edit, lint } = repositoryWorkshop(context, files, ['helm', 'kustomize']);
+  const { commit, edit, lint } = createRepositoryFixture(context, files, ['helm', 'kustomize']);
   edit(password('new', 'db-auth'));
   expect((await lint()).errors).toEqual(['secret-regenerated shop/db-auth']);
   edit({ 'chart/templates/broken.yaml': '{{ fail "broken" }}', ...password('old', 'db-auth') });
@@ -83,7 +83,7 @@ test("a changed Secret is reported for a release whose chart derives the Secret'
 });
 
 test('a copied declaration that keeps its name prunes the data of the original', async (context) => {
-  const { edit, lint } = repositoryWorkshop(context, FILES);
+  const { edit, lint } = createRepositoryFixture(context, FILES);
   const copy = (name: string, spec = {}) => ({
     'cluster/team.yaml': fluxFolder('team', './team'),
     'team/copy.yaml': inShop(name, { path: './copy', ...spec }),
@@ -105,7 +105,7 @@ test('a copied declaration that keeps its name prunes the data of the original',
 
 test('a copied declaration does not pass if the original cannot be rendered', async (context) => {
   const broken = { 'storage/kustomization.yaml': 'resources: [missing.yaml]' };
-  const { edit, lint } = repositoryWorkshop(context, { ...FILES, ...broken });
+  const { edit, lint } = createRepositoryFixture(context, { ...FILES, ...broken });
   edit({
     'cluster/team.yaml': fluxFolder('team', './team'),
     'team/copy.yaml': inShop('storage', { path: './copy' }),
@@ -116,7 +116,7 @@ test('a copied declaration does not pass if the original cannot be rendered', as
 
 test('an application that is hidden by .sourceignore, or whose source is missing, is not examined', async (context) => {
   const listed = { 'db/kustomization.yaml': 'resources: [db.yaml]' };
-  const { edit, lint } = repositoryWorkshop(context, { ...FILES, ...listed });
+  const { edit, lint } = createRepositoryFixture(context, { ...FILES, ...listed });
   edit({ '.sourceignore': '/db/' });
   expect((await lint()).reasons).toEqual([expect.stringContaining('.sourceignore')]);
   const sourceRef = { kind: 'GitRepository', name: 'typo' };
@@ -128,7 +128,7 @@ test('a Kustomization that is commented out in another folder is not deployed', 
   const listing = (line: string) => ({
     'cluster/kustomization.yaml': `resources:\n- root.yaml\n- others.yaml\n${line}`,
   });
-  const { commit, edit, lint } = repositoryWorkshop(context, {
+  const { commit, edit, lint } = createRepositoryFixture(context, {
     ...FILES,
     'base/wiki.yaml': inShop('wiki'),
     'wiki/data.yaml': pvc('wiki'),
@@ -146,7 +146,7 @@ test('removing a variable that is still used gives the warning value-ignored', a
     'cluster/db.yaml': inShop('db', { postBuild: { substitute } }),
   });
   const files = { ...FILES, ...setting({ TAG: '17', SPARE: 'a' }) };
-  const { edit, lint } = repositoryWorkshop(context, {
+  const { edit, lint } = createRepositoryFixture(context, {
     ...files,
     'db/db.yaml': database('postgres:${TAG}-bookworm'),
   });
@@ -157,7 +157,7 @@ test('removing a variable that is still used gives the warning value-ignored', a
 });
 
 test('moving the folder of a root that declares itself is reported', async (context) => {
-  const { edit, git, lint } = repositoryWorkshop(context, FILES);
+  const { edit, git, lint } = createRepositoryFixture(context, FILES);
   git('mv', 'cluster', 'home');
   edit({ 'home/root.yaml': fluxFolder('flux-system', './home') });
   expect(await lint()).toMatchObject({
@@ -169,7 +169,7 @@ test('moving the folder of a root that declares itself is reported', async (cont
 });
 
 test('a root that no longer declares itself is pruned with its applications', async (context) => {
-  const { edit, lint } = repositoryWorkshop(context, FILES);
+  const { edit, lint } = createRepositoryFixture(context, FILES);
   edit({
     'cluster/root.yaml': fluxFolder('flux-system', './home'),
     'cluster/db.yaml': null,
@@ -181,7 +181,7 @@ test('a root that no longer declares itself is pruned with its applications', as
 
 test('declaring a release that another Kustomization already has gives a warning', async (context) => {
   const files = { ...FILES, ...chartAt('chart'), 'db/db.yaml': helmRelease('wiki') };
-  const { edit, lint } = repositoryWorkshop(context, files, ['helm', 'kustomize']);
+  const { edit, lint } = createRepositoryFixture(context, files, ['helm', 'kustomize']);
   edit({ 'secrets/copy.yaml': helmRelease('wiki', { values: { other: true } }) });
   expect((await lint()).warnings).toContain('upgrade-rejected shop/wiki');
 });
@@ -189,7 +189,7 @@ test('declaring a release that another Kustomization already has gives a warning
 test('a duplicate or a leftover Application in a folder is reported', async (context) => {
   const from = (name: string, path: string) =>
     argo(name, { source: { repoURL: OWN_URL, path }, destination: { namespace: 'argocd' } });
-  const { edit, lint } = repositoryWorkshop(context, {
+  const { edit, lint } = createRepositoryFixture(context, {
     'argo/root.yaml': from('root', 'argo'),
     'argo/db.yaml': from('db', 'db'),
     'db/settings.yaml': object('ConfigMap', 'db'),
@@ -204,7 +204,7 @@ test('a duplicate or a leftover Application in a folder is reported', async (con
 });
 
 test('renaming a Kustomization also affects the objects two levels below it', async (context) => {
-  const { edit, lint } = repositoryWorkshop(context, {
+  const { edit, lint } = createRepositoryFixture(context, {
     'cluster/root.yaml': fluxFolder('flux-system', './cluster'),
     'cluster/apps.yaml': fluxFolder('apps', './apps'),
     'apps/team.yaml': fluxFolder('team', './team'),
@@ -220,7 +220,7 @@ test('a PVC expansion is checked against a StorageClass that an unchanged applic
     'files/pvc.yaml': pvc('files', size, { storageClassName: 'slow' }),
   });
   const slow = { apiVersion: 'storage.k8s.io/v1', provisioner: 'example.com/disk' };
-  const { edit, lint } = repositoryWorkshop(context, {
+  const { edit, lint } = createRepositoryFixture(context, {
     'cluster/all.yaml': [inShop('files'), fluxFolder('storage', './storage')],
     'storage/slow.yaml': object('StorageClass', 'slow', slow),
     ...claim('5Gi'),

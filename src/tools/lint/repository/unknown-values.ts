@@ -35,7 +35,7 @@ export function valuesSourceOf(name: string, values: Json): ValuesSource {
   return { name, known, placeholders: text.match(PLACEHOLDER) ?? [] };
 }
 
-export function unknownIn(objects: readonly KubernetesObject[], workspace: Workspace) {
+export function unknownValuesIn(objects: readonly KubernetesObject[], workspace: Workspace) {
   if (namesOf(workspace).size === 0) return [];
   const secrets = objects.filter(({ kind }) => kind === 'Secret').map((one) => [...dataOf(one)]);
   return [...new Set(jsonText([objects, secrets]).match(PLACEHOLDER))].flatMap(
@@ -69,7 +69,10 @@ export function withoutCiphertext(value: JsonObject, where: string, workspace: W
   return mapTexts(content, replace) as JsonObject;
 }
 
-export function decrypted(object: KubernetesObject, workspace: Workspace): KubernetesObject {
+export function withPlaceholdersForEncrypted(
+  object: KubernetesObject,
+  workspace: Workspace,
+): KubernetesObject {
   if (!isEncrypted(object)) return object;
   const where = `${object.kind.toLowerCase()}/${nameOf(object)}`;
   const plain = withoutCiphertext(object as unknown as JsonObject, where, workspace);

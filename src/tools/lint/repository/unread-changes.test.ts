@@ -7,7 +7,7 @@ import {
   fluxFolder,
   OWN_URL,
   pvc,
-  repositoryWorkshop,
+  createRepositoryFixture,
   type Contents,
 } from './repositories.fixture.ts';
 
@@ -26,7 +26,7 @@ test.for(SUBMODULES)(
   async (row, context) => {
     const [, declaration, isRead] = row;
     const files = { 'cluster/db.yaml': declaration, 'apps/pvc.yaml': pvc('db') };
-    const { git, cwd, lint } = repositoryWorkshop(context, files);
+    const { git, cwd, lint } = createRepositoryFixture(context, files);
     const pointAt = (digit: string) =>
       git('update-index', '--add', '--cacheinfo', `160000,${digit.repeat(40)},apps/team`);
     mkdirSync(join(cwd, 'apps/team'));
@@ -58,7 +58,7 @@ test.for([
   'a declaration in which %s is mistyped as %s is reported once as not examined',
   async (row, context) => {
     const files = { 'argo/db.yaml': DECLARATION, 'db/pvc.yaml': pvc('db') };
-    const { edit, lint } = repositoryWorkshop(context, files, []);
+    const { edit, lint } = createRepositoryFixture(context, files, []);
     edit({ 'argo/db.yaml': DECLARATION.replace(row[0], row[1]) });
     expect(await lint()).toMatchObject({ reasons: [expect.stringContaining('argo/db.yaml')] });
   },
@@ -66,14 +66,14 @@ test.for([
 
 test('an application whose declaration is commented out counts as removed', async (context) => {
   const files = { 'argo/db.yaml': DECLARATION, 'db/pvc.yaml': pvc('db') };
-  const { edit, lint } = repositoryWorkshop(context, files, []);
+  const { edit, lint } = createRepositoryFixture(context, files, []);
   edit({ 'argo/db.yaml': DECLARATION.replaceAll(/^/gm, '# ') });
   expect(await lint()).toMatchObject({ reasons: [], examined: ['argocd/db'] });
 });
 
 test('lint stops expanding a chart that declares copies of itself', async (context) => {
   const copy = argo('{{ $.Release.Name }}{{ . }}', { source: { repoURL: OWN_URL, path: 'chart' } });
-  const { lint } = repositoryWorkshop(context, {
+  const { lint } = createRepositoryFixture(context, {
     'root.yaml': folder('chart'),
     'chart/Chart.yaml': { apiVersion: 'v2', name: 'apps', version: '1.0.0' },
     'chart/templates/apps.yaml': `{{ range until 11 }}\n---\napiVersion: ${copy.apiVersion}\nkind: Application\nmetadata: ${JSON.stringify(copy.metadata)}\nspec: ${JSON.stringify(copy.spec)}\n{{ end }}`,
@@ -83,7 +83,7 @@ test('lint stops expanding a chart that declares copies of itself', async (conte
 
 test('a changed file mode affects no application', async (context) => {
   const files = { 'db/pvc.yaml': pvc('db'), 'run.sh': 'true' };
-  const { cwd, commit, lint } = repositoryWorkshop(context, files, []);
+  const { cwd, commit, lint } = createRepositoryFixture(context, files, []);
   chmodSync(join(cwd, 'run.sh'), 0o755);
   commit();
   expect(await lint({ since: 'HEAD~1' })).toMatchObject({ examined: [], reasons: [] });
@@ -113,7 +113,7 @@ test.for<[string, Contents, Contents, number]>([
 ])(
   'a kustomization that cannot be built is reported only if the change may affect it: %s',
   async ([, files, change, count], context) => {
-    const { edit, lint } = repositoryWorkshop(context, { ...OVERLAYS, ...files });
+    const { edit, lint } = createRepositoryFixture(context, { ...OVERLAYS, ...files });
     edit(change);
     expect((await lint()).reasons).toHaveLength(count);
   },
@@ -122,7 +122,7 @@ test.for<[string, Contents, Contents, number]>([
 test('a folder that is referenced only by a patched path is not treated as a separate application', async (context) => {
   const postBuild = { substitute: { SIZE: '5Gi' } };
   const patch = JSON.stringify([{ op: 'replace', path: '/spec/path', value: './apps' }]);
-  const { edit, lint } = repositoryWorkshop(context, {
+  const { edit, lint } = createRepositoryFixture(context, {
     'clusters/prod/flux.yaml': fluxFolder('apps', './PROVIDER', { postBuild }),
     'clusters/prod/kustomization.yaml': {
       resources: ['flux.yaml'],

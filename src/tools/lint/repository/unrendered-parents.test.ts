@@ -9,7 +9,7 @@ import {
   helmRelease,
   OWN_URL,
   pvc,
-  repositoryWorkshop,
+  createRepositoryFixture,
 } from './repositories.fixture.ts';
 
 const DB = {
@@ -32,7 +32,7 @@ const parentWith = (resource: string, patch: object) => ({
 
 test('a parent with an uncached remote resource is reported as not examined, and still patches its child', async (context) => {
   const files = parentWith('https://example.invalid/crds.yaml', patching('prune', true));
-  const { edit, lint } = repositoryWorkshop(context, files);
+  const { edit, lint } = createRepositoryFixture(context, files);
   edit({ 'other/pvc.yaml': pvc('other', '6Gi') });
   expect((await lint({ offline: true })).reasons).toEqual([]);
   edit({ 'db/pvcs.yaml': pvc('data') });
@@ -55,13 +55,13 @@ test('a broken parent is reported as not examined if its patch refers to a chang
     substituteFrom: [{ kind: 'ConfigMap', name: 'settings' }],
   });
   const files = { ...parentWith('missing.yaml', patch), ...settings('5Gi') };
-  const { edit, lint } = repositoryWorkshop(context, files);
+  const { edit, lint } = createRepositoryFixture(context, files);
   edit(settings('1Gi'));
   expect((await lint()).reasons).toEqual(['apps/missing.yaml does not exist']);
 });
 
 test('a broken parent is reported as not examined if a manifest changes that no application reads', async (context) => {
-  const { edit, lint } = repositoryWorkshop(context, {
+  const { edit, lint } = createRepositoryFixture(context, {
     ...parentWith('missing.yaml', patching('components', ['part'])),
     'db/part/kustomization.yaml': { kind: 'Component', resources: ['pvc.yaml'] },
     'db/part/pvc.yaml': pvc('part'),
@@ -96,7 +96,7 @@ test.for([
 ] as const)(
   'an unrenderable %s that may declare a changed folder is reported as not examined',
   async ([, files, cause], context) => {
-    const { commit, edit, lint } = repositoryWorkshop(context, { ...DB, ...files });
+    const { commit, edit, lint } = createRepositoryFixture(context, { ...DB, ...files });
     const resized = (size: string) => ({ 'db/pvcs.yaml': [pvc('data', size), pvc('logs')] });
     edit(resized('6Gi'));
     expect((await lint()).reasons).toEqual([expect.stringContaining(cause)]);
@@ -116,7 +116,7 @@ const setOf = (source: object) => ({
 test('a plugin generator is reported as not examined if its template, or a folder that it names, changes', async (context) => {
   const source = { repoURL: OWN_URL, path: 'db' };
   const files = { ...DB, ...setOf(source), 'db.yaml': argo('db', { source }) };
-  const { commit, edit, lint } = repositoryWorkshop(context, files);
+  const { commit, edit, lint } = createRepositoryFixture(context, files);
   edit({ 'db/pvcs.yaml': [pvc('data', '6Gi'), pvc('logs')] });
   expect((await lint()).reasons).toEqual([expect.stringContaining('plugin')]);
   commit();
@@ -125,14 +125,14 @@ test('a plugin generator is reported as not examined if its template, or a folde
 });
 
 test('a change of the options file does not cause a generator to be reported as not examined', async (context) => {
-  const { edit, lint } = repositoryWorkshop(context, GENERATOR);
+  const { edit, lint } = createRepositoryFixture(context, GENERATOR);
   edit({ 'ordinal-check.yaml': 'offline: true' });
   expect(await lint()).toMatchObject({ reasons: [], unread: [] });
 });
 
 test('the text report has one entry for all children of a broken parent', async (context) => {
   const children = ['a', 'b', 'c', 'd'].map((name) => fluxFolder(name, './db'));
-  const { edit, lint } = repositoryWorkshop(context, {
+  const { edit, lint } = createRepositoryFixture(context, {
     ...DB,
     'root.yaml': fluxFolder('apps', './apps'),
     'apps/kustomization.yaml': { resources: ['all.yaml'] },
@@ -153,7 +153,7 @@ test.for([
   'a release still gets its values from a parent that cannot be fully built without %s',
   async ([, fields], context) => {
     const values = (size: string) => ({ 'db/values.yaml': `size: ${size}` });
-    const { edit, lint } = repositoryWorkshop(context, {
+    const { edit, lint } = createRepositoryFixture(context, {
       ...chartAt('chart'),
       ...values('5Gi'),
       'root.yaml': fluxFolder('apps', './db', { targetNamespace: 'shop' }),
@@ -176,7 +176,7 @@ test('an ApplicationSet is reported as not examined if the repository declares n
     'root.yaml': { ...GENERATOR['root.yaml'], spec: { generators: [{ clusters }], template } },
   });
   const resized = (size: string) => ({ 'db/pvcs.yaml': [pvc('data', size), pvc('logs')] });
-  const { commit, edit, lint } = repositoryWorkshop(context, { ...DB, ...set({}) });
+  const { commit, edit, lint } = createRepositoryFixture(context, { ...DB, ...set({}) });
   const named = [expect.stringContaining('only Argo CD knows all clusters')];
   edit(set({ selector: { matchLabels: { env: 'staging' } } }));
   expect((await lint()).reasons).toEqual(named);

@@ -11,7 +11,7 @@ import { applicationOf } from '../plan/application.ts';
 import { identityOf, labelOf } from '../plan/object-names.ts';
 import { withoutUnreadableFields } from '../plan/repository/unknown-values.ts';
 import type { ManifestSource } from '../render/application-source.ts';
-import type { Sources } from '../render/resolve-sources.ts';
+import type { ApplicationSources } from '../render/resolve-sources.ts';
 
 const VARIABLE = /^\$\{\w+(?::?[-=]([\w.-]*))?\}$/;
 
@@ -19,7 +19,10 @@ const VARIABLE = /^\$\{\w+(?::?[-=]([\w.-]*))?\}$/;
  * Resolves the variables that make an object invalid. Each gets its default or the value from the
  * other version, or else its field is dropped.
  */
-export function withoutVariables(sources: Sources, onChange: (object: string) => void): Sources {
+export function withoutVariables(
+  sources: ApplicationSources,
+  onChange: (object: string) => void,
+): ApplicationSources {
   const { current, previous } = sources;
   if (current.kind !== 'manifests' || previous?.kind === 'chart') return sources;
   const settled = (source: ManifestSource, other: ManifestSource | undefined) => {

@@ -7,12 +7,12 @@ import {
   chartAt,
   OWN_URL,
   pvc,
-  repositoryWorkshop,
+  createRepositoryFixture,
   type Contents,
 } from './repositories.fixture.ts';
 
 test('lint follows no reference or symbolic link out of the repository', async (context) => {
-  const { edit, lint, write, root, cwd } = repositoryWorkshop(context, {});
+  const { edit, lint, write, root, cwd } = createRepositoryFixture(context, {});
   const file = write('outside/pvc.yaml', JSON.stringify(pvc('outside')));
   write('outside/kustomization.yaml', 'resources: [pvc.yaml]');
   write('outside/Chart.yaml', '{apiVersion: v2, name: outside, version: 1.0.0}');
@@ -56,7 +56,7 @@ test('lint follows no reference or symbolic link out of the repository', async (
 });
 
 test('a plugin of kustomize runs only with --allow-exec', async (context) => {
-  const { edit, lint, root } = repositoryWorkshop(context, {});
+  const { edit, lint, root } = createRepositoryFixture(context, {});
   const annotations = { 'config.kubernetes.io/function': 'exec: {path: ./run.sh}' };
   edit({
     'db/kustomization.yaml': { generators: ['plugin.yaml'] },
@@ -74,7 +74,9 @@ test('a plugin of kustomize runs only with --allow-exec', async (context) => {
 });
 
 test('a helmfile runs no hook and no command, and reads nothing outside', async (context) => {
-  const { edit, lint, root, write } = repositoryWorkshop(context, chartAt('chart'), ['helmfile']);
+  const { edit, lint, root, write } = createRepositoryFixture(context, chartAt('chart'), [
+    'helmfile',
+  ]);
   const [ran, outside] = [join(root, 'ran'), write('outside.yaml', 'size: 1Gi')];
   const templates = {
     exec: `{{ exec "touch" (list "${ran}") }}`,

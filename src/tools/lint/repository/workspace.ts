@@ -4,38 +4,38 @@ import { dirname, join, sep } from 'node:path';
 import {
   inputError,
   type Capabilities,
-  type ToolsWithFolder,
+  type ProcessContextWithFolder,
 } from '../render/application-source.ts';
 import { cacheDirectory } from '../../../cluster/host/directory/cache-directory.ts';
 import { cached, digestOf } from './fields.ts';
 
-export interface Permissions {
+export interface RenderPermissions {
   /** No request leaves the machine, and only what is cached can be rendered. */
   readonly offline?: boolean | undefined;
   /** The plugins and commands that the repository names may run. */
   readonly allowExec?: boolean | undefined;
 }
 
-export interface Workspace extends ToolsWithFolder, Permissions, Capabilities {
+export interface Workspace extends ProcessContextWithFolder, RenderPermissions, Capabilities {
   /** The root of the user's repository. */
   readonly root: string;
   /** Cached results, because most of the work is the same for both revisions. */
   readonly results: Map<string, unknown>;
 }
 
-export type Files = ReadonlyMap<string, Buffer | string>;
+export type FileContentsByPath = ReadonlyMap<string, Buffer | string>;
 
 export const computeOnce = <T>({ results }: Workspace, key: string, compute: () => T) =>
   cached(results, key, compute) as T;
 
-export const digestOfFiles = (files: Files) =>
+export const digestOfFiles = (files: FileContentsByPath) =>
   digestOf([...files].map(([path, content]) => path + digestOf(content)).join());
 
 /**
  * Writes the files to a new temporary folder. External programs work on such copies, and never see
  * the repository.
  */
-export function writeFolder(files: Files, workspace: Workspace): string {
+export function writeFolder(files: FileContentsByPath, workspace: Workspace): string {
   const folder = mkdtempSync(join(workspace.folder, 'render-'));
   const made = new Map<string, unknown>();
   for (const [path, content] of files) {

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { linesOf, unplaced } from '../manifests.fixture.ts';
+import { linesOf, clusterScopedObject } from '../manifests.fixture.ts';
 
 const found = linesOf('backup-renamed');
 const source = (name: string, mover: object, sourcePVC = 'data') => ({
-  ...unplaced('volsync.backube/v1alpha1 ReplicationSource', name),
+  ...clusterScopedObject('volsync.backube/v1alpha1 ReplicationSource', name),
   metadata: { name, namespace: 'shop' },
   spec: { sourcePVC, ...mover },
 });

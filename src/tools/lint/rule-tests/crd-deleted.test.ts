@@ -1,8 +1,11 @@
 import { expect, test } from 'vitest';
-import { annotated, linesOf, unplaced } from '../manifests.fixture.ts';
+import { annotated, linesOf, clusterScopedObject } from '../manifests.fixture.ts';
 
 const found = linesOf('crd-deleted');
-const crd = unplaced('apiextensions.k8s.io/v1 CustomResourceDefinition', 'stores.example.com');
+const crd = clusterScopedObject(
+  'apiextensions.k8s.io/v1 CustomResourceDefinition',
+  'stores.example.com',
+);
 
 test('a CRD that is removed from the templates is an error, even if it moves to crds/', () => {
   expect(found({ previous: [crd], current: [] })).toMatch(/^error: .*annotate .*policy=keep/);

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
-import { annotated, claim, linesOf, set, unplaced } from '../manifests.fixture.ts';
+import { annotated, claim, linesOf, set, clusterScopedObject } from '../manifests.fixture.ts';
 
 const found = linesOf('upgrade-rejected');
 const sized = (storage: string, spec: object) => ({
@@ -13,7 +13,7 @@ const growing = (spec: object, others: KubernetesObject[] = [], later = others) 
     current: [claim('db', sized('5Gi', spec)), ...later],
   });
 const disk = (allowVolumeExpansion?: boolean) => ({
-  ...unplaced('storage.k8s.io/v1 StorageClass', 'disk'),
+  ...clusterScopedObject('storage.k8s.io/v1 StorageClass', 'disk'),
   provisioner: 'disks.example',
   ...(allowVolumeExpansion !== undefined && { allowVolumeExpansion }),
 });

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { annotated, claim, linesOf, set, unplaced } from '../manifests.fixture.ts';
+import { annotated, claim, linesOf, set, clusterScopedObject } from '../manifests.fixture.ts';
 
-const namespace = unplaced('v1 Namespace', 'shop');
+const namespace = clusterScopedObject('v1 Namespace', 'shop');
 
 test.each(['db', undefined])(
   'deleting a Namespace also deletes PVCs with the keep annotation (release %s)',

@@ -1,5 +1,12 @@
 import { expect, test } from 'vitest';
-import { annotated, claim, linesOf, object, set, unplaced } from '../manifests.fixture.ts';
+import {
+  annotated,
+  claim,
+  linesOf,
+  object,
+  set,
+  clusterScopedObject,
+} from '../manifests.fixture.ts';
 
 const found = linesOf('pvc-deleted-on-uninstall');
 
@@ -21,6 +28,9 @@ test('uninstalling a custom resource is reported if its operator deletes the PVC
 });
 
 test('the data on a retained PersistentVolume outlives the release', () => {
-  const current = [unplaced('v1 PersistentVolume', 'nas'), claim('db', { volumeName: 'nas' })];
+  const current = [
+    clusterScopedObject('v1 PersistentVolume', 'nas'),
+    claim('db', { volumeName: 'nas' }),
+  ];
   expect(linesOf('pvc-deleted-on-uninstall')({ current })).toBe('');
 });

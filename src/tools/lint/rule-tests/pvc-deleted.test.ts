@@ -7,7 +7,7 @@ import {
   linesOf,
   object,
   set,
-  unplaced,
+  clusterScopedObject,
 } from '../manifests.fixture.ts';
 
 const found = linesOf('pvc-deleted');
@@ -23,7 +23,7 @@ test('a PVC that leaves the release is deleted, unless it is kept or already gon
 
 test('a retained PersistentVolume keeps the data of a deleted PVC, also that of a set', () => {
   const reserved = (name: string) => ({
-    ...unplaced('v1 PersistentVolume', `nas-${name}`),
+    ...clusterScopedObject('v1 PersistentVolume', `nas-${name}`),
     spec: { claimRef: { namespace: 'shop', name } },
   });
   const volumes = [reserved('db'), reserved('data-db-0')];

@@ -30,7 +30,7 @@ export function budgetsFor(set: AnySet, all: readonly PodDisruptionBudget[], lab
 }
 
 /** An availability rule with its current counts. */
-export interface Count {
+export interface AvailabilityCount {
   readonly rule: string;
   readonly needed: number;
   readonly ready: number;
@@ -50,13 +50,13 @@ export interface BudgetCountInput {
 export function budgetCountsFor(
   { set, record, pods, budgets }: BudgetCountInput,
   labels: Labels,
-): Count[] {
+): AvailabilityCount[] {
   const members = membersOf(record);
   const names = new Set(
     members.filter((one) => !isOfflineMember(record, one)).map((one) => podNameOf(set, one)),
   );
   const isMember = (pod: Pod) => names.has(nameOf(pod));
-  const counts = budgetsFor(set, budgets, labels).map((budget): Count => {
+  const counts = budgetsFor(set, budgets, labels).map((budget): AvailabilityCount => {
     const chosen = pods.filter(
       (pod) => budgetSelectsLabels(budget, pod.metadata.labels) && !isTerminal(pod),
     );

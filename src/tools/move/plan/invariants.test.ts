@@ -2,24 +2,24 @@ import { expect, test } from 'vitest';
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { assertKeepsData } from './invariants.ts';
 import { specForRunning } from './shape.ts';
-import type { Step, View } from './view.ts';
+import type { MoveStep, MoveView } from './view.ts';
 import { pod, setWith, sideOf } from './views.fixture.ts';
 
 const running = (ordinals: number[]) => specForRunning('StatefulSet', { replicas: 3 }, ordinals);
 
 /** Member 2 is between the clusters: neither set asks for it. */
-function check(step: Step, { home = [], away = [] }: { home?: Pod[]; away?: Pod[] } = {}) {
+function check(step: MoveStep, { home = [], away = [] }: { home?: Pod[]; away?: Pod[] } = {}) {
   const view = {
     home: sideOf(setWith(running([0, 1])), { pods: home }),
     away: sideOf(setWith(running([])), { pods: away }),
-  } as View;
+  } as MoveView;
   return () => assertKeepsData(view, step);
 }
 
 const transfer = { from: 'home', ordinals: [2] } as const;
 
 test('a member starts at the target only when the source has no pod for it and would not create one', () => {
-  const start = (ordinals: number[]): Step => ({
+  const start = (ordinals: number[]): MoveStep => ({
     type: 'shape',
     side: 'away',
     shape: running(ordinals),
@@ -34,7 +34,7 @@ test('no set may delete PVCs during a move', () => {
 });
 
 test('the final copy needs the source pod stopped, and every copy needs the target to have no pod', () => {
-  const copy = (isLast: boolean): Step => ({ type: 'copy', transfer, isLast });
+  const copy = (isLast: boolean): MoveStep => ({ type: 'copy', transfer, isLast });
   expect(check(copy(false), { home: [pod(2)] })).not.toThrow();
   expect(check(copy(true), { home: [pod(2)] })).toThrow('has stopped at the source');
   expect(check(copy(false), { away: [pod(2)] })).toThrow('has no pod at the target');

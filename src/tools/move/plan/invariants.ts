@@ -4,12 +4,12 @@ import { nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { requiredOrdinalsOf, otherSide, podNameOf } from '../../../core/api/ordinal/move-record.ts';
 import { assert } from '../../../core/base/pure/assert.ts';
-import type { SideView, Step, View } from './view.ts';
+import type { SideView, MoveStep, MoveView } from './view.ts';
 
 const hasPod = ({ set, pods }: SideView, ordinal: number) =>
   pods.some((pod) => nameOf(pod) === podNameOf(set, ordinal));
 
-export function assertKeepsData(view: View, step: Step): void {
+export function assertKeepsData(view: MoveView, step: MoveStep): void {
   if (step.type === 'shape') {
     const { whenDeleted, whenScaled } = step.shape.persistentVolumeClaimRetentionPolicy ?? {};
     assert(whenDeleted === 'Retain' && whenScaled === 'Retain', 'PVCs are retained during a move');

@@ -5,7 +5,7 @@ import type { OwnerReference, PersistentVolumeClaim } from '../../../core/api/ge
 import { nameOf } from '../../../core/api/meta/object.ts';
 import { claimNamesOf, membersOnSide, membersOf } from '../../../core/api/ordinal/move-record.ts';
 import type { MoveRecord, MoveSide } from '../../../core/api/ordinal/move-record.ts';
-import type { SideView, View } from './view.ts';
+import type { SideView, MoveView } from './view.ts';
 
 export const isNamespace = ({ apiVersion, kind }: OwnerReference) =>
   apiVersion === 'v1' && kind === 'Namespace';
@@ -21,7 +21,7 @@ function claimsAtRisk({ set, claims }: SideView, record: MoveRecord, ordinals: r
 }
 
 /** The PVCs that have the data of members on this side, and are not protected yet. */
-export const claimsToKeep = (view: View, side: MoveSide) =>
+export const claimsToKeep = (view: MoveView, side: MoveSide) =>
   claimsAtRisk(view[side], view.record, membersOnSide(view.record, side)).filter(
     (one) => !isKept(one),
   );

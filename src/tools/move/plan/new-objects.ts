@@ -26,7 +26,7 @@ import { specForRunning } from './shape.ts';
 
 type ClaimShape = Pick<PersistentVolumeClaim, 'spec'>;
 
-export interface Classes {
+export interface TargetStorageClasses {
   /** The target cluster's StorageClasses, if they are known. */
   readonly known: readonly string[] | undefined;
   /** The class that the user chose for all PVCs. */
@@ -34,7 +34,7 @@ export interface Classes {
 }
 
 /** A class that the target does not have is replaced by its default one. */
-function withClass<T extends ClaimShape>(claim: T, { known, chosen }: Classes): T {
+function withClass<T extends ClaimShape>(claim: T, { known, chosen }: TargetStorageClasses): T {
   const { storageClassName: own, ...spec } = claim.spec ?? {};
   const name = chosen ?? (own && known?.includes(own) === false ? undefined : own);
   return { ...claim, spec: name === undefined ? spec : { ...spec, storageClassName: name } };
@@ -44,7 +44,11 @@ function withClass<T extends ClaimShape>(claim: T, { known, chosen }: Classes): 
  * Builds the set for the target cluster, without members. `portable` is the original set without
  * its cluster-specific fields.
  */
-export function emptyTargetSet(set: AnySet, portable: AnySet, classes: Classes): AnySet {
+export function emptyTargetSet(
+  set: AnySet,
+  portable: AnySet,
+  classes: TargetStorageClasses,
+): AnySet {
   const isHeld = (field: string) => (OVERRIDDEN_FIELDS as readonly string[]).includes(field);
   const rest = Object.entries(set.spec ?? {}).filter(([field]) => !isHeld(field));
   const { volumeClaimTemplates, overrides } = set.spec ?? {};
@@ -99,7 +103,13 @@ export function reasonToOverwrite(
 /** Builds the PVC as the target's set would, but large enough for the data. */
 export function claimFor(
   portable: PersistentVolumeClaim,
-  to: { set: AnySet; ordinal: number; room: string | number; original: AnySet; classes: Classes },
+  to: {
+    set: AnySet;
+    ordinal: number;
+    room: string | number;
+    original: AnySet;
+    classes: TargetStorageClasses;
+  },
 ): PersistentVolumeClaim {
   const { set, ordinal, room, original, classes } = to;
   const { name = '', namespace = '', labels = {}, annotations } = portable.metadata;

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import type { Node, Pod } from '../../../core/api/generated/types.ts';
 import { nextStep } from './next-step.ts';
-import type { Progress, SideView, View } from './view.ts';
+import type { CopyProgress, SideView, MoveView } from './view.ts';
 import {
   runningOnSide,
   type MoveRecord,
@@ -41,11 +41,11 @@ function viewOf(
       ...changed[name],
     });
   };
-  return { record, home: side('home'), away: side('away') } satisfies View;
+  return { record, home: side('home'), away: side('away') } satisfies MoveView;
 }
 
 const copiedClaims = ['data-web-0', 'data-web-1', 'data-web-2'];
-const stepOf = (view: View, goal: MoveSide = 'away', copy: Progress['copy'] = 'close') =>
+const stepOf = (view: MoveView, goal: MoveSide = 'away', copy: CopyProgress['copy'] = 'close') =>
   nextStep(view, goal, { copy, copiedClaims });
 const stopped = { ordinals: [2], nodes: ['n'] };
 const node = (status: string, taints: object[] = []) =>
@@ -173,7 +173,7 @@ test.each(['home', 'away'] as const)('a PVC that another pod uses (%s) is not co
 });
 
 /** The same view, in which the template of one side has changed since the record was written. */
-function updated(view: View, side: MoveSide, image = 'v2'): View {
+function updated(view: MoveView, side: MoveSide, image = 'v2'): MoveView {
   const { set } = view[side];
   const template = { spec: { containers: [{ name: 'c', image }] } };
   return { ...view, [side]: { ...view[side], set: { ...set, spec: { ...set.spec, template } } } };

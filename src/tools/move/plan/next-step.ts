@@ -26,20 +26,24 @@ import { assertKeepsData } from './invariants.ts';
 import { claimsToKeep } from './kept-claims.ts';
 import { hasOverriddenFields, specForRunning } from './shape.ts';
 import { nextSpecUpdateStep, mayHaveOutdatedSpec, isRollingOut } from './updates.ts';
-import type { Transfer, Progress, SideView, Step, View } from './view.ts';
+import type { Transfer, CopyProgress, SideView, MoveStep, MoveView } from './view.ts';
 import { duplicateMemberWarnings, warnOfDeletedClaims } from './warnings.ts';
 
 const SIDES = ['home', 'away'] as const;
-const wait = (what: string): Step => ({ type: 'wait', what });
+const wait = (what: string): MoveStep => ({ type: 'wait', what });
 
 /** With an undefined `goal`, no member moves, and stopped members are restarted. */
-export function nextStep(view: View, goal: MoveSide | undefined, progress: Progress): Step {
+export function nextStep(
+  view: MoveView,
+  goal: MoveSide | undefined,
+  progress: CopyProgress,
+): MoveStep {
   const step = chooseStep(view, goal, progress);
   assertKeepsData(view, step);
   return step;
 }
 
-function chooseStep(view: View, goal: MoveSide | undefined, progress: Progress): Step {
+function chooseStep(view: MoveView, goal: MoveSide | undefined, progress: CopyProgress): MoveStep {
   const { record } = view;
   if (record.isEnding) return { type: goal ? 'end' : 'rest' };
   const { stopped } = record;
@@ -89,7 +93,7 @@ const untilObserved = ({ set }: SideView) =>
   isObserved(set) ? undefined : wait(`the controller of ${set.kind}s has seen ${nameOf(set)}`);
 
 /** Records duplicate pods before they are stopped, because no evidence remains afterwards. */
-function noteSecondPods(view: View): Step | undefined {
+function noteSecondPods(view: MoveView): MoveStep | undefined {
   const { record } = view;
   const known = new Set(record.losses);
   const warning = SIDES.flatMap((side) => duplicateMemberWarnings(view, side)).find(
@@ -103,14 +107,14 @@ function noteSecondPods(view: View): Step | undefined {
  * Whether every member has a placeholder pod in the original cluster. A member that is still
  * stopping has no placeholder yet.
  */
-const holdsAllNames = ({ home, record }: View) =>
+const holdsAllNames = ({ home, record }: MoveView) =>
   membersOf(record).every((ordinal) => placeholderOf(home, ordinal));
 
 /**
  * Aligns both sets with the record. Removals come first, and no set gets a member that the other
  * may still run.
  */
-function followRecord(view: View): Step | undefined {
+function followRecord(view: MoveView): MoveStep | undefined {
   const { record } = view;
   const changes = SIDES.flatMap((side) => {
     const { set } = view[side];
@@ -155,7 +159,7 @@ function followRecord(view: View): Step | undefined {
 }
 
 /** Finds a placeholder that holds the name of a member which should run on that side. */
-function placeholderInTheWay(view: View): Step | undefined {
+function placeholderInTheWay(view: MoveView): MoveStep | undefined {
   for (const side of SIDES) {
     const running = runningOnSide(view.record, side);
     const pod = running.map((ordinal) => placeholderOf(view[side], ordinal)).find(Boolean);
@@ -168,12 +172,16 @@ function placeholderInTheWay(view: View): Step | undefined {
  * Creates missing placeholders for members that have already moved. They are missing if an earlier
  * version of Ordinal began the move, or if they were rejected or deleted.
  */
-function holdLeft(view: View, progress: Progress): Step | undefined {
+function holdLeft(view: MoveView, progress: CopyProgress): MoveStep | undefined {
   if (view.record.stopped) return undefined;
   return holdNames(view, { from: 'home', ordinals: runningOnSide(view.record, 'away') }, progress);
 }
 
-function holdNames(view: View, { from, ordinals }: Transfer, progress: Progress): Step | undefined {
+function holdNames(
+  view: MoveView,
+  { from, ordinals }: Transfer,
+  progress: CopyProgress,
+): MoveStep | undefined {
   const ordinal = ordinals.find(
     (one) =>
       !isOfflineMember(view.record, one) &&
@@ -183,7 +191,7 @@ function holdNames(view: View, { from, ordinals }: Transfer, progress: Progress)
   return ordinal === undefined ? undefined : { type: 'create-placeholder', side: from, ordinal };
 }
 
-function refuseSharing(view: View, { ordinals }: Transfer): Step | undefined {
+function refuseSharing(view: MoveView, { ordinals }: Transfer): MoveStep | undefined {
   const claims = ordinals.flatMap((ordinal) => claimNamesOf(view.home.set, ordinal, view.record));
   const user = otherUserOf(claims, view.home) ?? otherUserOf(claims, view.away);
   if (user === undefined) return undefined;
@@ -192,7 +200,7 @@ function refuseSharing(view: View, { ordinals }: Transfer): Step | undefined {
 }
 
 /** Finds a member's pod on the wrong side, started by hand or by `kubectl apply`. */
-function strayPod(view: View): Step | undefined {
+function strayPod(view: MoveView): MoveStep | undefined {
   for (const side of SIDES) {
     const others = membersOnSide(view.record, otherSide(side));
     const pod = others.map((ordinal) => podOf(view[side], ordinal)).find(Boolean);
@@ -205,7 +213,7 @@ function strayPod(view: View): Step | undefined {
  * Deletes the pod directly. An ordered set would first wait for lower members, which may depend on
  * this one.
  */
-function untilGone(view: View, side: MoveSide, pod: Pod): Step {
+function untilGone(view: MoveView, side: MoveSide, pod: Pod): MoveStep {
   if (isTerminating(pod)) return wait(`pod ${nameOf(pod)} has stopped`);
   return untilObserved(view[side]) ?? { type: 'delete-pod', side, pod };
 }
@@ -214,7 +222,7 @@ function untilGone(view: View, side: MoveSide, pod: Pod): Step {
  * Tells the target set which members have already joined in the original cluster, so that their
  * `join` hook does not run again.
  */
-function tellJoined({ home, away }: View, starting: readonly number[]): Step | undefined {
+function tellJoined({ home, away }: MoveView, starting: readonly number[]): MoveStep | undefined {
   if (!away.set.spec?.hooks?.join) return undefined;
   const has = ({ status }: AnySet, ordinal: number) =>
     rangeWith(parseRanges(status?.members?.split(',')), ordinal) !== undefined;
@@ -225,7 +233,7 @@ function tellJoined({ home, away }: View, starting: readonly number[]): Step | u
 }
 
 /** Blocks evictions in both clusters, because neither can count the ready members of both. */
-function holdDrains(view: View): Step | undefined {
+function holdDrains(view: MoveView): MoveStep | undefined {
   const { set, budgets } = view.home;
   const hasBudget = budgetsFor(set, budgets, set.spec?.template.metadata?.labels).length > 0;
   if (!hasBudget && view.record.own.minAvailable === undefined) return undefined;
@@ -235,12 +243,16 @@ function holdDrains(view: View): Step | undefined {
   return side && { type: 'hold-drains', side };
 }
 
-function keepClaims(view: View, { from: side }: Transfer, progress: Progress): Step | undefined {
+function keepClaims(
+  view: MoveView,
+  { from: side }: Transfer,
+  progress: CopyProgress,
+): MoveStep | undefined {
   const claims = progress.cannotKeepClaims ? [] : claimsToKeep(view, side);
   return claims.length > 0 ? { type: 'keep-claims', side, claims } : undefined;
 }
 
-function untilAvailable(view: View, side: MoveSide): Step | undefined {
+function untilAvailable(view: MoveView, side: MoveSide): MoveStep | undefined {
   const { set } = view[side];
   const running = runningOnSide(view.record, side);
   const late = running.find((ordinal) => !isPodWorking(podOf(view[side], ordinal)));
@@ -252,20 +264,23 @@ function untilAvailable(view: View, side: MoveSide): Step | undefined {
 }
 
 /** The existing PVCs of the members in transit. */
-function claimsOf(view: View, { from, ordinals }: Transfer): PersistentVolumeClaim[] {
+function claimsOf(view: MoveView, { from, ordinals }: Transfer): PersistentVolumeClaim[] {
   const { set, claims } = view[from];
   const names = new Set(ordinals.flatMap((ordinal) => claimNamesOf(set, ordinal, view.record)));
   return claims.filter((claim) => names.has(nameOf(claim)) && claim.status?.phase !== 'Pending');
 }
 
 /** A PVC that was bound after the copy was opened is not part of it, so a new copy is needed. */
-function copyOf(claims: readonly PersistentVolumeClaim[], progress: Progress): Progress['copy'] {
+function copyOf(
+  claims: readonly PersistentVolumeClaim[],
+  progress: CopyProgress,
+): CopyProgress['copy'] {
   const isComplete = claims.every((claim) => progress.copiedClaims.includes(nameOf(claim)));
   return isComplete ? progress.copy : 'none';
 }
 
 /** The steps that are taken while the members still run. */
-function prepare(view: View, transfer: Transfer, progress: Progress): Step {
+function prepare(view: MoveView, transfer: Transfer, progress: CopyProgress): MoveStep {
   const { record } = view;
   const { from, ordinals } = transfer;
   const pods = ordinals.flatMap((ordinal) => podOf(view[from], ordinal) ?? []);
@@ -306,14 +321,17 @@ function prepare(view: View, transfer: Transfer, progress: Progress): Step {
 }
 
 /** Returns the `handOver` hook if the pod is the leader and is not the only running member. */
-function handOverOf(view: View, { metadata }: Pod, side: MoveSide): SetHook | undefined {
+function handOverOf(view: MoveView, { metadata }: Pod, side: MoveSide): SetHook | undefined {
   const selector = parsedSelector(view.record.own.leader?.selector);
   const leads = selector !== undefined && matches(selector, metadata.labels);
   const running = SIDES.flatMap((one) => runningOnSide(view.record, one));
   return leads && running.length > 1 ? view[side].set.spec?.hooks?.handOver : undefined;
 }
 
-function untilSpared(view: View, labels: Record<string, string> | undefined): Step | undefined {
+function untilSpared(
+  view: MoveView,
+  labels: Record<string, string> | undefined,
+): MoveStep | undefined {
   const { home, away, record } = view;
   const both = { pods: [...home.pods, ...away.pods], budgets: [...home.budgets, ...away.budgets] };
   const counts = budgetCountsFor({ set: home.set, record, ...both }, labels);
@@ -323,7 +341,7 @@ function untilSpared(view: View, labels: Record<string, string> | undefined): St
 }
 
 /** The steps that are taken while the members stop, and afterwards. */
-function carryOver(view: View, transfer: Transfer, progress: Progress): Step {
+function carryOver(view: MoveView, transfer: Transfer, progress: CopyProgress): MoveStep {
   const { record } = view;
   const { from, ordinals } = transfer;
   const pods = ordinals.flatMap((ordinal) => podOf(view[from], ordinal) ?? []);

@@ -2,16 +2,16 @@ import { expect, test } from 'vitest';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { claimFor, emptyTargetSet } from './new-objects.ts';
 import type { SideView } from './view.ts';
-import { obstaclesOf, moveWarningsOf, type Survey, type MoveSettings } from './obstacles.ts';
+import { obstaclesOf, moveWarningsOf, type PreMoveState, type MoveSettings } from './obstacles.ts';
 import { COPY_OF_ANNOTATION } from '../../../core/api/ordinal/move-record.ts';
 import { budget, claim, pod, setWith, sideOf } from './views.fixture.ts';
 
-type Changes = Partial<Omit<Survey, 'source' | 'target'>> & {
+type Changes = Partial<Omit<PreMoveState, 'source' | 'target'>> & {
   source?: Partial<SideView>;
-  target?: Partial<Survey['target']>;
+  target?: Partial<PreMoveState['target']>;
 };
 
-function surveyOf({ source, target, ...rest }: Changes): Survey {
+function surveyOf({ source, target, ...rest }: Changes): PreMoveState {
   const nothing = { set: undefined, hasNamesake: false, pods: [], claims: [] };
   return {
     source: sideOf(setWith({}), { pods: [pod(0), pod(1), pod(2)], ...source }),

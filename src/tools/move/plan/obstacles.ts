@@ -26,7 +26,7 @@ import {
 } from '../../../core/api/ordinal/move-record.ts';
 
 /** Both clusters before a move. */
-export interface Survey {
+export interface PreMoveState {
   readonly source: SideView;
   /**
    * The objects that move with the set: Services, ConfigMaps, Secrets, ServiceAccounts, roles and
@@ -77,13 +77,13 @@ export const isCopyOf = (claim: PersistentVolumeClaim, set: AnySet) =>
  * The PVCs that the pod template references by name, unless the target cluster already has an
  * unrelated PVC of that name.
  */
-export function sharedClaims({ source, target, named }: Survey): string[] {
+export function sharedClaims({ source, target, named }: PreMoveState): string[] {
   const isAnother = (name: string) =>
     target.claims.some((claim) => nameOf(claim) === name && !isCopyOf(claim, source.set));
   return named.filter((name) => !isAnother(name));
 }
 
-export function obstaclesOf(survey: Survey, settings: MoveSettings): Obstacle[] {
+export function obstaclesOf(survey: PreMoveState, settings: MoveSettings): Obstacle[] {
   const found = [
     ...ofSource(survey),
     ...ofTarget(survey, settings),
@@ -95,7 +95,7 @@ export function obstaclesOf(survey: Survey, settings: MoveSettings): Obstacle[] 
 
 type Found = readonly [message: string, action: string] | false | undefined;
 
-function ofSource(survey: Survey): Found[] {
+function ofSource(survey: PreMoveState): Found[] {
   const { set, pods } = survey.source;
   const name = nameOf(set);
   const owner = controllerOf(set);
@@ -140,7 +140,7 @@ function ofSource(survey: Survey): Found[] {
   ];
 }
 
-function ofTarget(survey: Survey, { storageClass }: MoveSettings): Found[] {
+function ofTarget(survey: PreMoveState, { storageClass }: MoveSettings): Found[] {
   const { source, target } = survey;
   const { set } = source;
   const name = nameOf(set);
@@ -183,7 +183,7 @@ function ofTarget(survey: Survey, { storageClass }: MoveSettings): Found[] {
   ];
 }
 
-function ofSharing(survey: Survey): Found[] {
+function ofSharing(survey: PreMoveState): Found[] {
   const { source, target } = survey;
   const { set } = source;
   const record = { own: overriddenFieldsOf(set), shared: sharedClaims(survey) };
@@ -202,7 +202,7 @@ function ofSharing(survey: Survey): Found[] {
   ];
 }
 
-function ofPace({ source, objects }: Survey, { isAtOnce }: MoveSettings): Found[] {
+function ofPace({ source, objects }: PreMoveState, { isAtOnce }: MoveSettings): Found[] {
   if (isAtOnce === true) return [];
   const { set } = source;
   const record = { own: overriddenFieldsOf(set) };
@@ -225,7 +225,7 @@ function ofPace({ source, objects }: Survey, { isAtOnce }: MoveSettings): Found[
 }
 
 /** Warnings that do not prevent the move. */
-export function moveWarningsOf(survey: Survey, { isAtOnce }: MoveSettings): string[] {
+export function moveWarningsOf(survey: PreMoveState, { isAtOnce }: MoveSettings): string[] {
   const { source, target } = survey;
   const { set } = source;
   const members = membersOf({ own: overriddenFieldsOf(set) });

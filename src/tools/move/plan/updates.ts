@@ -10,7 +10,7 @@ import {
   runningOnSide,
 } from '../../../core/api/ordinal/move-record.ts';
 import type { MoveSide, SpecHashes } from '../../../core/api/ordinal/move-record.ts';
-import type { SideView, Step, View } from './view.ts';
+import type { SideView, MoveStep, MoveView } from './view.ts';
 
 /** The spec fields that decide which program runs on a volume. */
 const POD_FIELDS = ['template', 'overrides'];
@@ -52,7 +52,7 @@ interface Changes {
   readonly onBoth: readonly string[];
 }
 
-function changesOf({ home, away, record }: View): Changes {
+function changesOf({ home, away, record }: MoveView): Changes {
   const now = { home: hashesOf(home.set), away: hashesOf(away.set) };
   const noted = record.specs ?? now;
   const fields = Object.keys({ ...now.home, ...now.away });
@@ -69,14 +69,14 @@ function changesOf({ home, away, record }: View): Changes {
  * True if the stopped members must restart where they were, because the set at their destination
  * may have an outdated spec.
  */
-export function mayHaveOutdatedSpec(view: View, goal: MoveSide): boolean {
+export function mayHaveOutdatedSpec(view: MoveView, goal: MoveSide): boolean {
   const { ahead } = changesOf(view);
   if (goal === 'away' && view.home.set.kind === 'OrdinalSet') return false;
   return ahead[goal === 'away' ? 'home' : 'away'].some((field) => POD_FIELDS.includes(field));
 }
 
 /** What has to happen before the next member stops, or before the move ends. */
-export function nextSpecUpdateStep(view: View, goal: MoveSide): Step | undefined {
+export function nextSpecUpdateStep(view: MoveView, goal: MoveSide): MoveStep | undefined {
   const changes = changesOf(view);
   return noteChanges(view, changes) ?? (goal === 'away' ? toTarget : toHome)(view, changes);
 }
@@ -85,7 +85,7 @@ export function nextSpecUpdateStep(view: View, goal: MoveSide): Step | undefined
  * Updates the spec hashes in the record. A field keeps its old hash only until its change has
  * reached the other side.
  */
-function noteChanges({ record }: View, { now, ahead, onBoth }: Changes): Step | undefined {
+function noteChanges({ record }: MoveView, { now, ahead, onBoth }: Changes): MoveStep | undefined {
   const kept = (side: MoveSide, fields: readonly string[]): SpecHashes => {
     const all = {
       ...now[side],
@@ -112,11 +112,11 @@ function noteChanges({ record }: View, { now, ahead, onBoth }: Changes): Step | 
 
 const fieldList = (fields: readonly string[]) => fields.map((field) => `spec.${field}`).join(', ');
 
-function toTarget({ home, away, record }: View, { ahead: { home: fields } }: Changes) {
+function toTarget({ home, away, record }: MoveView, { ahead: { home: fields } }: Changes) {
   if (fields.length === 0) return undefined;
   const { set } = home;
   const changed = `${fieldList(fields)} of ${nameOf(set)} was changed during the move`;
-  const refuse = (reason: string): Step => ({
+  const refuse = (reason: string): MoveStep => ({
     type: 'refuse',
     message: `${changed}, and ${reason}`,
     action: `undo the change, or make it in ${record.to} too; then run the command again`,
@@ -136,12 +136,12 @@ function toTarget({ home, away, record }: View, { ahead: { home: fields } }: Cha
   } else if (away.set.spec?.updateStrategy?.rollingUpdate?.partition) {
     return refuse('its partition would start updated members with the old template');
   } else if (isRollingOut(home)) {
-    return { type: 'wait', what: `the rollout of ${nameOf(set)} has finished` } satisfies Step;
+    return { type: 'wait', what: `the rollout of ${nameOf(set)} has finished` } satisfies MoveStep;
   }
-  return { type: 'copy-update', fields } satisfies Step;
+  return { type: 'copy-update', fields } satisfies MoveStep;
 }
 
-function toHome({ home, record }: View, { ahead }: Changes): Step | undefined {
+function toHome({ home, record }: MoveView, { ahead }: Changes): MoveStep | undefined {
   const fields = ahead.away.filter((field) => POD_FIELDS.includes(field));
   if (fields.length === 0 || membersOnSide(record, 'away').length === 0) return undefined;
   const changed = `${fieldList(fields)} of ${nameOf(home.set)} was changed in ${record.to}`;

@@ -22,12 +22,12 @@ export interface SideView {
   readonly nodes: readonly Node[];
 }
 
-export interface View extends Readonly<Record<MoveSide, SideView>> {
+export interface MoveView extends Readonly<Record<MoveSide, SideView>> {
   readonly record: MoveRecord;
 }
 
 /** This command's progress since the record was last written. A new command repeats that work. */
-export interface Progress {
+export interface CopyProgress {
   /** `open`: both helper pods run. `close`: the copy is nearly in sync. `whole`: it is complete. */
   readonly copy: 'none' | 'open' | 'close' | 'whole';
   /** The names of the PVCs that the copy was opened with. */
@@ -51,7 +51,7 @@ export interface Transfer {
   readonly ordinals: readonly number[];
 }
 
-export type Step =
+export type MoveStep =
   | { type: 'wait'; what: string }
   | { type: 'refuse'; message: string; action: string }
   | { type: 'shape'; side: MoveSide; shape: OverriddenFields; warning?: string | undefined }

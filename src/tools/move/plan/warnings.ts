@@ -2,13 +2,16 @@
 import { nameOf } from '../../../core/api/meta/object.ts';
 import { claimNamesOf, membersOnSide, otherSide } from '../../../core/api/ordinal/move-record.ts';
 import { podNameOf, type MoveSide } from '../../../core/api/ordinal/move-record.ts';
-import type { Transfer, View } from './view.ts';
+import type { Transfer, MoveView } from './view.ts';
 
 /**
  * Warns about PVCs that were deleted before their final copy. The member still gets an earlier copy
  * if there is one, because nothing else is left.
  */
-export function warnOfDeletedClaims(view: View, { from, ordinals }: Transfer): string | undefined {
+export function warnOfDeletedClaims(
+  view: MoveView,
+  { from, ordinals }: Transfer,
+): string | undefined {
   const has = (side: MoveSide, name: string) =>
     view[side].claims.some((one) => nameOf(one) === name);
   // A missing PVC is a loss only if the member has run, because a member that never ran may never
@@ -23,7 +26,7 @@ export function warnOfDeletedClaims(view: View, { from, ordinals }: Transfer): s
 }
 
 /** A sentence for each member that was started on this side although its data is on the other. */
-export function duplicateMemberWarnings(view: View, side: MoveSide): string[] {
+export function duplicateMemberWarnings(view: MoveView, side: MoveSide): string[] {
   const { set, pods } = view[side];
   const others = membersOnSide(view.record, otherSide(side)).map((one) => podNameOf(set, one));
   const where = side === 'home' ? 'the cluster where the move began' : view.record.to;

@@ -35,7 +35,7 @@ export interface Reference {
 /** Undefined if the object does not exist, or was not read. */
 export type FindObject = (reference: Reference, namespace: string) => KubernetesObject | undefined;
 
-export interface Deleters {
+export interface ClaimDeletionCauses {
   /** Such as `a prune by Flux`. */
   readonly events: readonly string[];
   /** The object in a Helm release whose deletion by `helm uninstall` also deletes the data. */
@@ -44,7 +44,7 @@ export interface Deleters {
 
 const HELM_UNINSTALL = 'helm uninstall';
 
-export function deletersOf(held: HeldClaim, find: FindObject): Deleters {
+export function deletionCausesOf(held: HeldClaim, find: FindObject): ClaimDeletionCauses {
   const { persistent, set } = held;
   if (isRetained(persistent)) return { events: nodeLossEvents(persistent), inRelease: undefined };
   const { deployed, labels } = holdersOf(held, find);

@@ -3,7 +3,7 @@
 import { hookEventsOf } from '../../../core/api/helm-hooks.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 
-export type Fate =
+export type DeletionOutcome =
   | { readonly is: 'kept' }
   /**
    * `condition` is set if the deletion needs a confirmation or is uncertain. It is a clause that
@@ -11,8 +11,8 @@ export type Fate =
    */
   | { readonly is: 'deleted'; readonly condition?: string | undefined };
 
-export const KEPT: Fate = { is: 'kept' };
-export const DELETED: Fate = { is: 'deleted' };
+export const KEPT: DeletionOutcome = { is: 'kept' };
+export const DELETED: DeletionOutcome = { is: 'deleted' };
 
 const HELM_POLICY = 'helm.sh/resource-policy';
 export const HELM_KEEP = { [HELM_POLICY]: 'keep' };
@@ -58,7 +58,7 @@ export const isIgnoredByFlux = (object: KubernetesObject, group: string) =>
  * Whether Flux keeps or deletes the object. The same marks apply when the object is pruned and when
  * its Kustomization is deleted.
  */
-export function fluxFate(object: KubernetesObject, declaration?: Declaration): Fate {
+export function fluxFate(object: KubernetesObject, declaration?: Declaration): DeletionOutcome {
   const group = fluxAnnotationGroupOf(declaration);
   if (hasFluxMark(object, `${group}/prune`, 'disabled')) return KEPT;
   // The deletion is conditional: Flux reads the live object's annotations, and never applies a
@@ -104,13 +104,16 @@ export function argoPhasesOf(object: KubernetesObject): string[] {
 
 export const isArgoHook = (object: KubernetesObject) => argoPhasesOf(object).length > 0;
 
-const CONFIRMED: Fate = { is: 'deleted', condition: 'once somebody confirms that' };
+const CONFIRMED: DeletionOutcome = { is: 'deleted', condition: 'once somebody confirms that' };
 
 /**
  * Whether Argo CD keeps or deletes the object in a sync with pruning. Neither Helm's `keep`
  * annotation nor `Delete=false` prevents pruning.
  */
-export function argoFateOnPrune(object: KubernetesObject, application?: KubernetesObject): Fate {
+export function argoFateOnPrune(
+  object: KubernetesObject,
+  application?: KubernetesObject,
+): DeletionOutcome {
   const option = optionOf('Prune', object, application);
   if (option === 'false' || isArgoHook(object)) return KEPT;
   return option === 'confirm' ? CONFIRMED : DELETED;
@@ -120,7 +123,10 @@ export function argoFateOnPrune(object: KubernetesObject, application?: Kubernet
  * Whether Argo CD keeps or deletes the object when its Application is deleted with the resources
  * finalizer. `Prune=false` does not prevent that deletion.
  */
-export function argoFateOnDeletion(object: KubernetesObject, application?: KubernetesObject): Fate {
+export function argoFateOnDeletion(
+  object: KubernetesObject,
+  application?: KubernetesObject,
+): DeletionOutcome {
   const option = optionOf('Delete', object, application);
   const isKept =
     option === 'false' ||

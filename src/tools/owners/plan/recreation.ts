@@ -6,7 +6,7 @@ import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/me
 import { compareQuantities, parseQuantity } from '../../../core/api/meta/quantity.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { emptyDirWarning } from './replaced-empty-dirs.ts';
-import { expansionObstacle, type Storage } from './storage.ts';
+import { expansionObstacle, type KnownStorage } from './storage.ts';
 
 interface Command {
   readonly program: 'kubectl' | 'ordinal';
@@ -25,7 +25,7 @@ export interface Recreation {
   readonly pods: readonly string[];
   /** The existing PVCs of a claim template. */
   readonly claimsOf: (template: string) => readonly PersistentVolumeClaim[];
-  readonly storage: Storage;
+  readonly storage: KnownStorage;
   /**
    * Whether the user can restart pods after the apply. A deployer such as Helm waits for the set
    * instead, so the steps before it must leave nothing to be done.
@@ -133,7 +133,7 @@ const compareSizes = (left: string, right: string) =>
 export function resizeObstacle(
   { template, from, to }: Record<'template' | 'from' | 'to', string>,
   claim: PersistentVolumeClaim | undefined,
-  storage: Storage,
+  storage: KnownStorage,
 ): string | undefined {
   const order = compareSizes(to, from);
   if (order < 0) {

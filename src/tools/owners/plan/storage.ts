@@ -22,12 +22,12 @@ export function volumeOf(claim: PersistentVolumeClaim, volumes: readonly Persist
 }
 
 /** The objects that are known. A cluster may have others. */
-export interface Storage {
+export interface KnownStorage {
   readonly volumes: readonly PersistentVolume[];
   readonly classes: readonly StorageClass[];
 }
 
-export interface Obstacle {
+export interface ExpansionObstacle {
   /** False if it depends on a StorageClass that is not known. */
   readonly isCertain: boolean;
   /** One or more whole sentences. */
@@ -41,8 +41,8 @@ const OF_NODES = /^(local-(path|storage)|manual)$|(^|-)hostpath$/;
 /** Why Kubernetes rejects a larger size for the PVC, or may do so. */
 export function expansionObstacle(
   claim: PersistentVolumeClaim,
-  { volumes, classes }: Storage,
-): Obstacle | undefined {
+  { volumes, classes }: KnownStorage,
+): ExpansionObstacle | undefined {
   const { storageClassName: name, volumeName } = claim.spec ?? {};
   if (name === '') return { isCertain: true, reason: 'It has no storage class.' };
   const known = classes.filter(({ metadata }) =>

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { nextStep, type Snapshot } from './next-step.ts';
+import { nextStep, type ReassignState } from './next-step.ts';
 
 const REQUEST = { namespace: 'shop', from: 'old', to: 'new' };
 const old = { metadata: { name: 'old', uid: '1' } };
 const volume = { metadata: { name: 'pv' }, spec: { claimRef: { uid: '1' } } };
 const pod = (name: string, phase: string) => ({ metadata: { name }, status: { phase } });
 const stepWith = (more: object) =>
-  nextStep({ old, volume, users: [], ...more } as unknown as Snapshot, REQUEST);
+  nextStep({ old, volume, users: [], ...more } as unknown as ReassignState, REQUEST);
 
 test('finished pods are to be deleted, and running ones to be stopped', () => {
   const users = [pod('a', 'Succeeded'), pod('b', 'Failed')];

@@ -15,7 +15,7 @@ import {
   reclaimedBy,
 } from '../../../core/volume-guard/plan/reason.ts';
 
-export interface Request {
+export interface ReassignRequest {
   readonly namespace: string;
   readonly from: string;
   readonly to: string;
@@ -30,7 +30,7 @@ export interface Request {
   readonly retain?: boolean | undefined;
 }
 
-export interface Snapshot {
+export interface ReassignState {
   readonly old: PersistentVolumeClaim | undefined;
   readonly next: PersistentVolumeClaim | undefined;
   readonly volume: PersistentVolume | undefined;
@@ -38,7 +38,7 @@ export interface Snapshot {
   readonly users: readonly Pod[];
 }
 
-export type Step =
+export type ReassignStep =
   | {
       readonly do: 'refuse';
       readonly problem: string;
@@ -83,7 +83,7 @@ function progressOf({ metadata }: PersistentVolume): Progress | undefined {
   return text === undefined ? undefined : (JSON.parse(text) as Progress);
 }
 
-export function isBeingReassigned(volume: PersistentVolume, request: Request): boolean {
+export function isBeingReassigned(volume: PersistentVolume, request: ReassignRequest): boolean {
   const progress = progressOf(volume);
   return progress?.from === request.from && progress.claim.metadata.namespace === request.namespace;
 }
@@ -97,7 +97,7 @@ export function claimOfVolume(volume: PersistentVolume): { namespace: string; na
 /** The PVC from which a retained volume was released, as far as the volume tells. */
 export function formerClaimOf(
   { spec = {}, status }: PersistentVolume,
-  { namespace, from: name }: Request,
+  { namespace, from: name }: ReassignRequest,
 ): PersistentVolumeClaim | undefined {
   const { claimRef, accessModes = [], capacity = {}, volumeMode = 'Filesystem' } = spec;
   const isRetained =
@@ -112,12 +112,16 @@ export function formerClaimOf(
 }
 
 /** The old PVC or, once that is deleted, the copy of its labels and annotations. */
-export const claimWithMetadata = ({ old, volume }: Snapshot) =>
+export const claimWithMetadata = ({ old, volume }: ReassignState) =>
   old ?? (volume && progressOf(volume)?.claim);
 
-const refuse = (problem: string, action: string): Step => ({ do: 'refuse', problem, action });
+const refuse = (problem: string, action: string): ReassignStep => ({
+  do: 'refuse',
+  problem,
+  action,
+});
 
-export function nextStep(snapshot: Snapshot, request: Request): Step {
+export function nextStep(snapshot: ReassignState, request: ReassignRequest): ReassignStep {
   const { next, volume } = snapshot;
   const old = snapshot.old ?? (volume && formerClaimOf(volume, request));
   const { from, namespace } = request;
@@ -149,7 +153,7 @@ export function nextStep(snapshot: Snapshot, request: Request): Step {
   return whileInUse(snapshot, request) ?? { do: 'retain', patch, claim };
 }
 
-const nameTaken = ({ from, to, volume }: Request) =>
+const nameTaken = ({ from, to, volume }: ReassignRequest) =>
   refuse(
     `PVC ${to} already exists, and may have the only copy of your data`,
     volume === undefined
@@ -159,7 +163,10 @@ const nameTaken = ({ from, to, volume }: Request) =>
 
 const isFinished = ({ status }: Pod) => status?.phase === 'Succeeded' || status?.phase === 'Failed';
 
-function whileInUse({ users }: Snapshot, { from, namespace }: Request): Step | undefined {
+function whileInUse(
+  { users }: ReassignState,
+  { from, namespace }: ReassignRequest,
+): ReassignStep | undefined {
   if (users.length === 0) return undefined;
   const staying = users.filter(({ metadata }) => !metadata.deletionTimestamp);
   const namesOf = (pods: readonly Pod[], separator = ', ') => pods.map(nameOf).join(separator);
@@ -179,10 +186,10 @@ function whileInUse({ users }: Snapshot, { from, namespace }: Request): Step | u
 }
 
 function continuation(
-  snapshot: Snapshot & { readonly volume: PersistentVolume },
+  snapshot: ReassignState & { readonly volume: PersistentVolume },
   { from, uid, policy, claim, unbound }: Progress,
-  request: Request,
-): Step {
+  request: ReassignRequest,
+): ReassignStep {
   const { old, next, volume } = snapshot;
   const { claimRef, persistentVolumeReclaimPolicy } = volume.spec ?? {};
   const to = nameOf(claim);
@@ -203,7 +210,7 @@ function continuation(
       : { do: 'make-way', claim: next, reason };
   }
   if (old && uidOf(old) === uid) {
-    const deletion: Step = old.metadata.deletionTimestamp
+    const deletion: ReassignStep = old.metadata.deletionTimestamp
       ? { do: 'wait', until: `PVC ${from} is gone` }
       : { do: 'delete', claim: old, reason: { is: 'stored', at: 'its retained volume' } };
     return whileInUse(snapshot, request) ?? deletion;
@@ -234,7 +241,7 @@ function patchOf({ metadata }: PersistentVolume, spec: object, progress?: string
 function newClaim(
   old: PersistentVolumeClaim,
   volume: PersistentVolume,
-  { namespace, from, to, release }: Request,
+  { namespace, from, to, release }: ReassignRequest,
 ): PersistentVolumeClaim {
   const { metadata, spec = {} } = old;
   const { [MANAGED_BY]: _manager, ...labels } = metadata.labels ?? {};

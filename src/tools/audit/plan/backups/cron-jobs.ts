@@ -11,7 +11,7 @@ import {
 } from '../../../../core/api/meta/object.ts';
 import { append } from '../../../../core/base/pure/lists.ts';
 import { DUMP_PROGRAMS } from '../../../catalog/plan/contents.ts';
-import type { Server } from '../../../lint/plan/data-directories.ts';
+import type { DatabaseContainer } from '../../../lint/plan/data-directories.ts';
 import { labelOf } from '../../../lint/plan/object-names.ts';
 import { databaseOn, podSpecOf, serverNameOf } from '../content.ts';
 import { isAnyUnread, listOf, timeOf, type Inventory, WORKLOAD_RESOURCES } from '../inventory.ts';
@@ -19,13 +19,13 @@ import { permittedAgeMs } from '../max-age.ts';
 import { CLAIM_USER_RESOURCES, type Volume } from '../volume.ts';
 import { intervalOf } from './interval.ts';
 import { handlesBackups } from './ordinal/calls.ts';
-import type { BackupSource, Copy, DoubtfulBackup, BackupEvidence } from './source.ts';
+import type { BackupSource, BackupCopy, DoubtfulBackup, BackupEvidence } from './source.ts';
 import { namedServers, type ServerName } from './named-servers.ts';
 import { databaseOf } from '../../../catalog/plan/catalog.ts';
 
 const COPIES_FILES = /(?<![a-z])(backups?|restic|kopia|borg(matic)?)(?![a-z])/;
 
-export function lastRunOf(cronJob: CronJob): Copy | DoubtfulBackup {
+export function lastRunOf(cronJob: CronJob): BackupCopy | DoubtfulBackup {
   const atMs = timeOf(cronJob.status?.lastSuccessfulTime);
   if (atMs === undefined) return { doubt: `${labelOf(cronJob)} has never succeeded.` };
   return { atMs, cronJob, intervalMs: intervalOf(cronJob.spec?.schedule) };
@@ -93,9 +93,9 @@ export function dumpFinder(
       server,
       namedServers(text, server.namespace, [server, ...(servers.get(database) ?? [])]),
     );
-  const isRecent = ({ atMs, intervalMs }: Copy) =>
+  const isRecent = ({ atMs, intervalMs }: BackupCopy) =>
     nowMs - atMs <= permittedAgeMs(intervalMs, maxAgeMs);
-  return ({ database, workload }: Server): string | undefined =>
+  return ({ database, workload }: DatabaseContainer): string | undefined =>
     tasks
       .filter(({ cronJob }) => namespaceOf(cronJob) === workload.namespace)
       .filter(({ dumps }) => dumps.includes(database.name))

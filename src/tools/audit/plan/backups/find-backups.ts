@@ -17,7 +17,7 @@ import { zalando } from './operators/zalando.ts';
 import { ordinalSchedules } from './ordinal/schedules.ts';
 import { selfHostedStorageFinder } from './own-storage.ts';
 import { volumeSnapshots } from './snapshots.ts';
-import type { Copy, DoubtfulBackup } from './source.ts';
+import type { BackupCopy, DoubtfulBackup } from './source.ts';
 import { velero } from './velero/velero.ts';
 import { volsync } from './volsync.ts';
 import { hasFilesOnOtherClaim } from '../companions.ts';
@@ -40,14 +40,14 @@ export const BACKUP_SOURCES = [
 
 const CLOCK_SKEW_MS = 10 * 60_000;
 
-export interface AcceptedCopy extends Copy {
+export interface AcceptedCopy extends BackupCopy {
   readonly by: string;
   /** The maximum age of the copy. */
   readonly limitMs: number;
   readonly isRecent: boolean;
 }
 
-export interface Backups {
+export interface VolumeBackups {
   readonly last: AcceptedCopy | undefined;
   /** All copies that count as backups. */
   readonly copies: readonly AcceptedCopy[];
@@ -102,7 +102,7 @@ export function backupFinder(
   inventory: Inventory,
   volumes: readonly Volume[],
   { nowMs, maxAgeMs }: Criteria,
-): (volume: Volume) => Backups {
+): (volume: Volume) => VolumeBackups {
   const indexes = BACKUP_SOURCES.map((one) => ({
     by: one.name,
     find: one.index(inventory, { nowMs, volumes }),

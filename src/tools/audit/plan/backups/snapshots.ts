@@ -7,7 +7,7 @@ import {
   copyEvidenceAt,
   EvidenceByClaim,
   type BackupSource,
-  type Copy,
+  type BackupCopy,
   type BackupEvidence,
 } from './source.ts';
 
@@ -25,7 +25,7 @@ const APART =
 const PERHAPS_APART =
   /digitalocean|alibabacloud|oraclecloud|scaleway|exoscale|cinder|ibm\.io|^filestore\./;
 
-export function snapshotPlaceOf(volume: PersistentVolume | undefined) {
+export function snapshotLocationOf(volume: PersistentVolume | undefined) {
   const { csi, awsElasticBlockStore, gcePersistentDisk, azureDisk } = volume?.spec ?? {};
   const driver = csi?.driver ?? '';
   if (awsElasticBlockStore || gcePersistentDisk || azureDisk || APART.test(driver)) return 'apart';
@@ -34,11 +34,11 @@ export function snapshotPlaceOf(volume: PersistentVolume | undefined) {
 
 /** `took` is the start of a sentence, such as `CloudNativePG took volume snapshots`. */
 export function evidenceOfSnapshot(
-  copy: Copy,
+  copy: BackupCopy,
   took: string,
   volume: PersistentVolume | undefined,
 ): BackupEvidence {
-  const place = snapshotPlaceOf(volume);
+  const place = snapshotLocationOf(volume);
   if (place === 'apart') return copy;
   if (place === 'beside') return { doubt: `${took}, which stay in the storage system.` };
   const unconfirmed = `${took}, and it is unknown whether ${volume?.spec?.csi?.driver} stores them apart from the disk.`;
@@ -50,7 +50,7 @@ export const volumeSnapshots: BackupSource = {
   resources: [],
   furtherResources: (inventory) =>
     listOf<PersistentVolume>(inventory, 'persistentvolumes').some(
-      (one) => snapshotPlaceOf(one) !== 'beside',
+      (one) => snapshotLocationOf(one) !== 'beside',
     )
       ? [SNAPSHOTS]
       : [],

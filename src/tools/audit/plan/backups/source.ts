@@ -4,7 +4,7 @@ import type { Inventory } from '../inventory.ts';
 import type { Volume } from '../volume.ts';
 
 /** A successful copy of the data. */
-export interface Copy {
+export interface BackupCopy {
   readonly atMs: number;
   /**
    * When the backup run began, if that was before the time of the copy. A volume that was created
@@ -59,7 +59,7 @@ export interface DoubtfulBackup {
 }
 
 /** `isTarget`: the volume has nothing but the tool's backups. */
-export type BackupEvidence = Copy | DoubtfulBackup | { readonly isTarget: true };
+export type BackupEvidence = BackupCopy | DoubtfulBackup | { readonly isTarget: true };
 
 export interface BackupSource {
   readonly name: string;
@@ -81,7 +81,7 @@ export interface BackupSource {
 
 export const copyEvidenceAt = (
   atMs: number | undefined,
-  more: Omit<Copy, 'atMs'> = {},
+  more: Omit<BackupCopy, 'atMs'> = {},
 ): BackupEvidence[] => (atMs === undefined ? [] : [{ atMs, ...more }]);
 
 export class EvidenceByClaim<T = BackupEvidence> {

@@ -7,7 +7,7 @@ import { kubectlInNamespaceOf } from '../../../lint/plan/commands.ts';
 import type { Step } from '../../../lint/plan/finding.ts';
 import { labelOf, listText } from '../../../lint/plan/object-names.ts';
 import { isExpendable, managingResourcesOf, serverKeyOf } from '../content.ts';
-import type { AuditedVolume, AuditFinding, AuditRule, Facts } from '../finding.ts';
+import type { AuditedVolume, AuditFinding, AuditRule, AuditInput } from '../finding.ts';
 import { USUAL_AGE_MS } from '../max-age.ts';
 import { isBound, isTemporary } from '../volume.ts';
 import { isUnused } from './unused.ts';
@@ -16,7 +16,7 @@ import { exclusionsOf } from '../backups/exclusions.ts';
 export const needsBackup = (volume: AuditedVolume) =>
   isBound(volume) && !isTemporary(volume) && !volume.backups.isTarget;
 
-export const backups: AuditRule = (facts) =>
+export const backupsRule: AuditRule = (facts) =>
   facts.volumes
     .filter((volume) => needsBackup(volume) && !isUnused(volume, facts.inventory))
     .filter((volume) => !volume.backups.copies.some(({ isRecent }) => isRecent))
@@ -39,7 +39,7 @@ function withExclusion(finding: AuditFinding, volume: AuditedVolume): AuditFindi
 }
 
 /** An error means that nothing covers the data, or that its backup is known to be unusable. */
-function findingOf(volume: AuditedVolume, { search, nowMs, maxAgeMs }: Facts): AuditFinding {
+function findingOf(volume: AuditedVolume, { search, nowMs, maxAgeMs }: AuditInput): AuditFinding {
   const { last, copies, doubts, proof, repairs, untried } = volume.backups;
   const isSearched = search.unreadable.length === 0;
   const caveat = isSearched
@@ -113,7 +113,7 @@ export function mergeExpendableFindings(findings: readonly AuditFinding[]): Audi
 /** One finding about backups for each database, however many members and PVCs it has. */
 export function mergeDatabaseFindings(
   findings: readonly AuditFinding[],
-  { volumes }: Facts,
+  { volumes }: AuditInput,
 ): AuditFinding[] {
   const servers = new Map<KubernetesObject, string>(
     volumes

@@ -4,7 +4,7 @@ import type { PersistenceOption } from '../../../catalog/plan/database.ts';
 import { imageFamilyOf } from '../../../catalog/plan/families.ts';
 import { textsOf, variablesOf } from '../../../lint/plan/data-paths.ts';
 import { hasPvc } from '../../../lint/plan/data-directories.ts';
-import { inlineVolumesOf, type Store } from '../databases.ts';
+import { inlineVolumesOf, type AuditedDatabase } from '../databases.ts';
 import type { AuditRule } from '../finding.ts';
 
 /**
@@ -48,7 +48,7 @@ export const persistenceOffRule: AuditRule = ({ stores }) =>
     };
   });
 
-function storesNothing(store: Store, ways: readonly PersistenceOption[]): boolean {
+function storesNothing(store: AuditedDatabase, ways: readonly PersistenceOption[]): boolean {
   const { container, workload, application, database } = store;
   const own = textsOf(container, workload, application);
   const texts = [...own, ...variablesOf(container, workload, application).values()];

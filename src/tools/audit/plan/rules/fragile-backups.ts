@@ -5,7 +5,7 @@ import { append } from '../../../../core/base/pure/lists.ts';
 import { kubectlInNamespaceOf } from '../../../lint/plan/commands.ts';
 import { labelOf, listText } from '../../../lint/plan/object-names.ts';
 import { isRetained } from '../../../owners/plan/storage.ts';
-import type { Copy } from '../backups/source.ts';
+import type { BackupCopy } from '../backups/source.ts';
 import { reclaimCommand } from '../commands.ts';
 import type { AuditedVolume, AuditRule } from '../finding.ts';
 import type { Volume } from '../volume.ts';
@@ -43,7 +43,7 @@ export const backupsBesideData: AuditRule = (facts) => {
    * would survive that deletion.
    */
   const targetsBeside = (volume: AuditedVolume) => {
-    const isBeside = ({ target }: Copy) =>
+    const isBeside = ({ target }: BackupCopy) =>
       target && namespaceOf(target.claim) === namespaceOf(volume.claim) && goesWithClaim(target);
     const copies = recentCopies(volume);
     const targets = copies.flatMap(({ target }) => (target && byClaim.get(target.claim)) ?? []);

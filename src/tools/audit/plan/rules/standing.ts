@@ -4,11 +4,11 @@ import { changeOf } from '../../../lint/plan/change.ts';
 import { outlivesPod } from '../../../lint/plan/data-directories.ts';
 import { findProblems } from '../../../lint/plan/find-problems.ts';
 import { RULE_NAMES } from '../../../lint/plan/finding.ts';
-import { TRAITS } from '../../../lint/plan/rule-traits.ts';
+import { RULE_TRAITS } from '../../../lint/plan/rule-traits.ts';
 import type { AuditRule } from '../finding.ts';
 
 const SWITCHED_OFF = Object.fromEntries(
-  RULE_NAMES.filter((rule) => !TRAITS[rule].isStanding).map((rule) => [rule, () => []]),
+  RULE_NAMES.filter((rule) => !RULE_TRAITS[rule].isStanding).map((rule) => [rule, () => []]),
 );
 
 export const staticLintRules: AuditRule = ({ manifests, stores }) => {

@@ -22,10 +22,10 @@ import {
 } from '../plan/blocker-pod.ts';
 import type { ClaimFacts } from '../plan/claim-state.ts';
 import { claimWorkloads, blockerObstacle, listWorkloads } from './claim-workloads.ts';
-import type { Candidates, ClaimWorkload } from './claim-workloads.ts';
+import type { LiveAndStoredWorkloads, ClaimWorkload } from './claim-workloads.ts';
 import { blockerNameOf, isUsedByOtherRestore, patchPod, createBlocker } from './blocker.ts';
 import { removeBlocker, replacePendingPods } from './blocker.ts';
-import { stopUsers } from './stop-users.ts';
+import { stopPodsUsingClaims } from './stop-users.ts';
 import { ownersOf, stopUnblocked } from './unblocked-workloads.ts';
 
 export interface BlockerOptions {
@@ -120,7 +120,7 @@ export class Blockers {
 
   /** Stops the pods that run on the PVCs. Call it when the blockers are raised. */
   async stopUsers(): Promise<void> {
-    const pods = await stopUsers(this.#client, this.#scope, this.#work);
+    const pods = await stopPodsUsingClaims(this.#client, this.#scope, this.#work);
     this.#ended = new Set(pods.filter(isTerminal).map(uidOf));
   }
 
@@ -220,7 +220,7 @@ export class Blockers {
     );
   }
 
-  async #candidates(): Promise<Candidates> {
+  async #candidates(): Promise<LiveAndStoredWorkloads> {
     const { namespace, objects } = this.#scope;
     const [live, pods] = await Promise.all([
       listWorkloads(this.#client, namespace),

@@ -59,7 +59,7 @@ export async function listWorkloads(
   return await withAcceptedSpecs(workloads, client);
 }
 
-export interface Candidates {
+export interface LiveAndStoredWorkloads {
   readonly live: readonly KubernetesObject[];
   readonly stored: readonly KubernetesObject[];
   readonly pods: readonly Pod[];
@@ -71,7 +71,7 @@ export interface Candidates {
  */
 export function claimWorkloads(
   claims: readonly string[],
-  { live, stored, pods }: Candidates,
+  { live, stored, pods }: LiveAndStoredWorkloads,
 ): ClaimWorkload[] {
   const describe = (objects: readonly KubernetesObject[], isLive: boolean) =>
     objects.flatMap((object) => workloadOf(object, claims)).map((one) => ({ ...one, isLive }));

@@ -31,7 +31,7 @@ export function stopAdvice(pod: Pod): string {
 }
 
 /** Returns the pods of the namespace when none runs on the PVCs any more. */
-export async function stopUsers(
+export async function stopPodsUsingClaims(
   client: Client,
   { namespace, claims }: { readonly namespace: string; readonly claims: readonly string[] },
   work: OperationContext,

@@ -47,7 +47,7 @@ import {
   NAMED_VOLUME,
 } from '../plan/own-volume.ts';
 import { rereadClaim, patchClaim } from './claim-identity.ts';
-import { bindingOf, type Binding } from './restore-class.ts';
+import { bindingOf, type ClaimBinding } from './restore-class.ts';
 
 /**
  * After a failure or Ctrl-C, the command waits this long for a helper pod that is checking whether
@@ -62,7 +62,7 @@ const LAST_LOOK_MS_MAX = 30_000;
 export async function createClaimFromBackup(
   client: Client,
   claim: PersistentVolumeClaim,
-  { spec, own, marks }: Binding & { readonly marks: Record<string, string> },
+  { spec, own, marks }: ClaimBinding & { readonly marks: Record<string, string> },
 ) {
   const { namespace, name, labels, annotations: stored } = claim.metadata;
   const { [NAMED_VOLUME]: _named, [REPLACED_DATA]: _replaced, ...others } = stored ?? {};

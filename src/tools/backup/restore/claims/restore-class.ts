@@ -42,7 +42,7 @@ export async function provisionsVolumes(
   }
 }
 
-export interface Binding {
+export interface ClaimBinding {
   /** Has a `volumeName` if the PVC gets its own volume. */
   readonly spec: ClaimSpec;
   /** The PVC's own volume, if the user may read it. */
@@ -59,7 +59,7 @@ export async function bindingOf(
   client: Client,
   claim: PersistentVolumeClaim,
   { warn, newClasses = [] }: OperationContext & { readonly newClasses?: readonly StorageClass[] },
-): Promise<Binding> {
+): Promise<ClaimBinding> {
   const { spec = {} } = claim;
   const { storageClassName: name, selector: _selector, ...rest } = spec;
   const [named, volumes] = [namedVolumeOf(claim), await listVolumes(client)];

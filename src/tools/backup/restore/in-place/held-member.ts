@@ -15,9 +15,9 @@ import {
   type OperationContext,
 } from '../../../../core/volume-copy/operation-context.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
-import { FILLED_FROM, RESTORE_RECORD } from '../../plan/restore-record.ts';
+import { FILLED_FROM_ANNOTATION, RESTORE_RECORD } from '../../plan/restore-record.ts';
 import { isUsedByOtherRestore, patchPod } from '../blockers/blocker.ts';
-import { RESTORED_BY_ANNOTATION, CLAIMS } from '../plan/blocker-pod.ts';
+import { RESTORED_BY_ANNOTATION, PROTECTED_CLAIMS_ANNOTATION } from '../plan/blocker-pod.ts';
 
 const OTHER_MS_MAX = 24 * 3600 * 1000;
 const WRITE_MS_MAX = 60_000;
@@ -36,7 +36,7 @@ export interface StoppedMemberHold {
   release(): Promise<void>;
 }
 
-export interface Holder {
+export interface MemberHoldOwner {
   /** The name of the Job that owns the helper pods which fill the volumes. */
   readonly job: string;
   readonly backup: string;
@@ -48,7 +48,7 @@ export interface Holder {
 export function holdMemberStopped(
   client: Client,
   name: ObjectName,
-  holder: Holder,
+  holder: MemberHoldOwner,
 ): StoppedMemberHold {
   const { job } = holder;
   const api = client.resource(pods);
@@ -93,7 +93,7 @@ export function holdMemberStopped(
         const pod = await get();
         if (!pod || heldBy(pod) !== job)
           throw new Error(`pod ${name.name} is no longer held by this restore`);
-        return await write(pod, { annotations: { [FILLED_FROM]: from } });
+        return await write(pod, { annotations: { [FILLED_FROM_ANNOTATION]: from } });
       };
       await pollUntilDefined(mark, { timeoutMs: WRITE_MS_MAX, what: `pod ${name.name} is marked` });
     },
@@ -120,9 +120,9 @@ export async function releaseMember(client: Client, name: ObjectName, job: strin
     const marks = [
       RESTORED_BY_ANNOTATION,
       RESTORING_ANNOTATION,
-      FILLED_FROM,
+      FILLED_FROM_ANNOTATION,
       RESTORE_RECORD,
-      CLAIMS,
+      PROTECTED_CLAIMS_ANNOTATION,
     ];
     const annotations = Object.fromEntries(marks.map((key) => [key, null]));
     return (await writeUnlessChanged(client, pod, { finalizers, annotations })) && true;
@@ -130,14 +130,14 @@ export async function releaseMember(client: Client, name: ObjectName, job: strin
   await pollUntilDefined(free, { timeoutMs: WRITE_MS_MAX, what: `pod ${name.name} is released` });
 }
 
-const marksOf = ({ job, backup, annotations }: Holder) => ({
+const marksOf = ({ job, backup, annotations }: MemberHoldOwner) => ({
   ...annotations,
   [RESTORED_BY_ANNOTATION]: job,
   [RESTORING_ANNOTATION]: backup,
 });
 
 /** A pod that reserves a member's name, and is never scheduled. */
-async function placeholder({ namespace, name }: ObjectName, holder: Holder): Promise<Pod> {
+async function placeholder({ namespace, name }: ObjectName, holder: MemberHoldOwner): Promise<Pod> {
   return {
     apiVersion: 'v1',
     kind: 'Pod',

@@ -32,7 +32,7 @@ import { isSetName, setKeyOf, type SetName } from '../../objects/set-name.ts';
 import { writeBackup } from '../../create/write-backup.ts';
 import type { RestoredMember } from './restored-members.ts';
 
-export interface PreviousOptions {
+export interface PreviousDataOptions {
   /** The folder or bucket for the data that is replaced. Default: that of the backup. */
   readonly previousTo?: string | undefined;
   /** Keep the replaced data indefinitely. By default, retention may delete it after seven days. */
@@ -59,7 +59,7 @@ export interface PreviousData {
   find(): Promise<ReplacedData | undefined>;
 }
 
-export interface ReplaceOptions extends BackupSource, PreviousOptions, BlockerOptions {
+export interface ReplaceOptions extends BackupSource, PreviousDataOptions, BlockerOptions {
   /** Restores only the member with this ordinal, in place. */
   readonly ordinal?: number | undefined;
   /** Called when data has been replaced, also if the application then fails to start. */
@@ -82,7 +82,7 @@ export async function previousData(
   work: OperationContext,
 ): Promise<PreviousData> {
   const { options, backup, subject, members } = replaced;
-  const record = recordFor(replaced);
+  const record = restoreRecordFor(replaced);
   if (options.discardPrevious) return { record, find: () => Promise.resolve(undefined) };
   const target = targetOf(options, backup.name);
   if (isRestic(target) !== isRestic(options.from)) {
@@ -147,7 +147,7 @@ function sourceOf(location: string, name: string): string {
   return path.endsWith(name) ? path : `${path}/${name}`;
 }
 
-export function recordFor({
+export function restoreRecordFor({
   options,
   backup,
 }: Pick<Replaced, 'options' | 'backup'>): RestoreRecord {

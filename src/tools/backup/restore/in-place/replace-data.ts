@@ -35,15 +35,19 @@ import { isTemporaryObject } from '../../objects/stored-objects.ts';
 import {
   RESTORE_RECORD,
   REPLACED_DATA,
-  UNPACKING,
-  FILLED_FROM,
+  UNPACKING_ANNOTATION,
+  FILLED_FROM_ANNOTATION,
 } from '../../plan/restore-record.ts';
 import { mayHaveUnpackedFiles } from '../../plan/unfinished-restore.ts';
 import { unfinishedIn } from '../../unfinished/read-unfinished.ts';
 import { patchPod } from '../blockers/blocker.ts';
 import { assertOnlyHelpersUse, patchClaim } from '../claims/claim-identity.ts';
 import { keptDataText } from '../claims/new-volumes.ts';
-import { CLAIMS, claimsOfBlocker, RESTORED_BY_ANNOTATION } from '../plan/blocker-pod.ts';
+import {
+  PROTECTED_CLAIMS_ANNOTATION,
+  claimsOfBlocker,
+  RESTORED_BY_ANNOTATION,
+} from '../plan/blocker-pod.ts';
 import { hasUnsavedData } from '../plan/claim-state.ts';
 import { TerminatingClaimVolumes } from './doomed-volumes.ts';
 import { holdMemberStopped } from './held-member.ts';
@@ -54,7 +58,7 @@ import { recreateLost, assertNotFilledMeanwhile, type StoppedMember } from './re
 import { helperFor, VolumeRefill } from './refill-volumes.ts';
 import type { RestoredMember } from './restored-members.ts';
 
-export interface Replacement extends BlockerOptions {
+export interface DataReplacement extends BlockerOptions {
   readonly backup: ReadBackup;
   /** All members are in one namespace. */
   readonly members: readonly RestoredMember[];
@@ -68,7 +72,7 @@ export interface Replacement extends BlockerOptions {
   readonly beforeStart?: () => Promise<void>;
 }
 
-interface Run extends Replacement {
+interface Run extends DataReplacement {
   readonly steps: readonly (StoppedMember & { readonly refill: VolumeRefill })[];
   readonly blockers: Blockers;
   /** Retains the volumes of Terminating PVCs. Undefined with `--discard-previous`. */
@@ -84,7 +88,7 @@ interface Run extends Replacement {
 /** Resolves with the restored PVCs when the application may start. */
 export async function replaceData(
   cluster: OpenCluster,
-  wanted: Replacement,
+  wanted: DataReplacement,
   work: OperationContext,
 ) {
   const { backup, members, suspend, kept, isClaimNamed } = wanted;
@@ -104,7 +108,7 @@ export async function replaceData(
   const steps = members.map((target, index) => {
     const marks = {
       ...annotations,
-      [CLAIMS]: target.volumes.map(({ stored }) => nameOf(stored)).join(),
+      [PROTECTED_CLAIMS_ANNOTATION]: target.volumes.map(({ stored }) => nameOf(stored)).join(),
     };
     const own = { name: `${lease.name}-${index}`, owner: job.owner };
     const held =
@@ -194,12 +198,12 @@ async function writeData(cluster: OpenCluster, run: Run, work: OperationContext)
   const checkClaims = () => assertOnlyHelpersUse(client, { claims, blockers });
   await checkClaims();
   const reason = await storePrevious(client, run);
-  await run.note({ [UNPACKING]: 'true' });
+  await run.note({ [UNPACKING_ANNOTATION]: 'true' });
   run.hasLeftovers = false;
   await stageAll(run, checkClaims, work);
   run.isIncomplete = true;
   for (const { held } of steps) await held?.fill(backup.name);
-  await run.note({ [FILLED_FROM]: backup.name });
+  await run.note({ [FILLED_FROM_ANNOTATION]: backup.name });
   if (reason) await replaceAll(cluster, { backup, refills, reason }, work);
   await Promise.all(refills.map((refill) => refill.close()));
   const recreated = await recreateLost(cluster, run, work);

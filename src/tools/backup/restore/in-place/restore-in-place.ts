@@ -23,7 +23,11 @@ import { previousData, type ReplaceOptions } from './previous-data.ts';
 import { replaceData } from './replace-data.ts';
 import { restoreObjects } from '../objects/restore-objects.ts';
 import { selectObjects, type ObjectToRestore } from '../objects/restore-selection.ts';
-import { awaitOperators, readOperated, type LiveObjectMap } from '../operators/await-operators.ts';
+import {
+  awaitOperators,
+  readOperatorManagedObjects,
+  type LiveObjectMap,
+} from '../operators/await-operators.ts';
 import { absentClaims, type RestoredMember } from './restored-members.ts';
 
 interface InPlace {
@@ -106,7 +110,7 @@ async function planAndReplace(
   const objects = all.map(({ object }) => object);
   let before: LiveObjectMap | undefined;
   const beforeStart = async () => {
-    before = await readOperated(client, objects);
+    before = await readOperatorManagedObjects(client, objects);
     for (const one of operated) await restoreDataRecords(client, one);
     const names = await resetRecords(client, { sets, stored: backup.objects });
     if (names.length > 0)

@@ -23,7 +23,7 @@ import { backupBeingWritten } from '../../plan/unfinished-restore.ts';
 import {
   treatmentOf,
   type ClassifiedMember,
-  type Loss,
+  type ClaimRecreationReason,
   type ClassifiedClaim,
   claimState,
 } from '../plan/claim-state.ts';
@@ -34,7 +34,7 @@ import { isVolumeLost } from './lost-claims.ts';
 
 export interface RestoredVolume extends ClassifiedClaim {
   readonly files: VolumeFiles;
-  readonly loss: Loss | undefined;
+  readonly loss: ClaimRecreationReason | undefined;
 }
 
 export interface RestoredMember extends ClassifiedMember {

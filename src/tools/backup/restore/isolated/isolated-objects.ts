@@ -7,7 +7,7 @@ import {
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
 import { shellWord } from '../../../../core/base/pure/shell-words.ts';
-import { isCustom, storeOf } from '../../../catalog/plan/judge-recovery.ts';
+import { isCustom, databaseKindOf } from '../../../catalog/plan/judge-recovery.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { withPodSpec } from '../../objects/claim-users.ts';
 import { isOperated } from '../../objects/operated-objects.ts';
@@ -16,14 +16,18 @@ import { isSet } from '../../objects/set-objects.ts';
 import { podSpecsOf, sharedVolumesOf, volumeText } from '../../objects/shared-volumes.ts';
 import { groupKindOf } from '../../objects/stored-objects.ts';
 import { confineToNamespace, isExternalName } from '../../verify/trial-copy.ts';
-import { selectObjects, type Choice, type ObjectToRestore } from '../objects/restore-selection.ts';
+import {
+  selectObjects,
+  type RestoreSelection,
+  type ObjectToRestore,
+} from '../objects/restore-selection.ts';
 import { operatorCaText, withDatabaseCaveat, withOperatorCa } from '../operators/own-databases.ts';
 import { isRoute, waysToReachOriginal, servicesByNamespace } from '../precautions/reach.ts';
 
 /** The objects that a restore creates, isolated if that is asked for. */
 export function objectsToRestore(
   backup: ReadBackup,
-  choice: Choice & { readonly isolated?: boolean | undefined },
+  choice: RestoreSelection & { readonly isolated?: boolean | undefined },
 ): ObjectToRestore[] {
   const all = selectObjects(backup, choice);
   const { isolated, set } = choice;
@@ -37,7 +41,7 @@ function isolatedObjects(
   const objects = all.map(({ object }) => object);
   const claims = all.filter(({ volume }) => volume).map(({ object }) => nameOf(object));
   const isDatabase = (object: KubernetesObject) =>
-    object.kind === set?.custom?.kind || !!storeOf(object) || isOperated(objects, object);
+    object.kind === set?.custom?.kind || !!databaseKindOf(object) || isOperated(objects, object);
   const services = servicesByNamespace(backup.objects);
   const reachIfLifted = ({ object, original = object }: ObjectToRestore) =>
     waysToReachOriginal(withReadOnlyShares(object), {

@@ -22,7 +22,7 @@ import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { KindFinder, type ServedKind } from '../../../../core/client/kind-finder.ts';
 import { pollUntilDefined } from '../../../../core/client/until-seen.ts';
-import { userAdditionsPatch, differs } from './existing-objects.ts';
+import { userAdditionsPatch, differsFromLiveObject } from './existing-objects.ts';
 import { RESTORING_ANNOTATION } from '../../../../core/api/ordinal/restore-marks.ts';
 import { adoptsClaims } from '../../../catalog/plan/judge-recovery.ts';
 import {
@@ -54,7 +54,7 @@ export interface ObjectCreatorOptions {
  * Creates an object in two steps, if it cannot be created in its final form: `first` is created,
  * and `finish` completes it.
  */
-export interface Stages {
+export interface TwoStepCreation {
   readonly first: KubernetesObject;
   finish(path: string): Promise<void>;
 }
@@ -98,7 +98,7 @@ export class ObjectCreator {
     for (const object of objects) await this.makeOne(object);
   }
 
-  async makeOne(object: KubernetesObject, stages?: Stages): Promise<void> {
+  async makeOne(object: KubernetesObject, stages?: TwoStepCreation): Promise<void> {
     await this.#makeOne(object, stages).catch((cause: unknown) => {
       throw failure(object, cause);
     });
@@ -131,7 +131,10 @@ export class ObjectCreator {
     }
   }
 
-  async #makeOne(object: KubernetesObject, how: Stages | 'existing' | undefined): Promise<void> {
+  async #makeOne(
+    object: KubernetesObject,
+    how: TwoStepCreation | 'existing' | undefined,
+  ): Promise<void> {
     const stages = how === 'existing' ? undefined : how;
     const collection = collectionOf(object, await this.#kindOf(object));
     const path = `${collection}/${encodeURIComponent(nameOf(object))}`;
@@ -234,7 +237,7 @@ export class ObjectCreator {
   async #keep(object: KubernetesObject, { live, path }: Live): Promise<void> {
     const additions = userAdditionsPatch(live, object);
     const kept = additions ? await this.#patch(path, additions) : live;
-    if (differs(kept, object)) this.differing.add(object);
+    if (differsFromLiveObject(kept, object)) this.differing.add(object);
   }
 
   /**

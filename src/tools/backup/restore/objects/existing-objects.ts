@@ -2,7 +2,7 @@
 import type { ServiceAccount } from '../../../../core/api/generated/types.ts';
 import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
 import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { statusOf, storeOf } from '../../../catalog/plan/judge-recovery.ts';
+import { statusOf, databaseKindOf } from '../../../catalog/plan/judge-recovery.ts';
 import { groupKindOf, isClaim, withoutClusterFields } from '../../objects/stored-objects.ts';
 import { withoutNodePorts } from '../../objects/renamed-objects.ts';
 
@@ -51,8 +51,8 @@ export function userAdditionsPatch(
  * Whether the two objects differ in anything but their metadata. PVCs never count as different,
  * because a restore may have changed their class.
  */
-export function differs(live: KubernetesObject, wanted: KubernetesObject): boolean {
-  const identity = statusOf(wanted) && storeOf(wanted)?.identity?.name;
+export function differsFromLiveObject(live: KubernetesObject, wanted: KubernetesObject): boolean {
+  const identity = statusOf(wanted) && databaseKindOf(wanted)?.identity?.name;
   const content = (object: KubernetesObject) => {
     const { metadata: _metadata, ...rest } = withoutNodePorts(withoutClusterFields(object));
     return { ...rest, status: identity && statusOf(object)?.[identity] };

@@ -24,7 +24,9 @@ const MACHINE_SECRETS = /^kube-system\/(.+\.node-password\.(k3s|rke2)|(k3s|rke2)
  * Returns the machine-specific objects and the objects that they own. PVCs are never included, and
  * neither are the dependents of a pod that is itself restored.
  */
-export function machineObjects(objects: readonly KubernetesObject[]): Set<KubernetesObject> {
+export function machineSpecificObjects(
+  objects: readonly KubernetesObject[],
+): Set<KubernetesObject> {
   const stored = new Set(objects.map(uidOf));
   const ofMachines = new Set<string>();
   const isOfMachine = (object: KubernetesObject) => {

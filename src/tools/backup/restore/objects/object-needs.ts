@@ -1,6 +1,6 @@
 // Which objects must not be created while another one is missing. Pure.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { storeOf } from '../../../catalog/plan/judge-recovery.ts';
+import { databaseKindOf } from '../../../catalog/plan/judge-recovery.ts';
 import { isClaimOfActiveMember, namedClaims, templateOf } from '../../objects/claim-users.ts';
 import { isClaim } from '../../objects/stored-objects.ts';
 import { holdsData, isOperated, operatedObjects } from '../../objects/operated-objects.ts';
@@ -17,7 +17,7 @@ export function dependsOnMissing(
   all: readonly KubernetesObject[],
 ): boolean {
   if (object === missing || namespaceOf(object) !== namespaceOf(missing)) return false;
-  if (storeOf(object)?.after === missing.kind) return true;
+  if (databaseKindOf(object)?.after === missing.kind) return true;
   if (!holdsData(missing)) return false;
   if (isOperated(all, object)) return operatedObjects(all, object).includes(missing);
   if (!isClaim(missing)) return false;

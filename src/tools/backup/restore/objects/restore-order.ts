@@ -1,7 +1,7 @@
 // The order in which objects are restored: what others depend on comes first, and what would create
 // PVCs of its own, or refuse other objects, comes after the data. Pure.
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { isCustom, storeOf } from '../../../catalog/plan/judge-recovery.ts';
+import { isCustom, databaseKindOf } from '../../../catalog/plan/judge-recovery.ts';
 import { groupKindOf } from '../../objects/stored-objects.ts';
 
 const FIRST = [
@@ -50,7 +50,7 @@ function rankOf(object: KubernetesObject): number {
   // the backup, which may contain data.
   if (kind === '/PersistentVolume') return FIRST.length + 2;
   // Operators begin to work when they see their objects.
-  if (isCustom(object)) return FIRST.length + (storeOf(object)?.after ? 3 : 2);
+  if (isCustom(object)) return FIRST.length + (databaseKindOf(object)?.after ? 3 : 2);
   if (WORKLOADS.test(kind)) return FIRST.length + 3;
   return GATES.test(kind) ? FIRST.length + 4 : FIRST.length;
 }

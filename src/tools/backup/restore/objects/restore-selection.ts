@@ -15,13 +15,13 @@ import { isHelmRecord } from '../../objects/helm-release.ts';
 import { isClaim, isRecreatedByController, isVolume } from '../../objects/stored-objects.ts';
 import {
   isRestoredWithOwner,
-  namedObjects,
+  objectWithDependents,
   ownerOfSets,
   renameOperated,
 } from '../../objects/operated-objects.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { inNamespace, renameSet } from '../../objects/renamed-objects.ts';
-import { versionsOf } from '../../objects/rollouts.ts';
+import { setVersionsToRestore } from '../../objects/rollouts.ts';
 import {
   CLAIM_SUBJECT,
   isSetName,
@@ -32,9 +32,9 @@ import {
 import { isRevision, isSet } from '../../objects/set-objects.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
 import { suspendedJob } from '../../objects/stored-jobs.ts';
-import { machineObjects } from './machine-objects.ts';
+import { machineSpecificObjects } from './machine-objects.ts';
 
-export interface Choice {
+export interface RestoreSelection {
   readonly set: SetName | undefined;
   readonly newName?: string | undefined;
   readonly newNamespace?: string | undefined;
@@ -51,7 +51,7 @@ export interface ObjectToRestore {
   /** A set as it was before the rollout that is in progress. */
   readonly earlier?: AnySet | undefined;
   /** Present if the restore deliberately skips the object. */
-  readonly skipped?: Skipped | undefined;
+  readonly skipped?: SkipReason | undefined;
   /** Why the object cannot be restored, unless it exists already. */
   readonly obstacle?: string | undefined;
   /** What the user has to know if the object is created. */
@@ -60,25 +60,27 @@ export interface ObjectToRestore {
   readonly reach?: readonly string[];
 }
 
-export interface Skipped {
+export interface SkipReason {
   readonly by: 'operator' | 'home' | 'new-volume' | 'helm' | 'action' | 'machine' | 'isolation';
   readonly reason: string;
 }
 
-const OF_MACHINE: Skipped = {
+const OF_MACHINE: SkipReason = {
   by: 'machine',
   reason: 'it belongs to a node, pod or disk of the original cluster',
 };
 
 /** Throws OrdinalError `ORD_BACKUP_WHAT` or `ORD_RESTORE_NAME`. */
-export function selectObjects(backup: ReadBackup, choice: Choice): ObjectToRestore[] {
+export function selectObjects(backup: ReadBackup, choice: RestoreSelection): ObjectToRestore[] {
   const { set, newNamespace } = choice;
   const found = set ? subjectObjects(backup.objects, set) : backup.objects;
   if (found.length === 0) {
     const what = set ? `no ${set.kind} ${set.name} of namespace ${set.namespace}` : 'no objects';
     const other = set && withOtherSetKind(set);
     const hint =
-      other && namedObjects(backup.objects, other).length > 0 ? { action: kindHint(other) } : {};
+      other && objectWithDependents(backup.objects, other).length > 0
+        ? { action: kindHint(other) }
+        : {};
     throw new OrdinalError('ORD_BACKUP_WHAT', `the backup ${backup.name} contains ${what}`, hint);
   }
   if (set?.kind === CLAIM_SUBJECT) return [singleClaim(backup, found[0]!, choice)];
@@ -97,12 +99,14 @@ export function selectObjects(backup: ReadBackup, choice: Choice): ObjectToResto
   }
   const ownerAt = ownerIndex(originals, { set, backup });
   const owner = originals[ownerAt];
-  const versions = originals.map((one) => (isSet(one) ? versionsOf(one, found) : { wanted: one }));
+  const versions = originals.map((one) =>
+    isSet(one) ? setVersionsToRestore(one, found) : { wanted: one },
+  );
   const rename = (objects: KubernetesObject[]) => renamed(objects, ownerAt, choice);
   const objects = rename(versions.map(({ wanted }) => wanted));
   const earlier = rename(versions.map((one) => ('earlier' in one && one.earlier) || one.wanted));
   const data = dataOf(backup);
-  const ofMachines = machineObjects(backup.objects);
+  const ofMachines = machineSpecificObjects(backup.objects);
   const wanted = originals.map((original, index) => ({
     original,
     object: awaitingOtherClusters(objects[index]!),
@@ -125,7 +129,7 @@ export function selectObjects(backup: ReadBackup, choice: Choice): ObjectToResto
 function singleClaim(
   backup: ReadBackup,
   original: KubernetesObject,
-  choice: Choice,
+  choice: RestoreSelection,
 ): ObjectToRestore {
   const volume = dataOf(backup).get(keyOf(original));
   if (!volume) {
@@ -187,7 +191,7 @@ const canBeRenamed = ({ info }: ReadBackup, set: SetName | undefined) =>
  * Skips Helm's release record in a copy to another namespace. With the original's record, `helm
  * upgrade` of the copy would change or delete the original.
  */
-function skippedCopy(original: KubernetesObject, copy: KubernetesObject): Skipped | undefined {
+function skippedCopy(original: KubernetesObject, copy: KubernetesObject): SkipReason | undefined {
   if (!isHelmRecord(original) || namespaceOf(original) === namespaceOf(copy)) return undefined;
   const reason = 'it describes the original; `helm upgrade --install` takes the copy over';
   return { by: 'helm', reason };
@@ -196,7 +200,7 @@ function skippedCopy(original: KubernetesObject, copy: KubernetesObject): Skippe
 function renamed(
   originals: KubernetesObject[],
   ownerAt: number,
-  { newName: name, newNamespace }: Choice,
+  { newName: name, newNamespace }: RestoreSelection,
 ): KubernetesObject[] {
   const objects = newNamespace === undefined ? originals : inNamespace(originals, newNamespace);
   if (name === undefined) return objects;
@@ -239,7 +243,7 @@ interface SelectionContext {
 function skippedOf(
   object: KubernetesObject,
   { backup, owner, data }: SelectionContext,
-): Skipped | undefined {
+): SkipReason | undefined {
   if (owner && !isRestoredWithOwner(owner, object)) {
     return { by: 'operator', reason: 'its operator creates it' };
   }

@@ -20,7 +20,7 @@ import {
 import {
   isFinishedAction,
   operatorRecoveryOf,
-  storeOf,
+  databaseKindOf,
 } from '../../../catalog/plan/judge-recovery.ts';
 import { isOperated } from '../../objects/operated-objects.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
@@ -41,7 +41,7 @@ export type LiveObjectMap = ReadonlyMap<KubernetesObject, KubernetesObject>;
  * Reads the live versions of the `objects` that `awaitOperators` would wait for. Missing ones are
  * skipped.
  */
-export const readOperated = (client: Client, objects: readonly KubernetesObject[]) =>
+export const readOperatorManagedObjects = (client: Client, objects: readonly KubernetesObject[]) =>
   readLive(client, operatedAmong(objects), new KindFinder(client));
 
 async function readLive(
@@ -144,7 +144,7 @@ export async function awaitOperators(
 function operatedAmong(objects: readonly KubernetesObject[]): KubernetesObject[] {
   return objects.filter((one) =>
     operatorRecoveryOf(one)
-      ? storeOf(one)?.health
+      ? databaseKindOf(one)?.health
       : isOperated(objects, one) && !isFinishedAction(one),
   );
 }

@@ -4,7 +4,7 @@ import { controllerReference, type KubernetesObject } from '../../../../core/api
 import { withoutClusterFields } from '../../objects/stored-objects.ts';
 import { dependsOnMissing } from '../objects/object-needs.ts';
 import { operatorHealth } from '../plan/operator-health.ts';
-import { prepareForOperators, patched } from './for-operators.ts';
+import { prepareForOperators, withMergePatches } from './for-operators.ts';
 import { manualStopAdvice } from './manual-stop.ts';
 
 function make(type: string, content: object = {}, owner?: KubernetesObject): KubernetesObject {
@@ -67,7 +67,9 @@ test('a Cluster is not created without its PVC, and creates its own pods', () =>
 test('the advice for the pods of Strimzi names their Kafka', () => {
   const pod = make('Pod', {}, make('StrimziPodSet.core.strimzi.io'));
   const metadata = { labels: { 'strimzi.io/cluster': 'orders' } };
-  expect(manualStopAdvice(patched(pod, { metadata }))).toContain('kubectl annotate kafka orders');
+  expect(manualStopAdvice(withMergePatches(pod, { metadata }))).toContain(
+    'kubectl annotate kafka orders',
+  );
 });
 
 test.each([

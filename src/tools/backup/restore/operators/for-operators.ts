@@ -4,13 +4,17 @@ import type { Json, KubernetesObject } from '../../../../core/api/meta/object.ts
 import { applyMergePatch } from '../../../../core/api/meta/patch/merge-patch.ts';
 import { shellWord } from '../../../../core/base/pure/shell-words.ts';
 import { isMatch, isFinishedAction, patchAt } from '../../../catalog/plan/judge-recovery.ts';
-import { looksLikeOneTimeAction, statusOf, storeOf } from '../../../catalog/plan/judge-recovery.ts';
+import {
+  looksLikeOneTimeAction,
+  statusOf,
+  databaseKindOf,
+} from '../../../catalog/plan/judge-recovery.ts';
 import { pausePatchesOf } from '../../../owners/plan/suspension.ts';
 import { holdsData } from '../../objects/operated-objects.ts';
 import { groupKindOf, groupOf } from '../../objects/stored-objects.ts';
-import type { Skipped, ObjectToRestore } from '../objects/restore-selection.ts';
+import type { SkipReason, ObjectToRestore } from '../objects/restore-selection.ts';
 
-export const patched = (object: KubernetesObject, ...patches: Json[]) =>
+export const withMergePatches = (object: KubernetesObject, ...patches: Json[]) =>
   patches.reduce(applyMergePatch, object as unknown as Json) as unknown as KubernetesObject;
 
 export function prepareForOperators(wanted: readonly ObjectToRestore[]): ObjectToRestore[] {
@@ -25,9 +29,9 @@ export function prepareForOperators(wanted: readonly ObjectToRestore[]): ObjectT
  * Finds the one-time actions and the objects that they control, such as Jobs, keyed by UID.
  * Controlled objects that hold data are not included, and so are still restored.
  */
-function actionsAmong(objects: readonly KubernetesObject[]): Map<string, Skipped> {
-  const own: Skipped = { by: 'action', reason: 'it is a one-time action, and would run again' };
-  const part: Skipped = { by: 'action', reason: 'it is a part of a one-time action' };
+function actionsAmong(objects: readonly KubernetesObject[]): Map<string, SkipReason> {
+  const own: SkipReason = { by: 'action', reason: 'it is a one-time action, and would run again' };
+  const part: SkipReason = { by: 'action', reason: 'it is a part of a one-time action' };
   const found = new Map(objects.filter(isFinishedAction).map((one) => [uidOf(one), own]));
   const owned = objects.filter((one) => controllerOf(one) && !holdsData(one));
   // The loop also visits the entries that it adds.
@@ -41,10 +45,10 @@ function actionsAmong(objects: readonly KubernetesObject[]): Map<string, Skipped
  * Skips the pods and Jobs that a known operator controls. A restored pod would start before its
  * operator has given it a role, and a restored Job would run again.
  */
-function leftToOperator(object: KubernetesObject): Skipped | undefined {
+function leftToOperator(object: KubernetesObject): SkipReason | undefined {
   const controller = controllerOf(object);
   const runs = ['/Pod', 'batch/Job'].includes(groupKindOf(object));
-  if (!runs || !controller || !storeOf(controller)) return undefined;
+  if (!runs || !controller || !databaseKindOf(controller)) return undefined;
   return { by: 'operator', reason: 'its operator creates it' };
 }
 
@@ -56,7 +60,7 @@ function withPrecautions(object: KubernetesObject): Pick<ObjectToRestore, 'objec
   }
   // Backups of earlier versions have no status.
   if (statusOf(object)) return { object };
-  const { identity, requests = [] } = storeOf(object) ?? {};
+  const { identity, requests = [] } = databaseKindOf(object) ?? {};
   const pause = pausePatchesOf(object);
   if (identity && pause) {
     const type = `${object.kind.toLowerCase()}.${groupOf(object)}`;
@@ -65,13 +69,13 @@ function withPrecautions(object: KubernetesObject): Pick<ObjectToRestore, 'objec
       `\n  kubectl patch ${type} ${place} --type merge -p ${shellWord(JSON.stringify(patch))}`;
     const write = `${command({ status: { [identity.name]: 'ID' } })} --subresource status`;
     const caveat = `it is paused, because the backup lacks its status.${identity.name}; with the ID from ${identity.source}, run${write}${command(pause.resume)}`;
-    return { object: patched(object, pause.suspend), caveat };
+    return { object: withMergePatches(object, pause.suspend), caveat };
   }
   const present = requests.filter((path) => isMatch(object, { path }));
   if (present.length === 0) return { object };
   const names = present.map((path) => path.join('.')).join(', ');
   return {
-    object: patched(object, ...present.map((path) => patchAt(path, null))),
+    object: withMergePatches(object, ...present.map((path) => patchAt(path, null))),
     caveat: `it lacks ${names}, which its operator would carry out again; remove that from your manifests too`,
   };
 }

@@ -10,8 +10,8 @@ import {
 } from '../../../../core/volume-copy/operation-context.ts';
 import { statusToBackUp, statusOf } from '../../../catalog/plan/judge-recovery.ts';
 import { pausePatchesOf } from '../../../owners/plan/suspension.ts';
-import type { Stages } from '../objects/create-objects.ts';
-import { patched } from './for-operators.ts';
+import type { TwoStepCreation } from '../objects/create-objects.ts';
+import { withMergePatches } from './for-operators.ts';
 
 /**
  * How long to wait for the operator's first status. A running operator immediately records the
@@ -27,9 +27,9 @@ export function statusRestoreSteps(
   { transport }: Client,
   object: KubernetesObject,
   work: OperationContext,
-): Stages | undefined {
+): TwoStepCreation | undefined {
   if (!statusOf(object)) return undefined;
-  const bare = patched(object, { status: null });
+  const bare = withMergePatches(object, { status: null });
   const status = statusToBackUp(object) ?? {};
   if (Object.keys(status).length === 0) return { first: bare, finish: async () => {} };
   const pause = pausePatchesOf(object);
@@ -56,5 +56,5 @@ export function statusRestoreSteps(
     const resume = pause.resume as { metadata?: object };
     await patch(path, { ...resume, metadata: { ...resume.metadata, resourceVersion } });
   };
-  return { first: pause ? patched(bare, pause.suspend) : bare, finish };
+  return { first: pause ? withMergePatches(bare, pause.suspend) : bare, finish };
 }

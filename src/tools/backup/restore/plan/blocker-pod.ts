@@ -28,7 +28,7 @@ import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
  */
 export const BEFORE_BLOCKER_LABEL = 'ordinal.dev/before-blocker';
 /** The annotation on a blocker or a stopped member that lists the PVCs which that pod protects. */
-export const CLAIMS = 'ordinal.dev/claims';
+export const PROTECTED_CLAIMS_ANNOTATION = 'ordinal.dev/claims';
 /**
  * On a blocker: the PVCs that had no data when the blocker took effect. No pod can have written to
  * them since.
@@ -94,7 +94,7 @@ export const occupiesNode = (pod: Pod) => !!pod.spec?.nodeName && !isTerminal(po
 export const isBlockerActive = (blocker: Pod) => occupiesNode(blocker) && !isTerminating(blocker);
 
 const namesIn = ({ metadata }: Pod, key: string) => metadata.annotations?.[key]?.split(',') ?? [];
-export const claimsOfBlocker = (blocker: Pod) => namesIn(blocker, CLAIMS);
+export const claimsOfBlocker = (blocker: Pod) => namesIn(blocker, PROTECTED_CLAIMS_ANNOTATION);
 
 /** The PVCs on which no container of the application can have run. */
 export const unusedClaimsIn = (pods: readonly Pod[]) =>
@@ -109,7 +109,10 @@ export function withClaims(
   blocker: Pod,
   added: { readonly claims: readonly string[]; readonly unused?: readonly string[] },
 ): Record<string, string> {
-  const lists = Object.entries({ [CLAIMS]: added.claims, [UNUSED_CLAIMS]: added.unused ?? [] });
+  const lists = Object.entries({
+    [PROTECTED_CLAIMS_ANNOTATION]: added.claims,
+    [UNUSED_CLAIMS]: added.unused ?? [],
+  });
   return Object.fromEntries(
     lists
       .map(([key, names]) => [key, [...new Set([...namesIn(blocker, key), ...names])].join()])

@@ -31,7 +31,7 @@ export interface ClaimFacts {
 }
 
 /** Why a PVC is created again: it has never had the application's data, or cannot be mounted. */
-export type Loss = 'empty' | 'lost';
+export type ClaimRecreationReason = 'empty' | 'lost';
 
 interface Treatment {
   /** What a restore of the missing PVCs does. */
@@ -40,7 +40,7 @@ interface Treatment {
    * Why the PVC has to be recreated. If absent, a restore in place stores the PVC's data and then
    * overwrites it.
    */
-  readonly loss?: Loss;
+  readonly loss?: ClaimRecreationReason;
 }
 
 const TREATMENTS = {

@@ -10,7 +10,7 @@ export interface ClaimProgress extends ClaimFacts {
   readonly fills: number;
 }
 
-export type Step =
+export type RestoreStep =
   | { readonly do: 'refuse' | 'give-up' | 'block' | 'wait' | 'fill'; readonly claims: string[] }
   | { readonly do: 'nothing' };
 
@@ -20,11 +20,11 @@ export type Step =
  */
 const FILLS_MAX = 3;
 
-export function nextStep(claims: readonly ClaimProgress[], backup: string): Step {
+export function nextStep(claims: readonly ClaimProgress[], backup: string): RestoreStep {
   const stepOf = (claim: ClaimProgress) => treatmentOf(claimState(claim, backup)).step;
   const left = claims.filter((claim) => stepOf(claim) !== 'nothing');
   const step = (
-    action: Exclude<Step['do'], 'nothing'>,
+    action: Exclude<RestoreStep['do'], 'nothing'>,
     test: (claim: ClaimProgress) => boolean,
   ) => {
     const names = left.filter(test).map(({ name }) => name);

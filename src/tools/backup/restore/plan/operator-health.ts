@@ -2,7 +2,7 @@
 import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { conditionsOf, isMatch, statusOf } from '../../../catalog/plan/judge-recovery.ts';
-import { storeOf, valuesAt } from '../../../catalog/plan/judge-recovery.ts';
+import { databaseKindOf, valuesAt } from '../../../catalog/plan/judge-recovery.ts';
 import { pausePatchesOf } from '../../../owners/plan/suspension.ts';
 
 export interface Health {
@@ -13,7 +13,7 @@ export interface Health {
 
 /** `earlier` is the object as it was before its pods could start on the restored data. */
 export function operatorHealth(live: KubernetesObject, earlier: KubernetesObject): Health {
-  const store = storeOf(live);
+  const store = databaseKindOf(live);
   if (pausePatchesOf(live)?.isPaused || store?.stopped?.some((match) => isMatch(live, match))) {
     return { state: 'unknown', reason: 'it is paused or stopped' };
   }
@@ -34,7 +34,7 @@ export function operatorHealth(live: KubernetesObject, earlier: KubernetesObject
 }
 
 function signOf(object: KubernetesObject) {
-  const { health = 'Ready' } = storeOf(object) ?? {};
+  const { health = 'Ready' } = databaseKindOf(object) ?? {};
   const generation = statusOf(object)?.['observedGeneration'];
   if (health !== 'Ready') {
     const values = valuesAt(object, health.path);

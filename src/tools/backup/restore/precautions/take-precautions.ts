@@ -17,7 +17,7 @@ import { planIsolation } from '../isolated/isolate-copy.ts';
 import { storedSubject } from '../in-place/in-place-plan.ts';
 import { collectionOf } from '../objects/create-objects.ts';
 import { objectsToRestore } from '../isolated/isolated-objects.ts';
-import type { Choice, ObjectToRestore } from '../objects/restore-selection.ts';
+import type { RestoreSelection, ObjectToRestore } from '../objects/restore-selection.ts';
 import { waysToReachOriginal, servicesByNamespace, sharedFilesOf } from './reach.ts';
 import { releasedVolumes, reserveVolumeAdvice, swapVolumeAdvice } from './released-volumes.ts';
 import { droppedDataSources } from './data-sources.ts';
@@ -35,7 +35,7 @@ interface Planned {
   readonly parts: readonly ReadBackup[];
   readonly set: SetName | undefined;
   readonly options: PrecautionOptions &
-    Omit<Choice, 'set'> & {
+    Omit<RestoreSelection, 'set'> & {
       readonly inPlace?: boolean | undefined;
       readonly ordinal?: number | undefined;
     };

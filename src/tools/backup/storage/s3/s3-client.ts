@@ -16,7 +16,7 @@ import { readUpTo } from '../bounded-read.ts';
 import type { S3Settings } from './s3-settings.ts';
 import { encodeS3, signS3, type S3Credentials } from './s3-signature.ts';
 import { operationContextOf } from '../../../../core/volume-copy/operation-context.ts';
-import { digestsOf, type Content } from '../../format/content.ts';
+import { digestsOf, type FileContent } from '../../format/content.ts';
 
 export interface S3Object {
   readonly key: string;
@@ -30,7 +30,7 @@ interface Copied {
 }
 
 export interface S3Client {
-  put(key: string, content: Content): Promise<void>;
+  put(key: string, content: FileContent): Promise<void>;
   /** Returns undefined if the object does not exist. Throws ResponseTooLarge. */
   get(key: string, bytesMax: number): Promise<Buffer | undefined>;
   has(key: string): Promise<boolean>;
@@ -82,8 +82,8 @@ export class S3Refusal extends OrdinalError {
 
   constructor(what: string, { code, body }: Answer) {
     const text = body.toString();
-    const [reason] = valuesOf(text, 'Code');
-    const why = [reason, valuesOf(text, 'Message')[0]].filter(Boolean).join(': ');
+    const [reason] = xmlValuesOf(text, 'Code');
+    const why = [reason, xmlValuesOf(text, 'Message')[0]].filter(Boolean).join(': ');
     super('ORD_S3', `${what}: ${why.slice(0, 1000) || `HTTP status ${code}`}`);
     [this.status, this.reason] = [code, reason];
   }
@@ -94,7 +94,7 @@ interface Call {
   readonly key?: string;
   readonly query?: Readonly<Record<string, string>>;
   readonly headers?: Readonly<Record<string, string>>;
-  readonly body?: Content;
+  readonly body?: FileContent;
   /** The SHA-256 digest of the body. */
   readonly digest?: string;
   readonly bytesMax?: number;
@@ -170,7 +170,7 @@ export function s3Client(bucket: string, settings: S3Settings, patience?: Outage
   });
 }
 
-const sendable = (body: Content) =>
+const sendable = (body: FileContent) =>
   Buffer.isBuffer(body) ? body : Readable.from(body.pieces(), { objectMode: false });
 
 type Caller = (wanted: Call) => Promise<Answer>;
@@ -185,9 +185,9 @@ async function* listing(call: Caller, query: Record<string, string>, element: st
     if (answer.code === 404) throw new S3Refusal('listing the bucket', answer);
     const text = answer.body.toString();
     bytes += text.length;
-    yield* valuesOf(text, element);
-    const [nextToken] = valuesOf(text, 'NextContinuationToken');
-    if (!nextToken && valuesOf(text, 'IsTruncated')[0] === 'true') {
+    yield* xmlValuesOf(text, element);
+    const [nextToken] = xmlValuesOf(text, 'NextContinuationToken');
+    if (!nextToken && xmlValuesOf(text, 'IsTruncated')[0] === 'true') {
       const message = 'the service returns only part of a listing, because it lacks ListObjectsV2';
       throw new OrdinalError('ORD_S3', message, { action: 'upgrade it, or use another location' });
     }
@@ -226,10 +226,10 @@ function requestsWith(bucket: string, call: Caller): S3Client {
       const objects: S3Object[] = [];
       for await (const text of listing(call, { prefix }, 'Contents')) {
         objects.push({
-          key: keyOf(valuesOf(text, 'Key')[0] ?? '', prefix),
-          modifiedMs: Date.parse(valuesOf(text, 'LastModified')[0] ?? ''),
-          bytes: Number(valuesOf(text, 'Size')[0] ?? 0),
-          storageClass: valuesOf(text, 'StorageClass')[0],
+          key: keyOf(xmlValuesOf(text, 'Key')[0] ?? '', prefix),
+          modifiedMs: Date.parse(xmlValuesOf(text, 'LastModified')[0] ?? ''),
+          bytes: Number(xmlValuesOf(text, 'Size')[0] ?? 0),
+          storageClass: xmlValuesOf(text, 'StorageClass')[0],
         });
       }
       return objects.filter(({ key }) => key.startsWith(prefix));
@@ -237,7 +237,7 @@ function requestsWith(bucket: string, call: Caller): S3Client {
     async folders(prefix) {
       const folders: string[] = [];
       for await (const text of listing(call, { prefix, delimiter: '/' }, 'CommonPrefixes')) {
-        folders.push(keyOf(valuesOf(text, 'Prefix')[0] ?? '', prefix));
+        folders.push(keyOf(xmlValuesOf(text, 'Prefix')[0] ?? '', prefix));
       }
       return folders;
     },
@@ -278,7 +278,7 @@ function copier(bucket: string, call: Caller): S3Client['copy'] {
       const text = (await call({ method: 'PUT', key: to, headers })).body.toString();
       // A server may report a failure after it has sent the status 200.
       if (!text.includes('<CopyObjectResult')) return undefined;
-      const checksum = Buffer.from(valuesOf(text, 'ChecksumSHA256')[0] ?? '', 'base64');
+      const checksum = Buffer.from(xmlValuesOf(text, 'ChecksumSHA256')[0] ?? '', 'base64');
       return { sha256: checksum.length === 32 ? checksum.toString('hex') : undefined };
     } catch (error) {
       // Any other failure of the copy, such as an archived source, makes the caller upload the part
@@ -310,7 +310,7 @@ function keyOf(listed: string, prefix: string): string {
  * Returns the text of all XML elements with this name. S3 responses are flat enough that no real
  * parser is needed.
  */
-export function valuesOf(xml: string, name: string): string[] {
+export function xmlValuesOf(xml: string, name: string): string[] {
   const pieces = xml.split(`<${name}>`).slice(1);
   return pieces.map((piece) => (piece.split(`</${name}>`, 1)[0] ?? '').replaceAll('&amp;', '&'));
 }
@@ -322,7 +322,7 @@ export function valuesOf(xml: string, name: string): string[] {
 function mayPass({ code, body }: Answer): boolean {
   // A missing feature and a full disk are not transient.
   if (code >= 500) return code !== 501 && code !== 507;
-  const [reason = ''] = code >= 400 ? valuesOf(body.toString(), 'Code') : [];
+  const [reason = ''] = code >= 400 ? xmlValuesOf(body.toString(), 'Code') : [];
   // A 404 without an S3 error code is the error page of an ingress whose backend is down.
   if (code === 404) return body.length > 0 && reason === '';
   return code === 408 || code === 429 || ['RequestTimeout', 'OperationAborted'].includes(reason);
@@ -332,7 +332,7 @@ function mayPass({ code, body }: Answer): boolean {
 function regionIn({ code, body, headers }: Answer): string | undefined {
   if (![301, 307, 400].includes(code)) return undefined;
   const named =
-    headers['x-amz-bucket-region']?.toString() ?? valuesOf(body.toString(), 'Region')[0];
+    headers['x-amz-bucket-region']?.toString() ?? xmlValuesOf(body.toString(), 'Region')[0];
   // The region becomes part of a host name.
   return /^[a-z0-9][a-z0-9-]{0,40}$/.exec(named ?? '')?.[0];
 }

@@ -1,7 +1,12 @@
 // Backups in a bucket, below a prefix. The server copies unchanged parts, so each backup is
 // complete by itself and a lifecycle rule may delete old ones.
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
-import { bytesMaxOf, isBackupName, SUMS_FILE, tooLarge } from '../../format/backup-format.ts';
+import {
+  bytesMaxOf,
+  isBackupName,
+  SUMS_FILE,
+  fileTooLargeError,
+} from '../../format/backup-format.ts';
 import { readIntact, type BackupLocation } from '../backup-place.ts';
 import { ARCHIVE_CLASSES, ResponseTooLarge, S3Refusal } from './s3-client.ts';
 import type { S3Client, S3Object } from './s3-client.ts';
@@ -43,7 +48,7 @@ export function s3Location(s3: S3Client, prefix: string, nowMs: () => number): B
       s3.get(keyOf(backup, file), bytesMaxOf(file)).catch((error: unknown) => {
         if (error instanceof S3Refusal && error.reason === 'InvalidObjectState')
           throw archived(backup, file);
-        throw error instanceof ResponseTooLarge ? tooLarge(backup, file) : error;
+        throw error instanceof ResponseTooLarge ? fileTooLargeError(backup, file) : error;
       }),
     async sizes(backup) {
       const folder = keyOf(backup, '');

@@ -6,8 +6,10 @@ import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import type { Environment } from '../../../../core/client/connection/proxy.ts';
 import type { S3Credentials } from './s3-signature.ts';
 
-export type Keys = Omit<S3Credentials, 'region'> & { readonly expiration?: Date | undefined };
-type Provider = () => Promise<Keys>;
+export type S3AccessKeys = Omit<S3Credentials, 'region'> & {
+  readonly expiration?: Date | undefined;
+};
+type Provider = () => Promise<S3AccessKeys>;
 
 export interface S3Settings {
   readonly region: string;
@@ -16,7 +18,7 @@ export interface S3Settings {
   /** Has the proxy variables. */
   readonly environment: Environment;
   /** Call it for each request, because temporary credentials expire during a long backup. */
-  readonly credentials: () => Promise<Keys>;
+  readonly credentials: () => Promise<S3AccessKeys>;
 }
 
 /** Temporary credentials are renewed this long before they expire. */
@@ -79,7 +81,7 @@ export async function s3Settings(environment: Environment): Promise<S3Settings> 
   return { ...settings, credentials: renewing(provider, `the AWS profile ${profile.name}`) };
 }
 
-function keysOf(environment: Environment): Keys | undefined {
+function keysOf(environment: Environment): S3AccessKeys | undefined {
   const { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey } = environment;
   if (!accessKeyId || !secretAccessKey) return undefined;
   return {
@@ -112,7 +114,7 @@ async function profileOf(environment: Environment) {
   throw new OrdinalError('ORD_S3', `the AWS profile ${name} does not exist`, { action });
 }
 
-function renewing(provider: Provider, source: string): () => Promise<Keys> {
+function renewing(provider: Provider, source: string): () => Promise<S3AccessKeys> {
   let current: Awaited<ReturnType<Provider>> | undefined;
   let pending: ReturnType<Provider> | undefined;
   return async () => {

@@ -33,8 +33,8 @@ export interface ObservedCopy {
  * The exit codes that say nothing about the data: the program could not be started, needs another
  * CPU, or was stopped from outside.
  */
-export const FOREIGN_EXIT_CODES = new Set([124, 126, 127, 129, 130, 132, 137, 143]);
-export const UNRESOLVED =
+export const INCONCLUSIVE_EXIT_CODES = new Set([124, 126, 127, 129, 130, 132, 137, 143]);
+export const DNS_FAILURE_PATTERN =
   /(not|n't|unable to|failed to) (resolve|translate host)|name resolution|service not known|no such host|unknown ?(server )?host|host not found|bad address|getaddrinfo|\bENOTFOUND|EAI_AGAIN|NXDOMAIN/i;
 const UNREACHABLE =
   /connect\w*\b.{0,80}(refused|reset|fail|error)|(not|n't|unable to|failed to|error) (connect|reach)|ConnectException|ECONN|unreachable|no route to|no response|dial tcp|timed ?out|i\/o timeout|deadline exceeded/i;
@@ -81,7 +81,7 @@ export function lastCrashOf(seen: ObservedPod, copy: ObservedCopy) {
   const end = status?.state?.terminated ?? status?.lastState?.terminated;
   if (!server || !status || !end) return undefined;
   const { exitCode, reason = 'Error' } = end;
-  const isOwnExit = reason === 'Error' && exitCode !== 0 && !FOREIGN_EXIT_CODES.has(exitCode);
+  const isOwnExit = reason === 'Error' && exitCode !== 0 && !INCONCLUSIVE_EXIT_CODES.has(exitCode);
   const excuse = isOwnExit
     ? (outsideStop(seen, server) ??
       sameCrashInOriginal(pod, { container: server.name, exitCode }, copy) ??
@@ -126,7 +126,8 @@ function missingSurroundings(seen: ObservedPod, server: Container, copy: Observe
   const lines = (seen.logs[server.name] ?? '').split('\n');
   // The last matching log line decides, because a server may have recovered from earlier errors.
   for (const line of lines.toReversed()) {
-    if (UNRESOLVED.test(line) || UNREACHABLE.test(line)) return 'its log shows a failed connection';
+    if (DNS_FAILURE_PATTERN.test(line) || UNREACHABLE.test(line))
+      return 'its log shows a failed connection';
     if (SURROUNDINGS.test(line)) return 'its log shows a lack of permissions or resources';
     if (DAMAGE.test(line)) return undefined;
   }

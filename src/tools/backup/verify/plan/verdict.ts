@@ -7,7 +7,7 @@ import {
   isUp,
   MIN_READY_MS,
 } from '../../../../core/workload/plan/working-pods.ts';
-import { FOREIGN_EXIT_CODES, lastCrashOf, UNRESOLVED } from './server-crash.ts';
+import { INCONCLUSIVE_EXIT_CODES, lastCrashOf, DNS_FAILURE_PATTERN } from './server-crash.ts';
 import type { Crash, ObservedCopy } from './server-crash.ts';
 
 export const COMMAND_FAILED = 'the command failed in';
@@ -68,7 +68,7 @@ export function verdictOf(seen: Observation): Verdict {
     return { result: 'failed', reason: `${COMMAND_FAILED} ${culprits.join(', ')}`, culprits };
   if (failing.length > 0) {
     const names = listOf(failing.map(({ member, failure }) => `${member} (${failure})`));
-    const hint = failing.some(({ output }) => UNRESOLVED.test(output)) ? [ISOLATED] : [];
+    const hint = failing.some(({ output }) => DNS_FAILURE_PATTERN.test(output)) ? [ISOLATED] : [];
     return inconclusive([`the command could not check the data in ${names}`, ...hint]);
   }
   return suspect.length > 0 ? inconclusive(suspect.map(doubtText)) : { result: 'passed' };
@@ -81,9 +81,9 @@ const inconclusive = (sentences: readonly string[]): Verdict => ({
 
 const isAnswer = ({ exitCode, output }: MemberResult) =>
   exitCode !== undefined &&
-  !FOREIGN_EXIT_CODES.has(exitCode) &&
+  !INCONCLUSIVE_EXIT_CODES.has(exitCode) &&
   !NOT_RUN.test(output) &&
-  !UNRESOLVED.test(output);
+  !DNS_FAILURE_PATTERN.test(output);
 
 /** False for a crash from which the server seems to have recovered. */
 function isCurrent({ pod, status, end }: Crash, { working, nowMs }: Observation): boolean {

@@ -1,6 +1,6 @@
 // Cassandra.
 import type { Database } from '../database.ts';
-import { REJECTS, type Operator } from '../operator.ts';
+import { OPERATOR_REJECTS, type Operator } from '../operator.ts';
 import { STEPWISE_ADVICE } from '../upgrade-advice.ts';
 
 const ORDINAL: Operator = {
@@ -8,8 +8,8 @@ const ORDINAL: Operator = {
   kind: 'Cassandra.databases.ordinal.dev',
   version: ['spec.version'],
   changes: [
-    { fields: ['spec.storage'], when: 'shrinks', ...REJECTS },
-    { fields: ['spec.datacenter', 'spec.racks[]'], when: 'changes', ...REJECTS },
+    { fields: ['spec.storage'], when: 'shrinks', ...OPERATOR_REJECTS },
+    { fields: ['spec.datacenter', 'spec.racks[]'], when: 'changes', ...OPERATOR_REJECTS },
   ],
   deletesClaims: { if: { fields: ['spec.whenDeleted'], value: /^Delete$/ } },
   endings: ['-ca', '-nodes', '-superuser'],

@@ -1,18 +1,18 @@
 // Elasticsearch.
 import type { Database } from '../database.ts';
-import { claimRules, REJECTS, type Operator } from '../operator.ts';
-import { REINDEX } from '../upgrade-advice.ts';
+import { claimRules, OPERATOR_REJECTS, type Operator } from '../operator.ts';
+import { REINDEX_ADVICE } from '../upgrade-advice.ts';
 
 /** ECK moves the data and the votes away from the nodes that it removes. */
 const ECK: Operator = {
   name: 'ECK',
   kind: 'Elasticsearch.elasticsearch.k8s.elastic.co',
   version: ['spec.version'],
-  onDowngrade: REJECTS,
+  onDowngrade: OPERATOR_REJECTS,
   guardsVersion: true,
   changes: claimRules(['spec.nodeSets[].volumeClaimTemplates[].spec'], {
-    smaller: REJECTS,
-    otherClass: REJECTS,
+    smaller: OPERATOR_REJECTS,
+    otherClass: OPERATOR_REJECTS,
   }),
   deletesClaims: {
     unless: { fields: ['spec.volumeClaimDeletePolicy'], value: /^DeleteOnScaledownOnly$/ },
@@ -31,7 +31,7 @@ export const ELASTICSEARCH = {
     refusesLater: 2,
     mayRefuseLater: 3,
     opensFilesOf: { OpenSearch: '0' },
-    advice: REINDEX,
+    advice: REINDEX_ADVICE,
   },
   files: {
     directories: {

@@ -1,11 +1,11 @@
 // InfluxDB.
 import type { Database } from '../database.ts';
-import { DUMP } from '../upgrade-advice.ts';
+import { DUMP_ADVICE } from '../upgrade-advice.ts';
 
 export const INFLUXDB: Database = {
   name: 'InfluxDB',
   image: /^influxdb$/,
-  versions: { digits: 1, opens: 'none', latest: '2', advice: DUMP },
+  versions: { digits: 1, opens: 'none', latest: '2', advice: DUMP_ADVICE },
   protocol: {
     name: 'influxdb',
     ports: [8086],

@@ -1,6 +1,6 @@
 // KeyDB, which follows Redis 6.
 import type { Database } from '../database.ts';
-import { BACKUP } from '../upgrade-advice.ts';
+import { BACKUP_ADVICE } from '../upgrade-advice.ts';
 import { LIKE_REDIS } from './redis.ts';
 
 export const KEYDB: Database = {
@@ -12,6 +12,6 @@ export const KEYDB: Database = {
     digits: 1,
     opens: 'any',
     opensFilesOf: { Redis: '6' },
-    advice: BACKUP,
+    advice: BACKUP_ADVICE,
   },
 };

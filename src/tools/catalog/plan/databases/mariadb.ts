@@ -1,6 +1,6 @@
 // MariaDB, alone or as a Galera cluster.
 import type { Database } from '../database.ts';
-import { REJECTS, type Operator } from '../operator.ts';
+import { OPERATOR_REJECTS, type Operator } from '../operator.ts';
 import { MYSQL } from './mysql.ts';
 
 const OPERATOR: Operator = {
@@ -11,9 +11,9 @@ const OPERATOR: Operator = {
     {
       fields: ['spec.storage.size', 'spec.storage.volumeClaimTemplate.resources.requests.storage'],
       when: 'shrinks',
-      ...REJECTS,
+      ...OPERATOR_REJECTS,
     },
-    { fields: ['spec.storage.storageClassName'], when: 'changes', ...REJECTS },
+    { fields: ['spec.storage.storageClassName'], when: 'changes', ...OPERATOR_REJECTS },
   ],
   deletesClaims: {
     if: { fields: ['spec.storage.pvcRetentionPolicy.whenDeleted'], value: /^Delete$/ },

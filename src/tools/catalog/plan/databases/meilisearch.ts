@@ -1,6 +1,6 @@
 // Meilisearch.
 import type { Database } from '../database.ts';
-import { DUMP } from '../upgrade-advice.ts';
+import { DUMP_ADVICE } from '../upgrade-advice.ts';
 
 export const MEILISEARCH: Database = {
   name: 'Meilisearch',
@@ -11,7 +11,7 @@ export const MEILISEARCH: Database = {
     opens: 'none',
     converter: /dumpless.upgrade|upgrade.db$/i,
     oldestConverted: '1.12',
-    advice: DUMP,
+    advice: DUMP_ADVICE,
   },
   protocol: {
     name: 'meilisearch',

@@ -1,19 +1,19 @@
 // MinIO.
 import type { Database } from '../database.ts';
-import { claimRules, IGNORES, REJECTS, type Operator } from '../operator.ts';
+import { claimRules, OPERATOR_IGNORES, OPERATOR_REJECTS, type Operator } from '../operator.ts';
 
 const OPERATOR: Operator = {
   name: "MinIO's operator",
   kind: 'Tenant.minio.min.io',
   changes: [
     ...claimRules(['spec.pools[].volumeClaimTemplate.spec'], {
-      smaller: IGNORES,
-      otherClass: IGNORES,
+      smaller: OPERATOR_IGNORES,
+      otherClass: OPERATOR_IGNORES,
     }),
     {
       fields: ['spec.pools[].servers', 'spec.pools[].volumesPerServer'],
       when: 'changes',
-      ...REJECTS,
+      ...OPERATOR_REJECTS,
     },
     {
       fields: ['spec.pools[]'],

@@ -1,6 +1,12 @@
 // MongoDB, with Percona's build of it.
 import type { Database } from '../database.ts';
-import { claimRules, IGNORES, PERCONA_FINALIZER, REJECTS, type Operator } from '../operator.ts';
+import {
+  claimRules,
+  OPERATOR_IGNORES,
+  PERCONA_FINALIZER,
+  OPERATOR_REJECTS,
+  type Operator,
+} from '../operator.ts';
 import { STEPWISE_ADVICE } from '../upgrade-advice.ts';
 
 const ORDINAL: Operator = {
@@ -14,8 +20,12 @@ const ORDINAL: Operator = {
     advice: 'Restore a backup from before the upgrade.',
   },
   changes: [
-    { fields: ['spec.storage'], when: 'shrinks', ...REJECTS },
-    { fields: ['spec.storageClassName', 'spec.clusterDomain'], when: 'changes', ...REJECTS },
+    { fields: ['spec.storage'], when: 'shrinks', ...OPERATOR_REJECTS },
+    {
+      fields: ['spec.storageClassName', 'spec.clusterDomain'],
+      when: 'changes',
+      ...OPERATOR_REJECTS,
+    },
   ],
   deletesClaims: false,
   endings: ['-ca', '-keyfile', '-user-'],
@@ -34,7 +44,7 @@ const PERCONA: Operator = {
       ],
       {
         smaller: { severity: 'error', effect: 'cannot shrink PVCs, and puts the old size back' },
-        otherClass: IGNORES,
+        otherClass: OPERATOR_IGNORES,
       },
     ),
     {

@@ -1,9 +1,9 @@
 // MySQL, with Percona's builds of it.
 import type { Database } from '../database.ts';
 import {
-  CANNOT_APPLY,
+  OPERATOR_CANNOT_APPLY,
   claimRules,
-  IGNORES,
+  OPERATOR_IGNORES,
   PERCONA_FINALIZER,
   type Operator,
 } from '../operator.ts';
@@ -15,8 +15,8 @@ const percona = (kind: string, section: string): Operator => ({
   version: [`spec.${section}.image`],
   changes: [
     ...claimRules([`spec.${section}.volumeSpec.persistentVolumeClaim`], {
-      smaller: CANNOT_APPLY,
-      otherClass: IGNORES,
+      smaller: OPERATOR_CANNOT_APPLY,
+      otherClass: OPERATOR_IGNORES,
     }),
     {
       fields: [`spec.${section}.size`],

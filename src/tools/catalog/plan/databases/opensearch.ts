@@ -1,6 +1,6 @@
 // OpenSearch, which was derived from Elasticsearch 7.10.
 import type { Database } from '../database.ts';
-import { REINDEX } from '../upgrade-advice.ts';
+import { REINDEX_ADVICE } from '../upgrade-advice.ts';
 import { ELASTICSEARCH } from './elasticsearch.ts';
 
 export const OPENSEARCH: Database = {
@@ -13,7 +13,7 @@ export const OPENSEARCH: Database = {
     refusesLater: 2,
     mayRefuseLater: 3,
     opensFilesOf: { Elasticsearch: '7.10' },
-    advice: REINDEX,
+    advice: REINDEX_ADVICE,
   },
   files: {
     noneIf: ELASTICSEARCH.files.noneIf,

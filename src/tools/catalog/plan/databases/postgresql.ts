@@ -1,14 +1,14 @@
 // PostgreSQL, with the images that add extensions or Patroni to it.
 import type { Database } from '../database.ts';
 import {
-  CANNOT_APPLY,
+  OPERATOR_CANNOT_APPLY,
   claimRules,
-  IGNORES,
+  OPERATOR_IGNORES,
   PERCONA_FINALIZER,
-  REJECTS,
+  OPERATOR_REJECTS,
   type Operator,
 } from '../operator.ts';
-import { DUMP } from '../upgrade-advice.ts';
+import { DUMP_ADVICE } from '../upgrade-advice.ts';
 
 const CLOUDNATIVE_PG: Operator = {
   name: 'CloudNativePG',
@@ -20,24 +20,24 @@ const CLOUDNATIVE_PG: Operator = {
     advice: 'Take a backup first, and keep the operating system and the extensions of the image.',
   },
   oldestUpgradeTarget: '16',
-  onDowngrade: REJECTS,
+  onDowngrade: OPERATOR_REJECTS,
   changes: [
     {
       fields: ['spec.storage.size', 'spec.walStorage.size', 'spec.tablespaces[].storage.size'],
       when: 'shrinks',
-      ...REJECTS,
+      ...OPERATOR_REJECTS,
     },
     {
       fields: ['spec.storage.storageClass', 'spec.walStorage.storageClass'],
       when: 'changes',
-      ...IGNORES,
+      ...OPERATOR_IGNORES,
     },
     ...claimRules(['spec.storage.pvcTemplate', 'spec.walStorage.pvcTemplate'], {
-      smaller: REJECTS,
-      otherClass: IGNORES,
+      smaller: OPERATOR_REJECTS,
+      otherClass: OPERATOR_IGNORES,
     }),
-    { fields: ['spec.walStorage'], when: 'is-removed', ...REJECTS },
-    { fields: ['spec.postgresUID', 'spec.postgresGID'], when: 'changes', ...REJECTS },
+    { fields: ['spec.walStorage'], when: 'is-removed', ...OPERATOR_REJECTS },
+    { fields: ['spec.postgresUID', 'spec.postgresGID'], when: 'changes', ...OPERATOR_REJECTS },
   ],
   deletesClaims: true,
   endings: ['-rw', '-ro', '-r', '-app', '-superuser'],
@@ -54,8 +54,8 @@ const ZALANDO: Operator = {
   },
   onDowngrade: { severity: 'warning', effect: 'ignores that, and keeps running the old version' },
   changes: [
-    { fields: ['spec.volume.size'], when: 'shrinks', ...IGNORES },
-    { fields: ['spec.volume.storageClass'], when: 'changes', ...IGNORES },
+    { fields: ['spec.volume.size'], when: 'shrinks', ...OPERATOR_IGNORES },
+    { fields: ['spec.volume.storageClass'], when: 'changes', ...OPERATOR_IGNORES },
   ],
   deletesClaims: true,
   endings: ['', '-repl', '-pooler'],
@@ -68,8 +68,8 @@ const CRUNCHY: Operator = {
   upgradeKind: 'PGUpgrade',
   changes: [
     ...claimRules(['spec.instances[].dataVolumeClaimSpec', 'spec.instances[].walVolumeClaimSpec'], {
-      smaller: CANNOT_APPLY,
-      otherClass: CANNOT_APPLY,
+      smaller: OPERATOR_CANNOT_APPLY,
+      otherClass: OPERATOR_CANNOT_APPLY,
     }),
     {
       fields: ['spec.instances[]'],
@@ -121,7 +121,7 @@ export const POSTGRESQL: Database = {
     opens: 'none',
     latest: '18',
     converter: /pg_upgrade|pgautoupgrade/i,
-    advice: `${DUMP} pg_upgrade can convert the files instead.`,
+    advice: `${DUMP_ADVICE} pg_upgrade can convert the files instead.`,
   },
   files: {
     directories: {

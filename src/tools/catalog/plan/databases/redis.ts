@@ -1,6 +1,6 @@
 // Redis.
 import type { Database } from '../database.ts';
-import { BACKUP } from '../upgrade-advice.ts';
+import { BACKUP_ADVICE } from '../upgrade-advice.ts';
 
 export const SENTINEL_PORT = 26_379;
 
@@ -13,7 +13,7 @@ export const REDIS = {
     formats: ['3.2', '7.0', '7.2', '7.4'],
     latest: '8',
     opensFilesOf: { Valkey: '8', KeyDB: '6' },
-    advice: BACKUP,
+    advice: BACKUP_ADVICE,
   },
   files: {
     directories: { official: '/data' },

@@ -1,6 +1,6 @@
 // Valkey, which was derived from Redis 7.2.
 import type { Database } from '../database.ts';
-import { BACKUP } from '../upgrade-advice.ts';
+import { BACKUP_ADVICE } from '../upgrade-advice.ts';
 import { LIKE_REDIS } from './redis.ts';
 
 export const VALKEY: Database = {
@@ -12,7 +12,7 @@ export const VALKEY: Database = {
     opens: 'any',
     latest: '9',
     opensFilesOf: { Redis: '7.2', KeyDB: '6' },
-    advice: BACKUP,
+    advice: BACKUP_ADVICE,
   },
   files: { directories: { official: '/data' }, option: /dir/ },
   otherKinds: /^Valkey(Cluster|Replication|Failover)?\./,

@@ -1,6 +1,6 @@
 // Elasticsearch and OpenSearch: one document for each ID, in an index with a copy on each data
 // node.
-import { DATA_NAME, Failure, type Driver, type Target } from '../driver.ts';
+import { DATA_NAME, Failure, type Driver, type ConnectionTarget } from '../driver.ts';
 import { httpClient } from '../http-client.ts';
 
 const PAGE_DOCUMENTS = 10_000;
@@ -16,7 +16,7 @@ interface Answer {
   readonly hits?: { readonly hits: readonly { readonly sort: readonly [number] }[] };
 }
 
-function requester(target: Target) {
+function requester(target: ConnectionTarget) {
   const client = httpClient(target);
   const { user, password } = target.login;
   const authorization = `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`;

@@ -5,8 +5,8 @@ import { buffer } from 'node:stream/consumers';
 import { isDeepStrictEqual } from 'node:util';
 import { expectBytes, wireFields } from '../../../../core/api/meta/protobuf/wire-reader.ts';
 import { bytesField, varintField } from '../../../../core/api/meta/protobuf/wire-writer.ts';
-import { authorityOf, DATA_NAME, Failure, onClose, tlsOptionsOf } from '../driver.ts';
-import { USUAL_RATE, type Driver } from '../driver.ts';
+import { hostAndPortOf, DATA_NAME, Failure, onClose, tlsOptionsOf } from '../driver.ts';
+import { DEFAULT_WRITES_PER_SECOND, type Driver } from '../driver.ts';
 
 const PAGE_KEYS = 20_000;
 /** The size of the prefix of a gRPC message: a compression flag and the length. */
@@ -47,11 +47,11 @@ async function call(session: ClientHttp2Session, headers: IncomingHttpHeaders, f
 }
 
 export const driver: Driver = {
-  writesPerSecond: USUAL_RATE,
+  writesPerSecond: DEFAULT_WRITES_PER_SECOND,
   concurrency: 8,
   async connect(target) {
     const session = connect(
-      `${target.tls ? 'https' : 'http'}://${authorityOf(target)}`,
+      `${target.tls ? 'https' : 'http'}://${hostAndPortOf(target)}`,
       tlsOptionsOf(target),
     );
     onClose(target, () => session.destroy());

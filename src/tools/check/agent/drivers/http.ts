@@ -2,7 +2,7 @@
 import { canBeHidden, redact } from '../../../catalog/plan/hide-secrets.ts';
 import { secretsInRequests } from '../../../catalog/plan/http-secrets.ts';
 import type { HttpStep, HttpWorkload } from '../../../catalog/plan/http-workload.ts';
-import { DATA_NAME, Failure, type Driver, type Target } from '../driver.ts';
+import { DATA_NAME, Failure, type Driver, type ConnectionTarget } from '../driver.ts';
 import { httpClient, type HttpAnswer } from '../http-client.ts';
 
 const VARIABLE = /\$(?:(ID|USER|PASSWORD)\b|\{(ID|USER|PASSWORD)\})/g;
@@ -11,7 +11,7 @@ const [BAD_REQUEST, NOT_FOUND, CONFLICT] = [400, 404, 409];
 const DENIED = [401, 403];
 const UNSUPPORTED = [NOT_FOUND, 405, 501];
 
-function requester(target: Target, http: HttpWorkload) {
+function requester(target: ConnectionTarget, http: HttpWorkload) {
   const client = httpClient(target);
   const { user, password } = target.login;
   const usesBasic = password !== undefined && !PASSWORD.test(JSON.stringify(http));
@@ -47,7 +47,11 @@ function requester(target: Target, http: HttpWorkload) {
  * Describes a response for an error message. Credentials are redacted now, because a credential
  * would no longer be recognized once truncation has cut it.
  */
-function answerText({ http, login }: Target, step: HttpStep, { status, body }: HttpAnswer): string {
+function answerText(
+  { http, login }: ConnectionTarget,
+  step: HttpStep,
+  { status, body }: HttpAnswer,
+): string {
   const { user, password } = login;
   const own = password === undefined ? [] : [`${user}:${password}`, password].filter(canBeHidden);
   const shown = redact(body, [...own, ...(http ? secretsInRequests(http) : [])]);
@@ -55,7 +59,7 @@ function answerText({ http, login }: Target, step: HttpStep, { status, body }: H
 }
 
 /** Throws unless the answer is one that the step counts as success. */
-function expectSuccess(target: Target, step: HttpStep, answer: HttpAnswer) {
+function expectSuccess(target: ConnectionTarget, step: HttpStep, answer: HttpAnswer) {
   const { status, body } = answer;
   const denied = target.http?.denied;
   if (step.status?.includes(status) ?? (status >= 200 && status < 300)) return;

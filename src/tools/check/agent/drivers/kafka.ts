@@ -6,8 +6,14 @@ import { saslPlain, saslScramSha256, saslScramSha512 } from 'kafka-ts';
 import { Broker } from 'kafka-ts/dist/broker.js';
 import { systemClock } from '../../../../core/base/clock.ts';
 import type { Address } from '../../plan/workloads/agent-messages.ts';
-import { authorityOf, DATA_NAME, onClose, tlsOptionsOf, USUAL_RATE } from '../driver.ts';
-import type { Driver, Target } from '../driver.ts';
+import {
+  hostAndPortOf,
+  DATA_NAME,
+  onClose,
+  tlsOptionsOf,
+  DEFAULT_WRITES_PER_SECOND,
+} from '../driver.ts';
+import type { Driver, ConnectionTarget } from '../driver.ts';
 
 const MECHANISMS = [saslPlain, saslScramSha512, saslScramSha256];
 const PAGE_BYTES = 4 * 2 ** 20;
@@ -23,7 +29,7 @@ const DENIED: readonly number[] = [
 ];
 const name = DATA_NAME;
 
-async function open(target: Target, { host, port }: Address, sasl: SASLProvider | null) {
+async function open(target: ConnectionTarget, { host, port }: Address, sasl: SASLProvider | null) {
   const broker = new Broker({
     clientId: DATA_NAME,
     options: { host, port },
@@ -37,7 +43,7 @@ async function open(target: Target, { host, port }: Address, sasl: SASLProvider 
   return await broker.connect();
 }
 
-async function connectWith(target: Target, sasl: SASLProvider | null) {
+async function connectWith(target: ConnectionTarget, sasl: SASLProvider | null) {
   const seed = await open(target, target, sasl);
   // Asking for the topic by name is an error if it is missing.
   const cluster = await seed.sendRequest(API.METADATA, { topics: null });
@@ -45,8 +51,8 @@ async function connectWith(target: Target, sasl: SASLProvider | null) {
   const brokerOf = (id: number) => {
     const address = cluster.brokers.find(({ nodeId }) => nodeId === id);
     if (!address) throw new Error(`broker ${id} is not available`);
-    const broker = others.get(authorityOf(address)) ?? open(target, address, sasl);
-    others.set(authorityOf(address), broker);
+    const broker = others.get(hostAndPortOf(address)) ?? open(target, address, sasl);
+    others.set(hostAndPortOf(address), broker);
     return broker;
   };
   return { seed, cluster, brokerOf };
@@ -58,7 +64,7 @@ type Connection = Awaited<ReturnType<typeof connectWith>>;
  * Connects without SASL. A listener that requires SASL just closes such a connection, so a dummy
  * SASL handshake is then tried to learn the reason.
  */
-async function connectWithoutPassword(target: Target): Promise<Connection> {
+async function connectWithoutPassword(target: ConnectionTarget): Promise<Connection> {
   try {
     return await connectWith(target, null);
   } catch (error) {
@@ -74,7 +80,7 @@ async function connectWithoutPassword(target: Target): Promise<Connection> {
   }
 }
 
-async function connect(target: Target): Promise<Connection> {
+async function connect(target: ConnectionTarget): Promise<Connection> {
   const { user: username, password } = target.login;
   if (password === undefined) return await connectWithoutPassword(target);
   let denial: unknown;
@@ -160,7 +166,7 @@ async function readPartition(partition: Partition, add: (id: number) => void) {
 }
 
 export const driver: Driver = {
-  writesPerSecond: USUAL_RATE,
+  writesPerSecond: DEFAULT_WRITES_PER_SECOND,
   concurrency: 8,
   kindOf(error) {
     if (!(error instanceof KafkaTSApiError)) return undefined;

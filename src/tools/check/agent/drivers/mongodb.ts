@@ -1,12 +1,18 @@
 // MongoDB: one document for each ID, with the server's default write concern.
 import { MongoClient } from 'mongodb';
-import { authorityOf, onClose, tlsOptionsOf, USUAL_RATE, type Driver } from '../driver.ts';
+import {
+  hostAndPortOf,
+  onClose,
+  tlsOptionsOf,
+  DEFAULT_WRITES_PER_SECOND,
+  type Driver,
+} from '../driver.ts';
 
 const CODES = { unauthorized: 13, authenticationFailed: 18, notWritablePrimary: 10_107 };
 const DATA_NAME = 'ordinal_check';
 
 export const driver: Driver = {
-  writesPerSecond: USUAL_RATE,
+  writesPerSecond: DEFAULT_WRITES_PER_SECOND,
   concurrency: 4,
   kindOf({ code }) {
     if (code === CODES.unauthorized || code === CODES.authenticationFailed) return 'login';
@@ -14,7 +20,7 @@ export const driver: Driver = {
   },
   async connect(target) {
     const { user, password, database = 'admin' } = target.login;
-    const client = new MongoClient(`mongodb://${authorityOf(target)}`, {
+    const client = new MongoClient(`mongodb://${hostAndPortOf(target)}`, {
       directConnection: true,
       readPreference: 'secondaryPreferred',
       retryWrites: false,

@@ -1,6 +1,12 @@
 // MySQL and MariaDB, also with Galera or Group Replication: one row for each ID.
 import { createConnection, escapeId, type ResultSetHeader, type RowDataPacket } from 'mysql2';
-import { Failure, onClose, tlsOptionsOf, USUAL_RATE, type Driver } from '../driver.ts';
+import {
+  Failure,
+  onClose,
+  tlsOptionsOf,
+  DEFAULT_WRITES_PER_SECOND,
+  type Driver,
+} from '../driver.ts';
 
 const PAGE_ROWS = 50_000;
 const DENIED = /ACCESS_DENIED|HOST_NOT_PRIVILEGED|SECURE_TRANSPORT|NOT_SUPPORTED_AUTH|MUST_CHANGE/;
@@ -9,7 +15,7 @@ const REFUSED = /^ER_(OPTION_PREVENTS_STATEMENT|NO_SUCH_TABLE|BAD_DB_ERROR|UNKNO
 const IS_WRITABLE = `CONCAT(@@read_only) IN ('0', 'OFF')`;
 
 export const driver: Driver = {
-  writesPerSecond: USUAL_RATE,
+  writesPerSecond: DEFAULT_WRITES_PER_SECOND,
   concurrency: 1,
   kindOf({ code, message }) {
     if (DENIED.test(String(code)) || /^Access denied|insecure transport/.test(message))

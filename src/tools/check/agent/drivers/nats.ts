@@ -2,7 +2,14 @@
 import { AckPolicy, jetstream, JetStreamApiCodes, jetstreamManager } from '@nats-io/jetstream';
 import { StorageType, type Consumer, type ConsumerAPI } from '@nats-io/jetstream';
 import { connect } from '@nats-io/transport-node';
-import { authorityOf, DATA_NAME, Failure, onClose, tlsOptionsOf, USUAL_RATE } from '../driver.ts';
+import {
+  hostAndPortOf,
+  DATA_NAME,
+  Failure,
+  onClose,
+  tlsOptionsOf,
+  DEFAULT_WRITES_PER_SECOND,
+} from '../driver.ts';
 import type { Driver } from '../driver.ts';
 
 /** JetStream's replica limit. */
@@ -16,7 +23,7 @@ const PLACEMENTS_MAX = 60;
 const PADDED = { messages: 600, bytes: 16_000, everyIds: 1_000_000 };
 
 export const driver: Driver = {
-  writesPerSecond: USUAL_RATE,
+  writesPerSecond: DEFAULT_WRITES_PER_SECOND,
   concurrency: 16,
   kindOf: ({ message }) =>
     /authorization|authentication|permissions violation|not enabled for account/i.test(message)
@@ -25,7 +32,7 @@ export const driver: Driver = {
   async connect(target) {
     const { user, password } = target.login;
     const connection = await connect({
-      servers: authorityOf(target),
+      servers: hostAndPortOf(target),
       reconnect: false,
       ignoreClusterUpdates: true,
       timeout: 2000,

@@ -1,6 +1,6 @@
 // PostgreSQL: one row for each ID.
 import pg from 'pg';
-import { onClose, tlsOptionsOf, USUAL_RATE, type Driver } from '../driver.ts';
+import { onClose, tlsOptionsOf, DEFAULT_WRITES_PER_SECOND, type Driver } from '../driver.ts';
 
 const PAGE_ROWS = 50_000;
 /**
@@ -15,7 +15,7 @@ const DENIED = /^(28|3D000|3F000|42501)/;
 const REFUSED = /^(25006|42P01)$/;
 
 export const driver: Driver = {
-  writesPerSecond: USUAL_RATE,
+  writesPerSecond: DEFAULT_WRITES_PER_SECOND,
   concurrency: 1,
   kindOf({ code, message }) {
     if (

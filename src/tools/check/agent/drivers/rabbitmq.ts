@@ -1,7 +1,14 @@
 // RabbitMQ: one persistent message for each ID in a quorum queue, with publisher confirms.
 import { connect, credentials, type Channel, type ChannelModel } from 'amqplib';
 import { foregroundClock, sleep } from '../../../../core/base/clock.ts';
-import { DATA_NAME, Failure, onClose, tlsOptionsOf, USUAL_RATE, type Driver } from '../driver.ts';
+import {
+  DATA_NAME,
+  Failure,
+  onClose,
+  tlsOptionsOf,
+  DEFAULT_WRITES_PER_SECOND,
+  type Driver,
+} from '../driver.ts';
 
 /** The protocol's maximum number of unacknowledged messages for one consumer. */
 const PREFETCH_MAX = 65_535;
@@ -45,7 +52,7 @@ async function browse(connection: ChannelModel, add: (id: number) => void): Prom
 }
 
 export const driver: Driver = {
-  writesPerSecond: USUAL_RATE,
+  writesPerSecond: DEFAULT_WRITES_PER_SECOND,
   concurrency: 32,
   kindOf: ({ message }) =>
     /ACCESS.REFUSED|NOT.ALLOWED|ConnectionOpenOk/.test(message) ? 'login' : undefined,

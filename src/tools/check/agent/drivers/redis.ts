@@ -2,12 +2,12 @@
 import { Redis } from 'ioredis';
 import type { Address } from '../../plan/workloads/agent-messages.ts';
 import {
-  authorityOf,
+  hostAndPortOf,
   DATA_NAME,
   onClose,
   tlsOptionsOf,
   type Driver,
-  type Target,
+  type ConnectionTarget,
 } from '../driver.ts';
 
 /** In a Redis Cluster, the IDs are spread over this many keys, so that each shard gets some. */
@@ -16,7 +16,7 @@ const REDIRECTS_MAX = 3;
 const PAGE_MEMBERS = 10_000;
 const DENIED = /^(NOAUTH|WRONGPASS|NOPERM|DENIED)|invalid password|\bAUTH\b|'auth'/;
 
-async function connect(target: Target): Promise<Redis> {
+async function connect(target: ConnectionTarget): Promise<Redis> {
   const { host, port, login } = target;
   const tls = tlsOptionsOf(target);
   const client = new Redis({
@@ -41,12 +41,12 @@ async function connect(target: Target): Promise<Redis> {
 }
 
 /** Sends each command to the target, unless that redirects it to another member of its cluster. */
-function redirecting(target: Target, first: Redis) {
+function redirecting(target: ConnectionTarget, first: Redis) {
   const others = new Map<string, Promise<Redis>>();
   const owners = new Map<string, Redis>();
   const clientAt = (address: Address) => {
-    const client = others.get(authorityOf(address)) ?? connect({ ...target, ...address });
-    others.set(authorityOf(address), client);
+    const client = others.get(hostAndPortOf(address)) ?? connect({ ...target, ...address });
+    others.set(hostAndPortOf(address), client);
     return client;
   };
   return async <T>(key: string, command: (client: Redis) => Promise<T>): Promise<T> => {
@@ -125,7 +125,7 @@ export const driver: Driver = {
     };
   },
   async askSentinel(target) {
-    const ask = async (login: Target['login']) =>
+    const ask = async (login: ConnectionTarget['login']) =>
       (await (await connect({ ...target, login })).call('SENTINEL', 'MASTERS')) as string[][];
     const [fields = []] = await ask(target.login).catch(() => ask({ user: '' }));
     const valueOf = (name: string) => fields[fields.indexOf(name) + 1] ?? '';

@@ -5,8 +5,15 @@ import { text } from 'node:stream/consumers';
 import { connect as connectTls } from 'node:tls';
 import zookeeper, { type Exception } from 'node-zookeeper-client';
 import type { Address } from '../../plan/workloads/agent-messages.ts';
-import { authorityOf, DATA_NAME, Failure, onClose, tlsOptionsOf, USUAL_RATE } from '../driver.ts';
-import type { Driver, Target } from '../driver.ts';
+import {
+  hostAndPortOf,
+  DATA_NAME,
+  Failure,
+  onClose,
+  tlsOptionsOf,
+  DEFAULT_WRITES_PER_SECOND,
+} from '../driver.ts';
+import type { Driver, ConnectionTarget } from '../driver.ts';
 
 /**
  * The number of IDs under one parent znode. It is limited because the names of all children must
@@ -32,7 +39,7 @@ function settle<T>(
   });
 }
 
-function dial(target: Target): Socket {
+function dial(target: ConnectionTarget): Socket {
   const { host, port } = target;
   const socket = target.tls
     ? connectTls({ host, port, ...tlsOptionsOf(target) })
@@ -42,7 +49,7 @@ function dial(target: Target): Socket {
 }
 
 /** Starts a local TCP proxy that adds TLS, because the client library has no TLS support. */
-async function tunnelTo(target: Target): Promise<Address> {
+async function tunnelTo(target: ConnectionTarget): Promise<Address> {
   const server = createServer({ noDelay: true }, (inner) => {
     const outer = dial(target).on('error', () => inner.destroy());
     inner
@@ -57,7 +64,7 @@ async function tunnelTo(target: Target): Promise<Address> {
 }
 
 export const driver: Driver = {
-  writesPerSecond: USUAL_RATE,
+  writesPerSecond: DEFAULT_WRITES_PER_SECOND,
   concurrency: 16,
   async connect(target) {
     // The `srvr` command also reveals why a server is unreachable, whereas the library would retry
@@ -68,7 +75,7 @@ export const driver: Driver = {
     if (!/^(Mode:|srvr is not executed)/m.test(status))
       throw new Error(/not currently serving/.test(status) ? status : 'the connection was closed');
     const client = zookeeper.createClient(
-      authorityOf(target.tls ? await tunnelTo(target) : target),
+      hostAndPortOf(target.tls ? await tunnelTo(target) : target),
       {
         retries: 0,
         sessionTimeout: 10_000,

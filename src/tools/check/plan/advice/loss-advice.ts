@@ -2,7 +2,7 @@
 import { DATABASE_OF_WORKLOAD } from '../../../catalog/plan/catalog.ts';
 import { storedFiles } from '../data-files.ts';
 import { eventsOf, faultStepsOf, filesAt, type History } from '../history.ts';
-import { commonTo, countOf } from '../id-ranges.ts';
+import { intersectIds, countOf } from '../id-ranges.ts';
 import { isReplicated, type DatabaseLayout } from '../layout.ts';
 import { NO_ACCESS } from '../log-evidence.ts';
 import type { Finding } from '../report.ts';
@@ -13,7 +13,7 @@ import {
   acknowledgedOf,
   lossOf,
   writeOutcomes,
-  type Loss,
+  type WriteLoss,
   type WriteOutcome,
 } from '../write-outcome.ts';
 import { buildAdvice, type Advice } from './advice.ts';
@@ -80,7 +80,10 @@ function unwritableVolume(history: History, database: DatabaseLayout, outcome: W
   return `The writes did not reach the PVC, and ${denied.member} logged that it lacks a permission before it was deleted. Set fsGroup in the securityContext of the pod, or give the volume to the user of the server with chown in an init container.`;
 }
 
-function replicationFault({ final }: WriteOutcome, { runs, allBefore }: Loss): string | undefined {
+function replicationFault(
+  { final }: WriteOutcome,
+  { runs, allBefore }: WriteLoss,
+): string | undefined {
   if ((final?.readable.filter(({ role }) => role === 'leader').length ?? 0) > 1) {
     return 'Two members act as the leader. A member that starts must first ask its peers for the current leader.';
   }
@@ -91,7 +94,7 @@ function replicationFault({ final }: WriteOutcome, { runs, allBefore }: Loss): s
   return 'A member with an empty volume has become the leader, and the others have copied its empty state. Let a member without data start only as a follower, after a failover.';
 }
 
-function bufferedByDesign(database: DatabaseLayout, { window }: Loss): string | undefined {
+function bufferedByDesign(database: DatabaseLayout, { window }: WriteLoss): string | undefined {
   const isSudden = window?.fault.fault === 'crash' || window?.fault.fault === 'power-loss';
   return isSudden ? entryFor(database)?.protocol?.neverSyncs : undefined;
 }
@@ -143,7 +146,11 @@ function followedOldDisk(history: History): string | undefined {
   return `${leader} has returned with old data, and is the leader. Let a member that starts first compare its data with that of its peers, and follow the one that is ahead.`;
 }
 
-function lastWrites(history: History, database: DatabaseLayout, { window, runs, allBefore }: Loss) {
+function lastWrites(
+  history: History,
+  database: DatabaseLayout,
+  { window, runs, allBefore }: WriteLoss,
+) {
   if (!window) return undefined;
   const tradeOff = allBefore ? '' : ` ${TRADE_OFF}`;
   const { fault, members = [] } = window.fault;
@@ -159,7 +166,7 @@ function lastWrites(history: History, database: DatabaseLayout, { window, runs, 
   return `The leader changed, and the new one did not have the last writes of the old one. Replicate synchronously, and sync writes to disk before they are acknowledged.${tradeOff}`;
 }
 
-function startedEmpty(history: History, database: DatabaseLayout, { allBefore }: Loss) {
+function startedEmpty(history: History, database: DatabaseLayout, { allBefore }: WriteLoss) {
   if (allBefore?.fault.fault !== 'restore') return undefined;
   const hadFiles = membersOf(history, database).some((member) => storedFiles(member).length > 0);
   const [container] = history.layout.groups
@@ -178,7 +185,7 @@ const isPageSize = (count: number) =>
 function limitedList({ workload }: DatabaseLayout, { runs, final }: WriteOutcome) {
   const [read] = final?.readable ?? [];
   if (workload !== 'http' || !final || !read) return undefined;
-  const kept = commonTo(read.ids, acknowledgedOf(runs));
+  const kept = intersectIds(read.ids, acknowledgedOf(runs));
   // A page limit separates two consecutive acknowledged IDs. After a real loss, failed writes would
   // lie between the lost IDs and the kept ones.
   const isNewest = (final.lost.at(-1)?.[1] ?? NaN) + 1 === kept[0]?.[0];

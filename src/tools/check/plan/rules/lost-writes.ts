@@ -1,14 +1,14 @@
 // Every acknowledged write must be stored at the end, except in the window of `--max-loss`.
 import { eventsOf, type History } from '../history.ts';
-import { commonTo, countOf, rangesText, unionOf, type Ids } from '../id-ranges.ts';
+import { intersectIds, countOf, rangesText, unionOf, type Ids } from '../id-ranges.ts';
 import { toSeconds } from '../report.ts';
 import {
   acknowledgedOf,
   isAcceptedLoss,
   lossOf,
   writeOutcomes,
-  type Comparison,
-  type Loss,
+  type ReadComparison,
+  type WriteLoss,
 } from '../write-outcome.ts';
 import {
   comparedForEachGroup,
@@ -21,7 +21,7 @@ import {
 } from './rule.ts';
 
 /** Describes a loss for the report. `owner` is the result of `databaseSuffix`. */
-function lossText({ count, allBefore, window }: Loss, total: number, owner: string): string {
+function lossText({ count, allBefore, window }: WriteLoss, total: number, owner: string): string {
   if (allBefore) {
     const later =
       count > allBefore.count ? `, and so were ${count - allBefore.count} later ones` : '';
@@ -63,14 +63,14 @@ export const lostWrites: Rule = (history) =>
 function evidenceOf(
   history: History,
   database: string,
-  { loss, final }: { loss: Loss; final: Comparison },
+  { loss, final }: { loss: WriteLoss; final: ReadComparison },
 ): string[] {
   const lastMs = loss.runs.reduce((last, { endMs }) => Math.max(last, endMs), -Infinity);
   const behindCut = countOf(loss.runs.filter((run) => run.isFromCutNode).map(({ ids }) => ids));
-  const seen = countOf(commonTo(final.lost, idsReadEarlier(history, database)));
+  const seen = countOf(intersectIds(final.lost, idsReadEarlier(history, database)));
   const answered = [...new Set(loss.runs.flatMap(({ member }) => member ?? []))];
   const leaders = final.readable.filter(({ role }) => role === 'leader').map((one) => one.member);
-  const holders = final.readable.filter(({ ids }) => commonTo(final.lost, ids).length > 0);
+  const holders = final.readable.filter(({ ids }) => intersectIds(final.lost, ids).length > 0);
   return [
     `missing IDs: ${rangesText(final.lost)}`,
     `the last of them was acknowledged ${relativeTimeText(history, lastMs)}`,

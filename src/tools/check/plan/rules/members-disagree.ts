@@ -1,7 +1,7 @@
 // When the writing has stopped, all members must end up with the same data.
 import { eventsOf, type History } from '../history.ts';
-import { countOf, rangesText, without } from '../id-ranges.ts';
-import { writeOutcomes, type Comparison } from '../write-outcome.ts';
+import { countOf, rangesText, subtractIds } from '../id-ranges.ts';
+import { writeOutcomes, type ReadComparison } from '../write-outcome.ts';
 import {
   comparedForEachGroup,
   mergeVerdicts,
@@ -21,7 +21,7 @@ export const membersDisagree: Rule = (history) => {
   );
 };
 
-function verdictOn(history: History, database: string, final: Comparison): Verdict {
+function verdictOn(history: History, database: string, final: ReadComparison): Verdict {
   const count = final.readable.length > 1 ? final.readable.length : 0;
   const compared = comparedForEachGroup(history, database, { what: 'replicas', count });
   const members = `The members${databaseSuffix(history, database)}`;
@@ -51,15 +51,15 @@ function behindAtFirst(history: History, database: string) {
   const { members = [], awaited = [] } =
     eventsOf(history, 'reads').find((one) => one.database === database && one.awaited) ?? {};
   const behind = members.flatMap((read) => {
-    const lacking = 'ids' in read ? countOf(without(awaited, read.ids)) : 0;
+    const lacking = 'ids' in read ? countOf(subtractIds(awaited, read.ids)) : 0;
     return lacking > 0 ? { member: read.member, lacking, total: countOf(awaited) } : [];
   });
   return members.length > 1 ? behind : [];
 }
 
-function differencesIn({ differing, stored }: Comparison): string[] {
+function differencesIn({ differing, stored }: ReadComparison): string[] {
   return differing.flatMap(({ member, lacks, extra }) => {
-    const amount = without(stored, lacks).length === 0 ? 'all' : `${countOf(lacks)} of`;
+    const amount = subtractIds(stored, lacks).length === 0 ? 'all' : `${countOf(lacks)} of`;
     return [
       ...(lacks.length > 0
         ? [`${member} lacks ${amount} ${countOf(stored)} writes: ${rangesText(lacks)}`]

@@ -1,6 +1,6 @@
 // The servers behind one Service must share their data, because a client may reach any of them.
 import { acceptanceOf, eventsOf, type History } from '../history.ts';
-import { commonTo, countOf } from '../id-ranges.ts';
+import { intersectIds, countOf } from '../id-ranges.ts';
 import type { DatabaseLayout } from '../layout.ts';
 import {
   comparedForEachGroup,
@@ -42,11 +42,11 @@ function verdictOn(history: History, databases: readonly DatabaseLayout[]): Verd
     comparedForEachGroup(history, name, { what: 'first-reads', count: members.length }),
   );
   const lines = firstReads.flatMap(({ awaited = [] }) => {
-    const own = servers.map(({ member, ids }) => ({ member, has: commonTo(awaited, ids) }));
+    const own = servers.map(({ member, ids }) => ({ member, has: intersectIds(awaited, ids) }));
     const holder = own.find(({ has }) => has.length > 0);
     if (!holder) return [];
     return own
-      .filter(({ has }) => commonTo(holder.has, has).length === 0)
+      .filter(({ has }) => intersectIds(holder.has, has).length === 0)
       .map(
         ({ member }) =>
           `before any fault, ${member} had none of the first ${countOf(holder.has)} writes of ${holder.member}`,

@@ -1,6 +1,6 @@
 // A write that was never acknowledged may be missing, unless somebody has already read it.
 import { eventsOf } from '../history.ts';
-import { commonTo, countOf, rangesText, unionOf, without } from '../id-ranges.ts';
+import { intersectIds, countOf, rangesText, unionOf, subtractIds } from '../id-ranges.ts';
 import { acknowledgedOf, writeOutcomes } from '../write-outcome.ts';
 import { idsReadEarlier } from './lost-writes.ts';
 import {
@@ -26,12 +26,12 @@ export const vanishedWrites: Rule = (history) =>
         count: countOf(seen),
       });
       const explained = unionOf([...final.stored, ...acknowledgedOf(runs)]);
-      const vanished = without(seen, explained);
+      const vanished = subtractIds(seen, explained);
       if (vanished.length === 0) return { findings: [], compared };
       const readers = eventsOf(history, 'reads')
         .filter((one) => one.database === database)
         .flatMap(({ members }) => members)
-        .filter((one) => 'ids' in one && commonTo(vanished, one.ids).length > 0)
+        .filter((one) => 'ids' in one && intersectIds(vanished, one.ids).length > 0)
         .map(({ member }) => member);
       const finding = {
         database,

@@ -1,11 +1,11 @@
 // Draws schedules of overlapping faults. A schedule depends only on the numbers that are drawn.
-import { isReplicated, type Layout } from '../layout.ts';
-import type { FaultName, Injection, Target } from './schedule.ts';
+import { isReplicated, type ApplicationLayout } from '../layout.ts';
+import type { FaultName, Injection, FaultTarget } from './schedule.ts';
 
 /** Returns a whole number from 0 to `bound - 1`. */
 type Draw = (bound: number) => number;
 
-type Role = Extract<Target, { role: unknown }>['role'];
+type Role = Extract<FaultTarget, { role: unknown }>['role'];
 
 const TICK_MS = 100;
 const LEAD_MS = 1500;
@@ -33,7 +33,7 @@ interface TimedFault {
   readonly forMs: number;
 }
 
-export function randomSchedule({ databases }: Layout, draw: Draw): Injection[] {
+export function randomSchedule({ databases }: ApplicationLayout, draw: Draw): Injection[] {
   const dice = new Dice(draw);
   const replicated = databases.filter(isReplicated);
   const database = replicated.length > 1 ? replicated[draw(replicated.length)] : replicated[0];

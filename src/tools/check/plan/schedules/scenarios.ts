@@ -1,16 +1,16 @@
 // The scenarios. Each turns the layout of an application into a schedule, or says why it has none.
-import { isReplicated, type GroupLayout, type Layout } from '../layout.ts';
+import { isReplicated, type GroupLayout, type ApplicationLayout } from '../layout.ts';
 import type { ScenarioName } from '../report.ts';
-import type { FaultName, Schedule, Step, Target } from './schedule.ts';
+import type { FaultName, Schedule, Step, FaultTarget } from './schedule.ts';
 
 export interface ScenarioInput {
-  readonly layout: Layout;
+  readonly layout: ApplicationLayout;
   readonly isChart: boolean;
 }
 
 type Plan = Schedule | { readonly skip: string };
 
-const inject = (fault: FaultName, target?: Target): Step => ({
+const inject = (fault: FaultName, target?: FaultTarget): Step => ({
   do: 'inject',
   fault,
   ...(target && { target }),
@@ -23,24 +23,24 @@ const OUTAGE = [REACT, HEAL, RECOVER];
  */
 const WRITE: Step = { do: 'wait', ms: 1500 };
 
-const targetGroups = ({ groups }: Layout) => groups.filter(({ isTarget }) => isTarget);
+const targetGroups = ({ groups }: ApplicationLayout) => groups.filter(({ isTarget }) => isTarget);
 
-const membersOf = ({ object, members }: GroupLayout): Target[] =>
+const membersOf = ({ object, members }: GroupLayout): FaultTarget[] =>
   members.map((_member, index) => ({ group: object, index }));
 
-function nodesOf(layout: Layout): Target[] {
+function nodesOf(layout: ApplicationLayout): FaultTarget[] {
   const nodes = targetGroups(layout).flatMap(({ members }) => members.map(({ node }) => node));
   return [...new Set(nodes)].map((node) => ({ node }));
 }
 
-function withWrites(layout: Layout, steps: Schedule): Schedule {
+function withWrites(layout: ApplicationLayout, steps: Schedule): Schedule {
   return layout.databases.length > 0 ? [WRITE, ...steps] : steps;
 }
 
 function eachReplicated(
-  { databases }: Layout,
+  { databases }: ApplicationLayout,
   loss: string,
-  stepsOf: (role: (name: 'leader' | 'follower') => Target) => Schedule,
+  stepsOf: (role: (name: 'leader' | 'follower') => FaultTarget) => Schedule,
 ): Plan {
   const replicated = databases.filter((one) => isReplicated(one) && !one.hasUnreplicatedShard);
   if (replicated.length > 0) {

@@ -32,7 +32,7 @@ const ROLES = {
   all: 'all members',
 } as const;
 
-export type Target =
+export type FaultTarget =
   /** For the role `follower`, the follower that the fewest earlier faults have hit is chosen. */
   | { readonly role: keyof typeof ROLES; readonly database?: string }
   /** Without `index`, all members of the group. */
@@ -43,7 +43,7 @@ export interface Injection {
   readonly do: 'inject';
   readonly fault: FaultName;
   /** Default: all members. */
-  readonly target?: Target;
+  readonly target?: FaultTarget;
   /** The fault begins this long after the start of the run, while the following steps run. */
   readonly atMs?: number;
   /** The fault heals by itself after this long. Otherwise it lasts until the next `heal`. */
@@ -66,7 +66,7 @@ export type Step =
 /** Every run ends by healing all faults, recovering, and comparing the data. */
 export type Schedule = readonly Step[];
 
-function targetText(target: Target = { role: 'all' }): string {
+function targetText(target: FaultTarget = { role: 'all' }): string {
   if ('node' in target) return `the members on ${target.node}`;
   if ('role' in target) {
     return `${ROLES[target.role]}${target.database === undefined ? '' : ` of ${target.database}`}`;

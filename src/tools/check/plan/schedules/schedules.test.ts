@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { seededRandom } from '../../../../core/base/random.ts';
-import type { Layout } from '../layout.ts';
+import type { ApplicationLayout } from '../layout.ts';
 import { randomSchedule } from './random-schedule.ts';
 import { planScenario } from './scenarios.ts';
 import { stepText, type Schedule } from './schedule.ts';
 import { smallerSchedules } from './shrink.ts';
 
-function layoutOf(replicas: number): Layout {
+function layoutOf(replicas: number): ApplicationLayout {
   const members = Array.from({ length: replicas }, (_, n) => ({ name: `db-${n}`, node: `n${n}` }));
   const groups = [
     { object: 'statefulset/db', isStore: true, isTarget: true, members },

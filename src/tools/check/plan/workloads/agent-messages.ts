@@ -27,7 +27,7 @@ export interface Tls {
   readonly key?: string;
 }
 
-export interface Access {
+export interface ConnectionSettings {
   readonly login: Login;
   readonly tls: Tls | null;
   /** What the driver `http` sends. */
@@ -35,7 +35,7 @@ export interface Access {
 }
 
 /** Where writes go: to the Service if there is one, and otherwise to the member that leads. */
-export interface Route {
+export interface WriteRoute {
   readonly service?: Address | undefined;
   readonly members: readonly MemberAddress[];
   readonly sentinels: readonly Address[];
@@ -48,25 +48,25 @@ export type ServerRole = Role | 'arbiter';
 
 export interface MembersRequest {
   readonly members: readonly MemberAddress[];
-  readonly access: Access;
+  readonly access: ConnectionSettings;
 }
 
-export interface LoginRequest extends Pick<Access, 'http'> {
-  readonly route: Route;
+export interface LoginRequest extends Pick<ConnectionSettings, 'http'> {
+  readonly route: WriteRoute;
   readonly logins: readonly Login[];
   readonly transports: readonly (Tls | null)[];
 }
 
 /** `login`: no login was accepted. `unsupported`: the server lacks what the workload needs. */
-export type Obstacle = 'login' | 'unsupported';
+export type LoginObstacle = 'login' | 'unsupported';
 
 export type LoginAnswer =
   | { readonly login: number; readonly transport: number }
-  | { readonly error: string; readonly obstacle?: Obstacle | undefined };
+  | { readonly error: string; readonly obstacle?: LoginObstacle | undefined };
 
 export interface WriteRequest {
-  readonly route: Route;
-  readonly access: Access;
+  readonly route: WriteRoute;
+  readonly access: ConnectionSettings;
   /** An agent that has written before continues with its next ID. */
   readonly firstId: number;
   /**
@@ -84,7 +84,7 @@ export interface AgentCalls {
   /** Starts to write, through a new connection. */
   write(request: WriteRequest): null;
   /** Changes where the next connection goes. */
-  reroute(request: Route): null;
+  reroute(request: WriteRoute): null;
   pause(request: null): null;
   /**
    * Returns the runs of writes after the first `known` ones. The agent then forgets those first

@@ -25,7 +25,7 @@ export interface ClientPodPlacement {
 
 export const AGENT_FILE = 'agent.cjs.gz';
 /** Runs the compressed program whose path is the first argument. */
-export const UNPACK = `const text = require('node:zlib').gunzipSync(require('node:fs').readFileSync(process.argv[1]));
+export const UNPACK_SCRIPT = `const text = require('node:zlib').gunzipSync(require('node:fs').readFileSync(process.argv[1]));
 new Function('require', text)(require);`;
 const NOBODY = 65_534;
 
@@ -61,7 +61,7 @@ export function agentPod(
     name: 'client',
     image,
     imagePullPolicy: 'IfNotPresent',
-    command: ['node', '--max-semi-space-size=4', '-e', UNPACK],
+    command: ['node', '--max-semi-space-size=4', '-e', UNPACK_SCRIPT],
     args: [`/ordinal-check/${AGENT_FILE}`, workload, '$(POD_IP)'],
     env: [
       { name: 'POD_IP', valueFrom: { fieldRef: { fieldPath: 'status.podIP' } } },

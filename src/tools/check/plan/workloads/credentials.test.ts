@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Container } from '../../../../core/api/generated/types.ts';
-import { subjectOf } from '../subject.ts';
+import { checkedApplicationOf } from '../subject.ts';
 import { findCredentials } from './credentials.ts';
 import type { GivenCredentials } from './settings.ts';
 import { findServedDatabases } from './find-databases.ts';
@@ -13,7 +13,7 @@ function credentialsOf(
   given: GivenCredentials = {},
 ) {
   const volumes = [{ name: 'auth', secret: { secretName: 'auth' } }];
-  const subject = subjectOf([store('db', [container], volumes), secret('auth', values)]);
+  const subject = checkedApplicationOf([store('db', [container], volumes), secret('auth', values)]);
   const [found] = findServedDatabases(subject, {});
   if (!found) throw new Error('no database was found');
   return findCredentials(subject, found.servers, given);

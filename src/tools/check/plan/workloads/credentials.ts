@@ -3,7 +3,7 @@ import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { PROTOCOLS } from '../../../catalog/plan/catalog.ts';
 import type { HttpWorkload } from '../../../catalog/plan/http-workload.ts';
 import { mayBeLogin } from '../../../catalog/plan/secret-names.ts';
-import type { Subject } from '../subject.ts';
+import type { CheckedApplication } from '../subject.ts';
 import type { Login, Tls } from './agent-messages.ts';
 import { nameWithoutRole } from './related-groups.ts';
 import type { Server } from './servers.ts';
@@ -43,7 +43,7 @@ const MONGODB_KEY = /(^|[-_.])key(file)?$/i;
 const TLS_SWITCH = /(^|[-_.])(tls|ssl)([-_.]|$|mode)|cert[-_]?file$/i;
 
 export function findCredentials(
-  subject: Subject,
+  subject: CheckedApplication,
   servers: readonly [Server, ...Server[]],
   forAll: GivenCredentials,
 ): Credentials {
@@ -93,7 +93,7 @@ export function replacementLogins(
  * Returns the settings in Secrets that are named after the database. Operators keep passwords in
  * such Secrets without mounting them.
  */
-function nearbySecrets(subject: Subject, { group }: Server): Setting[] {
+function nearbySecrets(subject: CheckedApplication, { group }: Server): Setting[] {
   const name = new RegExp(`(^|[-.])${nameWithoutRole(group.name)}($|[-.])`);
   return subject.objects
     .filter((one) => one.kind === 'Secret' && namespaceOf(one) === group.namespace)
@@ -102,7 +102,7 @@ function nearbySecrets(subject: Subject, { group }: Server): Setting[] {
     .flatMap((entry) => [entry, ...settingsInFile(entry)]);
 }
 
-function givenPassword(subject: Subject, { group }: Server, given: GivenCredentials) {
+function givenPassword(subject: CheckedApplication, { group }: Server, given: GivenCredentials) {
   if (given.password !== undefined)
     return { name: '', value: given.password, source: '--password' };
   if (given.passwordSecret === undefined) return undefined;

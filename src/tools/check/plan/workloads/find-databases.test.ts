@@ -2,13 +2,13 @@ import { expect, test } from 'vitest';
 import type { Container } from '../../../../core/api/generated/types.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { plannedStores } from '../stores.ts';
-import { subjectOf } from '../subject.ts';
+import { checkedApplicationOf } from '../subject.ts';
 import { findServedDatabases, type WorkloadChoice } from './find-databases.ts';
 import { httpEntriesOf } from './http-entries.ts';
 import { customResource, store } from './manifests.fixture.ts';
 
 const workloadsOf = (objects: KubernetesObject[], choice: WorkloadChoice = {}) =>
-  plannedStores(subjectOf(objects), choice).map(({ workload }) => workload);
+  plannedStores(checkedApplicationOf(objects), choice).map(({ workload }) => workload);
 const port = (containerPort: number) => ({ ports: [{ containerPort }] });
 
 test.each<[string, Partial<Container>]>([
@@ -49,14 +49,18 @@ test.each<[string, Partial<Container>]>([
 
 test('a server is found behind its exporter, with the port that it was given', () => {
   const server = { name: 'server', image: 'redis:8', args: ['--port', '7000'] };
-  const subject = subjectOf([store('db', [{ image: 'redis_exporter', ...port(9121) }, server])]);
+  const subject = checkedApplicationOf([
+    store('db', [{ image: 'redis_exporter', ...port(9121) }, server]),
+  ]);
   const [found] = findServedDatabases(subject, {});
   expect(found?.servers).toMatchObject([{ container: { name: 'server' }, port: 7000 }]);
 });
 
 test('a primary and its replicas are one database, and another server is not part of it', () => {
   const sets = ['a-replicas', 'a-primary', 'b'].map((name) => store(name, [{ image: 'redis' }]));
-  const groups = findServedDatabases(subjectOf(sets), {}).map(({ database }) => database.groups);
+  const groups = findServedDatabases(checkedApplicationOf(sets), {}).map(
+    ({ database }) => database.groups,
+  );
   expect(groups).toEqual([['statefulset/a-primary', 'statefulset/a-replicas'], ['statefulset/b']]);
 });
 

@@ -1,7 +1,7 @@
 // Finds the databases of an application, in its manifests or in the objects of a cluster.
 import type { Container } from '../../../../core/api/generated/types.ts';
 import type { WorkloadName } from '../../../catalog/plan/workload-names.ts';
-import type { PodGroup, Subject } from '../subject.ts';
+import type { PodGroup, CheckedApplication } from '../subject.ts';
 import { findCredentials } from './credentials.ts';
 import type { HttpEntry } from './http-entries.ts';
 import { areOneDatabase } from './related-groups.ts';
@@ -39,7 +39,7 @@ export interface ServedDatabase {
   readonly sentinels: readonly PodGroup[];
 }
 
-export function findDatabases(subject: Subject, choice: WorkloadChoice): Database[] {
+export function findDatabases(subject: CheckedApplication, choice: WorkloadChoice): Database[] {
   if (!choice.commands) return findServedDatabases(subject, choice).map(({ database }) => database);
   const base = commandBaseContainer(subject);
   if (!base) return [];
@@ -51,7 +51,7 @@ export function findDatabases(subject: Subject, choice: WorkloadChoice): Databas
 /**
  * Returns the container that serves as the template for the client pod of `--write` and `--read`.
  */
-export function commandBaseContainer(subject: Subject) {
+export function commandBaseContainer(subject: CheckedApplication) {
   const group = firstStore(subject);
   if (!group) return undefined;
   const served = findServedDatabases(subject, {});
@@ -62,7 +62,10 @@ export function commandBaseContainer(subject: Subject) {
   return container && { group, container, groups: [group] };
 }
 
-export function findServedDatabases(subject: Subject, choice: WorkloadChoice): ServedDatabase[] {
+export function findServedDatabases(
+  subject: CheckedApplication,
+  choice: WorkloadChoice,
+): ServedDatabase[] {
   const { workload } = choice;
   if (workload === 'files' || workload === 'none') return [];
   const hasStores = subject.groups.some(({ isStore }) => isStore);
@@ -91,9 +94,10 @@ export function findServedDatabases(subject: Subject, choice: WorkloadChoice): S
   });
 }
 
-const runningGroups = ({ groups }: Subject) => groups.filter(({ replicas }) => replicas > 0);
+const runningGroups = ({ groups }: CheckedApplication) =>
+  groups.filter(({ replicas }) => replicas > 0);
 
-function firstStore(subject: Subject): PodGroup | undefined {
+function firstStore(subject: CheckedApplication): PodGroup | undefined {
   const groups = runningGroups(subject);
   const isSet = ({ kind }: PodGroup) => kind !== 'Deployment';
   const stores = groups.filter(({ isStore }) => isStore);
@@ -107,7 +111,7 @@ function mainContainerOf({ podSpec: { containers, volumes } }: PodGroup) {
   return mountsClaim ?? containers[0];
 }
 
-function findServers(subject: Subject, workload: WorkloadName | undefined): Server[] {
+function findServers(subject: CheckedApplication, workload: WorkloadName | undefined): Server[] {
   const groups = runningGroups(subject);
   const detected = groups.flatMap((group) => findServer(subject, group) ?? []);
   if (!workload) return detected;
@@ -127,7 +131,7 @@ function findServers(subject: Subject, workload: WorkloadName | undefined): Serv
  * have a workload.
  */
 function serverFor(
-  subject: Subject,
+  subject: CheckedApplication,
   entry: HttpEntry,
   known: readonly Server[],
 ): Server | undefined {
@@ -149,7 +153,10 @@ function serverFor(
 }
 
 /** Why an entry of `http` has no server, if that is so. */
-export function httpProblemOf(subject: Subject, { http = [] }: WorkloadChoice): string | undefined {
+export function httpProblemOf(
+  subject: CheckedApplication,
+  { http = [] }: WorkloadChoice,
+): string | undefined {
   const names = runningGroups(subject).map(({ object }) => object);
   const { store } = http.find((one) => one.store !== undefined && !names.includes(one.store)) ?? {};
   return (
@@ -161,7 +168,10 @@ export function httpProblemOf(subject: Subject, { http = [] }: WorkloadChoice): 
  * Groups the servers into databases. In each list, a store comes first, preferably the primary if
  * the names identify it.
  */
-function joinRelated(subject: Subject, servers: readonly Server[]): [Server, ...Server[]][] {
+function joinRelated(
+  subject: CheckedApplication,
+  servers: readonly Server[],
+): [Server, ...Server[]][] {
   const rank = ({ group }: Server) =>
     (group.isStore ? 0 : 2) + (/replica|read|secondary|slave|standby/.test(group.name) ? 1 : 0);
   const left = new Set(servers.toSorted((one, other) => rank(one) - rank(other)));
@@ -182,7 +192,7 @@ function joinRelated(subject: Subject, servers: readonly Server[]): [Server, ...
   return parts;
 }
 
-function sentinelsOf(subject: Subject, servers: readonly Server[]): PodGroup[] {
+function sentinelsOf(subject: CheckedApplication, servers: readonly Server[]): PodGroup[] {
   return runningGroups(subject)
     .filter(({ podSpec }) => podSpec.containers.some((one) => sentinelPortOf(one) !== undefined))
     .filter((one) =>

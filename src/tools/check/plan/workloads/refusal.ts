@@ -1,5 +1,5 @@
 // Explains why a database accepted no login, and names the option that helps.
-import type { Obstacle } from './agent-messages.ts';
+import type { LoginObstacle } from './agent-messages.ts';
 import { NO_PASSWORD, type Credentials } from './credentials.ts';
 import type { HttpEntry } from './http-entries.ts';
 import type { GivenCredentials } from './settings.ts';
@@ -12,7 +12,7 @@ interface Circumstances {
 }
 
 export function loginRefusalText(
-  { error, obstacle }: { readonly error: string; readonly obstacle?: Obstacle | undefined },
+  { error, obstacle }: { readonly error: string; readonly obstacle?: LoginObstacle | undefined },
   { credentials, choice, hasServices, entry }: Circumstances,
 ): string {
   if (entry) {

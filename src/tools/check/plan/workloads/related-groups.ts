@@ -1,6 +1,6 @@
 // Decides whether two groups of pods are parts of one database, such as a primary and its replicas.
 import { nameOf } from '../../../../core/api/meta/object.ts';
-import type { PodGroup, Subject } from '../subject.ts';
+import type { PodGroup, CheckedApplication } from '../subject.ts';
 import { selects, servicesIn, servicesOf } from './servers.ts';
 import { settingsOf } from './settings.ts';
 
@@ -32,7 +32,7 @@ const UPSTREAM =
  * Whether a line of the configuration of `group` that matches `topic` names a Service of `other`.
  */
 export function refersToServiceOf(
-  subject: Subject,
+  subject: CheckedApplication,
   { group, other }: { group: PodGroup; other: PodGroup },
   topic = /./,
 ): boolean {
@@ -53,7 +53,11 @@ export function refersToServiceOf(
   return lines.some((line) => host.test(line) && topic.test(line.replace(host, ' ')));
 }
 
-export function areOneDatabase(subject: Subject, left: PodGroup, right: PodGroup): boolean {
+export function areOneDatabase(
+  subject: CheckedApplication,
+  left: PodGroup,
+  right: PodGroup,
+): boolean {
   if (left.namespace !== right.namespace) return false;
   const label = CLUSTER_LABELS.find((key) => left.labels[key] && right.labels[key]);
   if (label) return left.labels[label] === right.labels[label];

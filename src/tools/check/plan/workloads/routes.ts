@@ -2,8 +2,8 @@
 import type { HostAlias, Service } from '../../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { PROTOCOLS } from '../../../catalog/plan/catalog.ts';
-import type { Member, PodGroup, Subject } from '../subject.ts';
-import type { Address, MemberAddress, Route, ServerRole } from './agent-messages.ts';
+import type { Member, PodGroup, CheckedApplication } from '../subject.ts';
+import type { Address, MemberAddress, WriteRoute, ServerRole } from './agent-messages.ts';
 import { refersToServiceOf, nameWithoutRole } from './related-groups.ts';
 import {
   isProxy,
@@ -154,7 +154,7 @@ export function hasService(site: DatabaseState, { name, port }: ServicePortName)
   );
 }
 
-export function routeOf(site: DatabaseState, service: ServicePortName | undefined): Route {
+export function routeOf(site: DatabaseState, service: ServicePortName | undefined): WriteRoute {
   const [{ group, workload }] = site.servers;
   const address: Address | undefined = service && {
     host: domainOf(service.name, group.namespace),
@@ -173,7 +173,7 @@ export function routeOf(site: DatabaseState, service: ServicePortName | undefine
  * route leads to the members that the Service selects now. This imitates kube-proxy on a
  * partitioned node, whose endpoints go stale.
  */
-export function routeByAddress(site: DatabaseState, service?: ServicePortName): Route {
+export function routeByAddress(site: DatabaseState, service?: ServicePortName): WriteRoute {
   const found = servicesAt(site).find((one) => nameOf(one) === service?.name);
   const members = membersOf(site);
   const selected = members.filter((member) => found && isSelected(found, member));
@@ -188,7 +188,7 @@ export function routeByAddress(site: DatabaseState, service?: ServicePortName): 
  * The names that a client on `node` still resolves when that node is cut off: those of all members,
  * and those of Services that had a member on the node.
  */
-export function cachedHostAliases(subject: Subject, node: string): HostAlias[] {
+export function cachedHostAliases(subject: CheckedApplication, node: string): HostAlias[] {
   return subject.groups.flatMap(({ members, namespace }) =>
     members.flatMap((member) => {
       const { subdomain, nodeName } = member.pod.spec ?? {};

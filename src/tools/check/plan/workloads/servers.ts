@@ -4,9 +4,14 @@ import { matches, selectorFromMap } from '../../../../core/api/meta/labels.ts';
 import { namespaceOf } from '../../../../core/api/meta/object.ts';
 import { PROTOCOLS, serverOf } from '../../../catalog/plan/catalog.ts';
 import { SENTINEL_PORT } from '../../../catalog/plan/databases/redis.ts';
-import { COMPANION, imageNameOf, LOOKALIKE_PROGRAMS, PROXY } from '../../../catalog/plan/image.ts';
+import {
+  COMPANION_NAME_PATTERN,
+  imageNameOf,
+  LOOKALIKE_PROGRAMS,
+  PROXY_NAME_PATTERN,
+} from '../../../catalog/plan/image.ts';
 import { WORKLOAD_NAMES, type WorkloadName } from '../../../catalog/plan/workload-names.ts';
-import type { PodGroup, Subject } from '../subject.ts';
+import type { PodGroup, CheckedApplication } from '../subject.ts';
 import type { HttpEntry } from './http-entries.ts';
 import { settingsOf } from './settings.ts';
 
@@ -19,7 +24,7 @@ export interface Server {
   readonly entry?: HttpEntry;
 }
 
-export function servicesIn(subject: Subject, namespace: string): Service[] {
+export function servicesIn(subject: CheckedApplication, namespace: string): Service[] {
   return subject.objects.filter(
     (one): one is Service =>
       one.kind === 'Service' && (!namespace || [namespace, ''].includes(namespaceOf(one))),
@@ -32,7 +37,7 @@ export function selects({ spec }: Service, labels: PodGroup['labels'] | undefine
 }
 
 /** The Services that select the pod template, or one of the members. */
-export function servicesOf(subject: Subject, group: PodGroup): Service[] {
+export function servicesOf(subject: CheckedApplication, group: PodGroup): Service[] {
   const labels = [group.labels, ...group.members.map(({ pod }) => pod.metadata.labels)];
   return servicesIn(subject, group.namespace).filter((service) =>
     labels.some((one) => selects(service, one)),
@@ -47,7 +52,8 @@ export function targetPortOf({ port, targetPort }: ServicePort, group: PodGroup)
 
 const wordsOf = ({ command, args }: Container) => [...(command ?? []), ...(args ?? [])].map(String);
 
-export const isProxy = (container: Container): boolean => PROXY.test(imageNameOf(container));
+export const isProxy = (container: Container): boolean =>
+  PROXY_NAME_PATTERN.test(imageNameOf(container));
 
 /** The port of a container that runs Redis Sentinel and no server. */
 export function sentinelPortOf(container: Container): number | undefined {
@@ -61,7 +67,7 @@ export function sentinelPortOf(container: Container): number | undefined {
 }
 
 /** The container's declared ports, or else the target ports of its Services. */
-function portsOf(subject: Subject, group: PodGroup, container: Container) {
+function portsOf(subject: CheckedApplication, group: PodGroup, container: Container) {
   if (container.ports?.length || container !== group.podSpec.containers[0])
     return container.ports ?? [];
   return servicesOf(subject, group)
@@ -91,7 +97,8 @@ function evidenceFor({ container, ports, workload }: Candidate, isNamed: boolean
   // The images of some HTTP servers have names that look like a database's companion or proxy, so
   // known HTTP servers are exempt from this test.
   const isOtherProgram =
-    !(hasImage && protocol.http) && (COMPANION.test(image) || PROXY.test(image));
+    !(hasImage && protocol.http) &&
+    (COMPANION_NAME_PATTERN.test(image) || PROXY_NAME_PATTERN.test(image));
   if (isOtherProgram || (isLookalike && !isNamed)) return 0;
   // The image of an HTTP server is also used for its agents and tools, which are recognized by
   // declaring other ports.
@@ -99,8 +106,8 @@ function evidenceFor({ container, ports, workload }: Candidate, isNamed: boolean
   if (sentinelPortOf(container) !== undefined && !hasPort) return 0;
   const hasCommand = [...words, words.join(' ')].some((word) => protocol.command?.test(word));
   const isTool =
-    COMPANION.test(container.name) ||
-    PROXY.test(container.name) ||
+    COMPANION_NAME_PATTERN.test(container.name) ||
+    PROXY_NAME_PATTERN.test(container.name) ||
     (ports.length === 0 && /\b(sleep|tail|psql|pg_dump|mysqldump|\w+-cli)\b/.test(words.join(' ')));
   if (isTool && !hasCommand && !(hasImage && (hasPort || (protocol.http && hasPortName)))) return 0;
   const hasDataPath = container.volumeMounts?.some((one) => protocol.dataPath?.test(one.mountPath));
@@ -116,7 +123,7 @@ function evidenceFor({ container, ports, workload }: Candidate, isNamed: boolean
 
 /** With `named`, the user has said which protocol it is, so weaker signs are enough. */
 export function findServer(
-  subject: Subject,
+  subject: CheckedApplication,
   group: PodGroup,
   named?: WorkloadName,
 ): Server | undefined {
@@ -132,7 +139,7 @@ export function findServer(
 }
 
 export function serverIn(
-  subject: Subject,
+  subject: CheckedApplication,
   group: PodGroup,
   { container, workload }: Pick<Server, 'container' | 'workload'>,
 ): Server {

@@ -2,7 +2,7 @@
 // it mounts, including the settings inside those files.
 import type { Container, KeyToPath, Secret, Volume } from '../../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
-import type { PodGroup, Subject } from '../subject.ts';
+import type { PodGroup, CheckedApplication } from '../subject.ts';
 
 export interface Setting {
   readonly name: string;
@@ -57,7 +57,7 @@ export function entriesOf(object: KubernetesObject): Setting[] {
 
 /** The settings of `containers`, in their order. */
 export function settingsOf(
-  subject: Subject,
+  subject: CheckedApplication,
   group: PodGroup,
   containers: readonly Container[],
 ): Setting[] {

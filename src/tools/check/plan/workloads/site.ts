@@ -1,11 +1,11 @@
 // Follows a database through the changes of its application.
-import type { Subject } from '../subject.ts';
+import type { CheckedApplication } from '../subject.ts';
 import type { ServerRole } from './agent-messages.ts';
 import { findServedDatabases, type ServedDatabase, type WorkloadChoice } from './find-databases.ts';
 
 /** A database as it is at one moment. */
 export interface DatabaseState extends ServedDatabase {
-  readonly subject: Subject;
+  readonly subject: CheckedApplication;
 }
 
 /**
@@ -13,7 +13,7 @@ export interface DatabaseState extends ServedDatabase {
  * set, the new database with the same protocol is taken.
  */
 export function findDatabaseAgain(
-  subject: Subject,
+  subject: CheckedApplication,
   earlier: DatabaseState,
   choice: WorkloadChoice,
 ): DatabaseState {
@@ -21,7 +21,7 @@ export function findDatabaseAgain(
   const candidates = findServedDatabases(subject, choice).filter(
     (one) => one.database.workload === database.workload,
   );
-  const isAmong = ({ servers }: ServedDatabase, known: Subject['groups']) =>
+  const isAmong = ({ servers }: ServedDatabase, known: CheckedApplication['groups']) =>
     servers.some(({ group }) =>
       known.some((one) => one.object === group.object && one.namespace === group.namespace),
     );

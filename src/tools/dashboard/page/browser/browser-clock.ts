@@ -4,11 +4,11 @@ import { signal } from '@preact/signals';
 export const nowMs = (): number => Date.now();
 
 /** Components that show an age read this signal, and so re-render each second. */
-export const second = signal(nowMs());
-setInterval(() => (second.value = nowMs()), 1000);
+export const currentTimeSignal = signal(nowMs());
+setInterval(() => (currentTimeSignal.value = nowMs()), 1000);
 
 /** Returns a function that cancels the timer. */
-export function later(delayMs: number, callback: () => void): () => void {
+export function runAfterDelay(delayMs: number, callback: () => void): () => void {
   const timer = setTimeout(callback, delayMs);
   return () => clearTimeout(timer);
 }

@@ -3,8 +3,8 @@
 import { signal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import type { ExperimentView, Finding, LessonView, TranscriptLine } from '../../protocol.ts';
-import { open, useTopic } from '../connection.ts';
-import { CommandLine, Failure, State } from '../parts/marks.tsx';
+import { subscribeToTopic, useTopic } from '../connection.ts';
+import { CommandLine, Failure, StatusBadge } from '../parts/marks.tsx';
 import { linkTo, currentRoute } from '../place.ts';
 import { LiveCluster } from './live-cluster.tsx';
 
@@ -25,7 +25,7 @@ function run(id: string, guess: number): void {
     attempts.value = { ...attempts.value, [id]: attempt };
   };
   change({});
-  open(
+  subscribeToTopic(
     'experiment',
     { id },
     {
@@ -90,7 +90,7 @@ function Experiment(props: { experiment: ExperimentView; lesson: LessonView; nex
     scrollTo(0, 0);
     // Prepare the experiment while the learner reads. Errors are ignored, because they occur again
     // when the experiment runs.
-    if (!attempt) open('prepare', { id }, { data() {} });
+    if (!attempt) subscribeToTopic('prepare', { id }, { data() {} });
   }, []);
   return (
     <>
@@ -162,7 +162,8 @@ function Outcome(props: { experiment: ExperimentView; attempt: Attempt; next: st
       )}
       {findings?.map(({ claim, holds }) => (
         <p key={claim}>
-          <State tone={holds ? 'ok' : 'bad'}>{holds ? 'seen' : 'not observed'}</State> {claim}
+          <StatusBadge tone={holds ? 'ok' : 'bad'}>{holds ? 'seen' : 'not observed'}</StatusBadge>{' '}
+          {claim}
         </p>
       ))}
       {findings && mistake && (

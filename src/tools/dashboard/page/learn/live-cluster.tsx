@@ -1,13 +1,13 @@
 // The lesson's cluster as it is at this moment: each workload as a row of replica cards.
 import type { Ref } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
-import { sorted } from '../overview/rows.ts';
+import { sortedOverview } from '../overview/rows.ts';
 import { navigate, refOf, routeOf } from '../place.ts';
 import { ReplicaCards } from '../workload/replica-cards.tsx';
 
 export function LiveCluster() {
   // Sorted by name rather than severity, so that rows do not move.
-  const rows = sorted.value.rows.toSorted((a, b) => a.name.localeCompare(b.name));
+  const rows = sortedOverview.value.rows.toSorted((a, b) => a.name.localeCompare(b.name));
   const volumes = useTopic('volumes', { search: '' }).data?.rows ?? [];
   const left = volumes.filter(({ isLeft, set }) => isLeft && !set);
   return (

@@ -1,8 +1,8 @@
 // Which data is at risk: the rows and findings of `ordinal audit`.
 import { useState } from 'preact/hooks';
-import type { RiskView } from '../../protocol.ts';
+import type { AuditResultView } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
-import { Failure, MessageText, State } from '../parts/marks.tsx';
+import { Failure, MessageText, StatusBadge } from '../parts/marks.tsx';
 import { Steps } from '../parts/reasons.tsx';
 import { chosenNamespace } from '../place.ts';
 
@@ -31,7 +31,7 @@ export function AuditPage() {
   );
 }
 
-function Table({ view: { table, severities } }: { view: RiskView }) {
+function Table({ view: { table, severities } }: { view: AuditResultView }) {
   const [capitals = [], ...rows] = table;
   const head = capitals.map((text) => text.charAt(0) + text.slice(1).toLowerCase());
   return (
@@ -64,7 +64,7 @@ function Table({ view: { table, severities } }: { view: RiskView }) {
   );
 }
 
-function Finding({ group }: { group: RiskView['groups'][number] }) {
+function Finding({ group }: { group: AuditResultView['groups'][number] }) {
   const { severity, objects, rule, message, steps } = group;
   const advice = steps.map(({ how, commands }) => ({
     how,
@@ -84,5 +84,9 @@ function Finding({ group }: { group: RiskView['groups'][number] }) {
 }
 
 function Severity({ of }: { of: 'error' | 'warning' }) {
-  return of === 'error' ? <State tone="bad">Error</State> : <State tone="wait">Warning</State>;
+  return of === 'error' ? (
+    <StatusBadge tone="bad">Error</StatusBadge>
+  ) : (
+    <StatusBadge tone="wait">Warning</StatusBadge>
+  );
 }

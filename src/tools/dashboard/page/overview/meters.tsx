@@ -2,7 +2,7 @@
 import type { Meter } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
 import { linkTo } from '../place.ts';
-import { bytesText, coresText, counted, durationText } from '../words.ts';
+import { bytesText, coresText, countWithNoun, durationText } from '../words.ts';
 
 export function Meters() {
   const { data } = useTopic('meters', {});
@@ -26,13 +26,17 @@ export function Meters() {
           </span>
         )}
         {volumes.shared > 0 && (
-          <span class="soft">{counted(volumes.shared, 'volume')} on a shared file system</span>
+          <span class="soft">
+            {countWithNoun(volumes.shared, 'volume')} on a shared file system
+          </span>
         )}
       </a>
       <a class="card" href={linkTo('volumes')}>
         <span class="soft">Unused volumes</span>
         <b>
-          {left.count === 0 ? 'none' : `${counted(left.count, 'volume')}, ${bytesText(left.bytes)}`}
+          {left.count === 0
+            ? 'none'
+            : `${countWithNoun(left.count, 'volume')}, ${bytesText(left.bytes)}`}
         </b>
         {left.count > 0 && <span class="soft">no pod uses them</span>}
       </a>

@@ -1,20 +1,22 @@
 // The nodes, with their state and why they take no pods.
 import type { NodeRow } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
-import { Failure, State, Total } from '../parts/marks.tsx';
+import { Failure, StatusBadge, TruncatedListNote } from '../parts/marks.tsx';
 import { Reason } from '../parts/reasons.tsx';
-import { refOf, search } from '../place.ts';
-import { bytesText, coresText, counted } from '../words.ts';
+import { refOf, searchQuery } from '../place.ts';
+import { bytesText, coresText, countWithNoun } from '../words.ts';
 
 export function NodesPage() {
-  const { data, error } = useTopic('nodes', { search: search.value });
+  const { data, error } = useTopic('nodes', { search: searchQuery.value });
   const { rows = [] } = data ?? {};
   const bad = rows.filter(({ tone }) => tone === 'bad').length;
   return (
     <>
       <h1>
-        {bad === 0 ? 'Nodes' : `${counted(bad, 'node')} ${bad === 1 ? 'needs' : 'need'} attention`}
-        <Total list={data} />
+        {bad === 0
+          ? 'Nodes'
+          : `${countWithNoun(bad, 'node')} ${bad === 1 ? 'needs' : 'need'} attention`}
+        <TruncatedListNote list={data} />
       </h1>
       <Failure error={error} />
       {rows.length > 0 && (
@@ -38,7 +40,7 @@ function Node({ row }: { row: NodeRow }) {
         <span class="soft">{facts.filter(Boolean).join(' · ')}</span>
       </span>
       <div class="stack">
-        <State tone={tone}>{summary}</State>
+        <StatusBadge tone={tone}>{summary}</StatusBadge>
         {waits.map((wait) => (
           <Reason key={wait.message} wait={wait} target={refOf(row)} />
         ))}

@@ -1,14 +1,14 @@
 // The overview of all sets, unhealthy ones first, each with a one-line reason.
-import type { CompactCard, Row } from '../../protocol.ts';
-import { Age, CommandLine, State } from '../parts/marks.tsx';
-import { chosenNamespace, linkTo, search, routeOf } from '../place.ts';
-import { counted } from '../words.ts';
+import type { CompactCard, OverviewRow } from '../../protocol.ts';
+import { Age, CommandLine, StatusBadge } from '../parts/marks.tsx';
+import { chosenNamespace, linkTo, searchQuery, routeOf } from '../place.ts';
+import { countWithNoun } from '../words.ts';
 import { LongList } from './long-list.tsx';
 import { Meters } from './meters.tsx';
-import { isSet, keyOf, sorted, TONE_ORDER } from './rows.ts';
+import { isSet, keyOf, sortedOverview, TONE_ORDER } from './rows.ts';
 
 /** Each search word must match the row's name, namespace, kind or reason, or one of its pods. */
-function found(rows: readonly Row[], text: string): readonly Row[] {
+function found(rows: readonly OverviewRow[], text: string): readonly OverviewRow[] {
   const words = text.toLowerCase().split(/\s+/).filter(Boolean);
   if (words.length === 0) return rows;
   return rows.filter(({ namespace, name, kind, line }) => {
@@ -24,14 +24,14 @@ function found(rows: readonly Row[], text: string): readonly Row[] {
 const SHORT_LIST_MAX = 8;
 
 export function OverviewPage() {
-  const { rows: everywhere, isComplete } = sorted.value;
+  const { rows: everywhere, isComplete } = sortedOverview.value;
   const chosen = chosenNamespace.value;
   const all =
     chosen === '' ? everywhere : everywhere.filter(({ namespace }) => namespace === chosen);
-  const rows = found(all, search.value);
+  const rows = found(all, searchQuery.value);
   const troubled = rows.filter(({ tone }) => TONE_ORDER[tone] < TONE_ORDER.ok);
   const well = rows.slice(troubled.length);
-  const list = (label: string, items: readonly Row[]) =>
+  const list = (label: string, items: readonly OverviewRow[]) =>
     items.length > 0 && (
       <LongList key={label} {...{ label, items, keyOf }} draw={(row) => <SetRow row={row} />} />
     );
@@ -47,7 +47,7 @@ export function OverviewPage() {
         {all.length > 0 && (
           <small aria-live="off">
             {' '}
-            {counted(all.length, 'workload')}, {counted(pods, 'pod')} ready
+            {countWithNoun(all.length, 'workload')}, {countWithNoun(pods, 'pod')} ready
           </small>
         )}
       </h1>
@@ -59,7 +59,7 @@ export function OverviewPage() {
   );
 }
 
-function headline(rows: readonly Row[], isComplete: boolean): string {
+function headline(rows: readonly OverviewRow[], isComplete: boolean): string {
   const count = (tone: string) => rows.filter((row) => row.tone === tone).length;
   const [bad, waiting] = [count('bad'), count('wait')];
   if (!isComplete) return 'Reading the cluster…';
@@ -83,7 +83,7 @@ function Beginning() {
 
 const WORDS = { bad: 'needs attention', wait: 'in progress', ok: 'healthy', rest: 'inactive' };
 
-function SetRow({ row }: { row: Row }) {
+function SetRow({ row }: { row: OverviewRow }) {
   const { name, namespace, kind, tone, line, sinceMs, minis, more, ready, wanted } = row;
   return (
     <a class="set" href={linkTo(...routeOf(row))} data-stop>
@@ -94,7 +94,7 @@ function SetRow({ row }: { row: Row }) {
         </span>
       </span>
       <span class="line" title={line}>
-        <State tone={tone}>{WORDS[tone]}</State> {line}
+        <StatusBadge tone={tone}>{WORDS[tone]}</StatusBadge> {line}
         {sinceMs !== undefined && [', for ', <Age key="age" sinceMs={sinceMs} />]}
       </span>
       <span class="minis">

@@ -2,13 +2,13 @@
 import type { ServiceRow } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
 import { ForwardButton } from '../parts/forwards.tsx';
-import { Failure, State, Total } from '../parts/marks.tsx';
+import { Failure, StatusBadge, TruncatedListNote } from '../parts/marks.tsx';
 import { Reason } from '../parts/reasons.tsx';
-import { filter, linkTo, refOf } from '../place.ts';
-import { counted } from '../words.ts';
+import { currentFilter, linkTo, refOf } from '../place.ts';
+import { countWithNoun } from '../words.ts';
 
 export function ServicesPage() {
-  const { data, error } = useTopic('services', filter());
+  const { data, error } = useTopic('services', currentFilter());
   const { rows = [] } = data ?? {};
   const bad = rows.filter(({ tone }) => tone === 'bad').length;
   return (
@@ -16,8 +16,8 @@ export function ServicesPage() {
       <h1>
         {bad === 0
           ? 'Services'
-          : `${counted(bad, 'Service')} ${bad === 1 ? 'needs' : 'need'} attention`}
-        <Total list={data} />
+          : `${countWithNoun(bad, 'Service')} ${bad === 1 ? 'needs' : 'need'} attention`}
+        <TruncatedListNote list={data} />
       </h1>
       <Failure error={error} />
       {rows.length > 0 && (
@@ -45,12 +45,12 @@ function Service({ row }: { row: ServiceRow }) {
       </span>
       <div class="stack">
         <span class="behind">
-          {behind.length === 0 && <State tone={tone}>{summary}</State>}
+          {behind.length === 0 && <StatusBadge tone={tone}>{summary}</StatusBadge>}
           {behind.map((pod) => (
             <a key={pod.name} href={linkTo('Pod', namespace, pod.name)}>
-              <State tone={pod.isReady ? 'ok' : 'wait'}>
+              <StatusBadge tone={pod.isReady ? 'ok' : 'wait'}>
                 {pod.isReady ? pod.name : `${pod.name}, not ready`}
-              </State>
+              </StatusBadge>
             </a>
           ))}
           {more > 0 && <span class="soft">and {more} more</span>}

@@ -2,18 +2,18 @@
 import type { SnapshotRow } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
 import { ActionButton } from '../parts/action-dialog.tsx';
-import { Age, Total } from '../parts/marks.tsx';
-import { filter, refOf, routeOf } from '../place.ts';
+import { Age, TruncatedListNote } from '../parts/marks.tsx';
+import { currentFilter, refOf, routeOf } from '../place.ts';
 import { bytesText } from '../words.ts';
 
 export function Snapshots() {
-  const { data } = useTopic('snapshots', filter());
+  const { data } = useTopic('snapshots', currentFilter());
   if (!data || data.total === 0) return null;
   return (
     <section class="card" aria-label="Snapshots">
       <h2>
         Snapshots
-        <Total list={data} />
+        <TruncatedListNote list={data} />
       </h2>
       <table class="volumes">
         <thead>

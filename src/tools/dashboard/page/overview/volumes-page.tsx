@@ -3,26 +3,26 @@ import type { VolumeRow } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
 import { ActionButton } from '../parts/action-dialog.tsx';
 import { ClaimButtons } from '../parts/claim-buttons.tsx';
-import { Age, Failure, VolumeUsageBar, HIGH_PERCENT, Total } from '../parts/marks.tsx';
-import { filter, linkTo, refOf, routeOf } from '../place.ts';
-import { bytesText, counted } from '../words.ts';
+import { Age, Failure, VolumeUsageBar, HIGH_PERCENT, TruncatedListNote } from '../parts/marks.tsx';
+import { currentFilter, linkTo, refOf, routeOf } from '../place.ts';
+import { bytesText, countWithNoun } from '../words.ts';
 import { Snapshots } from './snapshots.tsx';
 
 export function VolumesPage() {
-  const { data, error } = useTopic('volumes', filter());
+  const { data, error } = useTopic('volumes', currentFilter());
   const { rows = [] } = data ?? {};
   const left = rows.filter(({ isLeft }) => isLeft);
   const bytes = left.reduce((sum, { capacityBytes }) => sum + capacityBytes, 0);
   const high = rows.filter(({ full = 0 }) => full >= HIGH_PERCENT);
   const verdicts = [
-    high.length > 0 && `${counted(high.length, 'volume')} full or almost full`,
-    left.length > 0 && `${counted(left.length, 'volume')} unused, ${bytesText(bytes)}`,
+    high.length > 0 && `${countWithNoun(high.length, 'volume')} full or almost full`,
+    left.length > 0 && `${countWithNoun(left.length, 'volume')} unused, ${bytesText(bytes)}`,
   ].filter(Boolean);
   return (
     <>
       <h1>
         {verdicts.join('; ') || (data ? 'There are no unused volumes' : 'Volumes')}
-        <Total list={data} />
+        <TruncatedListNote list={data} />
       </h1>
       <Failure error={error} />
       <Table title="Unused" rows={left} />

@@ -2,12 +2,12 @@
 import { signal } from '@preact/signals';
 import { useState } from 'preact/hooks';
 import type { Action } from '../../protocol.ts';
-import { later } from '../browser/browser-clock.ts';
-import { open, useTopic } from '../connection.ts';
+import { runAfterDelay } from '../browser/browser-clock.ts';
+import { subscribeToTopic, useTopic } from '../connection.ts';
 import { CommandLine, Failure } from './marks.tsx';
 import { Modal } from './modal.tsx';
 
-export interface Request {
+export interface ActionRequest {
   readonly action: Action;
   readonly title: string;
   /** The label of the confirming button. */
@@ -19,7 +19,7 @@ export interface Request {
   readonly onDone?: () => void;
 }
 
-const requested = signal<Request | undefined>(undefined);
+const requested = signal<ActionRequest | undefined>(undefined);
 const outcome = signal('');
 const OUTCOME_MS = 8000;
 let forgetOutcome = () => {};
@@ -27,11 +27,11 @@ let forgetOutcome = () => {};
 function tell(text: string): void {
   outcome.value = text;
   forgetOutcome();
-  forgetOutcome = later(OUTCOME_MS, () => (outcome.value = ''));
+  forgetOutcome = runAfterDelay(OUTCOME_MS, () => (outcome.value = ''));
 }
 
 /** The button is disabled, with the reason, if the user lacks permission. */
-export function ActionButton(props: Request & { label?: string; isMain?: boolean }) {
+export function ActionButton(props: ActionRequest & { label?: string; isMain?: boolean }) {
   const { type, target } = props.action;
   // The value is sent only for a suggested fix, whose permissions depend on it. For other actions,
   // it would trigger a new check on each keystroke.
@@ -67,14 +67,14 @@ export function ActionDialog() {
 /** Longer output keeps the dialog open instead of appearing in a toast. */
 const TOAST_LINES_MAX = 4;
 
-function useRun(request: Request, close: () => void) {
+function useRun(request: ActionRequest, close: () => void) {
   const [state, set] = useState<{ output: string; isRunning?: boolean; error?: string }>({
     output: '',
   });
   const run = (action: Action) => {
     let output = '';
     set({ output, isRunning: true });
-    open('run', action, {
+    subscribeToTopic('run', action, {
       data: (text) => set({ output: (output += text), isRunning: true }),
       end(error) {
         set({ output, ...(error === undefined ? {} : { error }) });
@@ -90,7 +90,7 @@ function useRun(request: Request, close: () => void) {
   return { ...state, run, isDone: !state.isRunning && state.output !== '' && !state.error };
 }
 
-function ActionForm({ request, close }: { request: Request; close: () => void }) {
+function ActionForm({ request, close }: { request: ActionRequest; close: () => void }) {
   const { verb, fields = {}, confirm } = request;
   const [action, setAction] = useState(request.action);
   const [typed, setTyped] = useState('');

@@ -1,12 +1,12 @@
 // The ports that are forwarded, as links, on every page until they are stopped.
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import type { Forward, Ref } from '../../protocol.ts';
-import { open } from '../connection.ts';
+import type { PortForward, Ref } from '../../protocol.ts';
+import { subscribeToTopic } from '../connection.ts';
 import { ActionButton } from './action-dialog.tsx';
 
-export function Forwards() {
-  const [forwards, setForwards] = useState<readonly Forward[]>([]);
-  const topic = useMemo(() => open('forwards', {}, { data: setForwards }), []);
+export function PortForwardList() {
+  const [forwards, setForwards] = useState<readonly PortForward[]>([]);
+  const topic = useMemo(() => subscribeToTopic('forwards', {}, { data: setForwards }), []);
   useEffect(() => () => topic.close(), [topic]);
   return (
     <>

@@ -1,10 +1,10 @@
 // Small status components that all pages share. None conveys its meaning by colour alone.
 import { useState } from 'preact/hooks';
 import type { ClaimView, TruncatedList, StatusTone } from '../../protocol.ts';
-import { later, second } from '../browser/browser-clock.ts';
+import { runAfterDelay, currentTimeSignal } from '../browser/browser-clock.ts';
 import { bytesText, durationText } from '../words.ts';
 
-export function State({ tone, children }: { tone: StatusTone; children: string }) {
+export function StatusBadge({ tone, children }: { tone: StatusTone; children: string }) {
   return <span class={`state ${tone}`}>{children}</span>;
 }
 
@@ -18,10 +18,10 @@ export function MessageText({ text }: { text: string }) {
 }
 
 export function Age({ sinceMs }: { sinceMs: number }) {
-  return <>{durationText(second.value - sinceMs)}</>;
+  return <>{durationText(currentTimeSignal.value - sinceMs)}</>;
 }
 
-export function Total({ list }: { list: TruncatedList<unknown> | undefined }) {
+export function TruncatedListNote({ list }: { list: TruncatedList<unknown> | undefined }) {
   const { rows = [], total = 0 } = list ?? {};
   return (
     <small>
@@ -69,7 +69,7 @@ export function CommandLine({ text }: { text: string }) {
   const copy = async () => {
     await navigator.clipboard.writeText(text);
     setCopied(true);
-    later(1500, () => setCopied(false));
+    runAfterDelay(1500, () => setCopied(false));
   };
   return (
     <span class="command">

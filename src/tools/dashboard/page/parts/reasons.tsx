@@ -1,7 +1,7 @@
 // Shows a wait reason with its message, duration, remedy and command.
 import type { Advice, Ref, WaitView } from '../../protocol.ts';
-import { second } from '../browser/browser-clock.ts';
-import { durationText, sentence } from '../words.ts';
+import { currentTimeSignal } from '../browser/browser-clock.ts';
+import { durationText, capitalize } from '../words.ts';
 import { ActionButton } from './action-dialog.tsx';
 import { CommandLine, MessageText } from './marks.tsx';
 
@@ -11,7 +11,7 @@ import { CommandLine, MessageText } from './marks.tsx';
  */
 export function Reason({ wait, target }: { wait: WaitView; target?: Ref }) {
   const { who, message, sinceMs, opensAtMs, byItself, waitsFor, advice } = wait;
-  const nowMs = second.value;
+  const nowMs = currentTimeSignal.value;
   const when = [
     sinceMs !== undefined && `For ${durationText(nowMs - sinceMs)}.`,
     opensAtMs !== undefined && opensAtMs > nowMs
@@ -22,7 +22,7 @@ export function Reason({ wait, target }: { wait: WaitView; target?: Ref }) {
     <div class="reason">
       <p class="says">
         {who !== '' && <b>{who}</b>}
-        <MessageText text={who === '' ? sentence(message) : `: ${message}`} />
+        <MessageText text={who === '' ? capitalize(message) : `: ${message}`} />
       </p>
       {wait.lastLines.length > 1 && <pre class="output soft">{wait.lastLines.join('\n')}</pre>}
       {when.length > 0 && <p class="soft">{when.join(' ')}</p>}

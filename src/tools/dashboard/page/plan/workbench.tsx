@@ -1,13 +1,13 @@
 // A manifest editor with a live forecast of its effect and a button that applies it.
 import { useEffect, useState } from 'preact/hooks';
 import type { Action, PlannedObject, StepView, StatusTone } from '../../protocol.ts';
-import { later } from '../browser/browser-clock.ts';
+import { runAfterDelay } from '../browser/browser-clock.ts';
 import { useTopic } from '../connection.ts';
 import { ActionButton } from '../parts/action-dialog.tsx';
-import { Failure, State } from '../parts/marks.tsx';
+import { Failure, StatusBadge } from '../parts/marks.tsx';
 import { onDemand } from '../parts/on-demand.tsx';
 import { Steps } from '../parts/reasons.tsx';
-import { durationText, sentence } from '../words.ts';
+import { durationText, capitalize } from '../words.ts';
 import { PlannedBars } from './planned-bars.tsx';
 
 const Editor = onDemand(async () => (await import('./editor.tsx')).Editor);
@@ -27,7 +27,7 @@ interface Props {
 export function ManifestEditor({ initial, actionOf, hint, verb, onDone }: Props) {
   const [text, setText] = useState(initial);
   const [settled, setSettled] = useState(initial);
-  useEffect(() => later(CHECK_AFTER_MS, () => setSettled(text)), [text]);
+  useEffect(() => runAfterDelay(CHECK_AFTER_MS, () => setSettled(text)), [text]);
   const action = actionOf(settled);
   const { data: planned = [], error, isStale } = useTopic('check', action);
   const changes = planned.map(({ change }) => change);
@@ -77,7 +77,7 @@ function Planned({ planned }: { planned: PlannedObject }) {
         <h2>
           {object} <span class="soft">{namespace}</span>
         </h2>
-        <State tone={tone}>{words}</State>
+        <StatusBadge tone={tone}>{words}</StatusBadge>
       </div>
       {fields.map(({ field, from, to, isImmutable }) => (
         <div key={field} class="diff">
@@ -96,7 +96,7 @@ function Planned({ planned }: { planned: PlannedObject }) {
       ))}
       <Steps advice={advice} />
       {steps.length > 0 && <Order steps={steps} />}
-      {notes.length > 0 && <p>{notes.map((note) => `${sentence(note)}.`).join(' ')}</p>}
+      {notes.length > 0 && <p>{notes.map((note) => `${capitalize(note)}.`).join(' ')}</p>}
     </article>
   );
 }

@@ -2,7 +2,7 @@
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { Ref } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
-import { Failure, State } from '../parts/marks.tsx';
+import { Failure, StatusBadge } from '../parts/marks.tsx';
 import { clockText } from '../words.ts';
 
 export function Events({ target }: { target: Ref }) {
@@ -20,7 +20,7 @@ export function Events({ target }: { target: Ref }) {
             <tr key={at}>
               <td class="soft">{clockText(atMs)}</td>
               <th scope="row">{object}</th>
-              <td>{isWarning ? <State tone="bad">{reason}</State> : reason}</td>
+              <td>{isWarning ? <StatusBadge tone="bad">{reason}</StatusBadge> : reason}</td>
               <td>
                 {message} {count > 1 && <span class="soft">({count} times)</span>}
               </td>
@@ -50,7 +50,7 @@ export function RecentEvents({ target, count }: { target: Ref; count: number }) 
           <div key={at}>
             <span class="soft">{clockText(atMs)}</span>
             <span class="told">
-              {isTrouble && <State tone="bad">problem</State>} {message}
+              {isTrouble && <StatusBadge tone="bad">problem</StatusBadge>} {message}
             </span>
           </div>
         ))}

@@ -1,7 +1,7 @@
 // The timeline of a rollout: its past, its present and its plan, which the user can step through.
 import { useEffect, useState } from 'preact/hooks';
-import type { TimelineView, Phase, Ref, TimelineEntry } from '../../protocol.ts';
-import { later, second } from '../browser/browser-clock.ts';
+import type { TimelineView, TimelinePhase, Ref, TimelineEntry } from '../../protocol.ts';
+import { runAfterDelay, currentTimeSignal } from '../browser/browser-clock.ts';
 import { useTopic } from '../connection.ts';
 import { Failure } from '../parts/marks.tsx';
 import { PlannedBars } from '../plan/planned-bars.tsx';
@@ -39,7 +39,7 @@ function Projector({ film }: { film: TimelineView }) {
   const [heldMs, setHeld] = useState<number>();
   const changes = [...new Set(lanes.flatMap(({ scenes }) => scenes.map(({ atMs }) => atMs)))];
   const past = changes.sort((a, b) => a - b).slice(-MOMENTS_MAX);
-  const nowMs = Math.max(second.value, (past.at(-1) ?? 0) + 100);
+  const nowMs = Math.max(currentTimeSignal.value, (past.at(-1) ?? 0) + 100);
   const moments = [...past, nowMs];
   const at = heldMs === undefined ? past.length : Math.max(past.indexOf(heldMs), 0);
   const atMs = moments[at] ?? nowMs;
@@ -95,7 +95,7 @@ function Projector({ film }: { film: TimelineView }) {
 function Controls({ at, last, goTo }: { at: number; last: number; goTo: (at: number) => void }) {
   const [isPlaying, setPlaying] = useState(false);
   useEffect(() => {
-    if (isPlaying && at < last) return later(FRAME_MS, () => goTo(at + 1));
+    if (isPlaying && at < last) return runAfterDelay(FRAME_MS, () => goTo(at + 1));
     return setPlaying(false);
   }, [isPlaying, at]);
   const play = () => {
@@ -125,7 +125,7 @@ function sceneText(scene: TimelineEntry | undefined, film: TimelineView): string
   return `${scene.phase} ${revisionOf(scene, film)?.label ?? ''}`;
 }
 
-const VERBS: Readonly<Record<Phase, string>> = {
+const VERBS: Readonly<Record<TimelinePhase, string>> = {
   absent: 'was deleted',
   starting: 'starts',
   ready: 'is ready',

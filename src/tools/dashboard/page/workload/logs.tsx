@@ -1,7 +1,7 @@
 // The logs of all members in one stream, by time, each member in its colour.
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { LogBatch, LogLine, Ref } from '../../protocol.ts';
-import { open } from '../connection.ts';
+import { subscribeToTopic } from '../connection.ts';
 import { clockText } from '../words.ts';
 
 const KEPT_MAX = 20_000;
@@ -24,7 +24,7 @@ function useLogs(target: Ref, previous: boolean) {
         notes,
       }));
     const end = (error?: string) => setLogs((last) => ({ ...last, notes: error ? [error] : [] }));
-    const topic = open('logs', { ...target, previous }, { data: take, end });
+    const topic = subscribeToTopic('logs', { ...target, previous }, { data: take, end });
     return () => topic.close();
   }, [previous]);
   return logs;

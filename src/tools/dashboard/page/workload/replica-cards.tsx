@@ -3,7 +3,7 @@
 import type { ComponentChild } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { MemberView } from '../../protocol.ts';
-import { VolumeUsageBar, State } from '../parts/marks.tsx';
+import { VolumeUsageBar, StatusBadge } from '../parts/marks.tsx';
 
 interface Props {
   readonly members: readonly MemberView[];
@@ -86,7 +86,7 @@ function ReplicaCard(props: { member: MemberView; isChosen: boolean } & Pick<Pro
       >
         <span class="plate">
           {ordinal !== undefined && <span class="number">{ordinal}</span>}
-          <State tone={tone}>{state}</State>
+          <StatusBadge tone={tone}>{state}</StatusBadge>
         </span>
         <b class="name" title={name}>
           {name}

@@ -1,6 +1,6 @@
 // The action buttons of a workload.
 import type { WorkloadView } from '../../protocol.ts';
-import { second } from '../browser/browser-clock.ts';
+import { currentTimeSignal } from '../browser/browser-clock.ts';
 import { ActionButton } from '../parts/action-dialog.tsx';
 import { linkTo, refOf, routeOf } from '../place.ts';
 
@@ -19,7 +19,7 @@ export function SetButtons({ view }: { view: WorkloadView }) {
         />
       )}
       <ActionButton
-        action={{ type: 'restart', target, value: new Date(second.value).toISOString() }}
+        action={{ type: 'restart', target, value: new Date(currentTimeSignal.value).toISOString() }}
         title={`Restart ${name}`}
         verb="Restart"
       />

@@ -3,7 +3,7 @@ import { FitAddon } from '@xterm/addon-fit';
 import { Terminal } from '@xterm/xterm';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Ref, WorkloadView } from '../../protocol.ts';
-import { open, useTopic } from '../connection.ts';
+import { subscribeToTopic, useTopic } from '../connection.ts';
 import { Failure } from '../parts/marks.tsx';
 import { colour } from '../theme.ts';
 
@@ -81,7 +81,7 @@ function attach(
   const fit = new FitAddon();
   terminal.loadAddon(fit);
   terminal.open(screen);
-  const shell = open('shell', target, {
+  const shell = subscribeToTopic('shell', target, {
     data: (text) => terminal.write(Uint8Array.from(atob(text), (one) => one.charCodeAt(0))),
     end: (error) =>
       onEnd(error === undefined ? 'The shell has ended.' : `The shell has ended: ${error}`),

@@ -8,7 +8,7 @@ import {
 } from '../../../../core/api/meta/object.ts';
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { parsePodName } from '../../../../statefulset/controller/plan/identity.ts';
-import type { Facts } from '../facts.ts';
+import type { ClusterFacts } from '../facts.ts';
 import { workloadKeyOf } from '../pods/owned-pods.ts';
 
 export interface ClusterEvent {
@@ -33,13 +33,16 @@ export interface ClusterEvent {
 /**
  * Names an object in a message. Pods omit their kind: `web-1`, `PVC www-web-1`, `statefulset web`.
  */
-export function subjectOf(object: string): string {
+export function objectDisplayName(object: string): string {
   const [kind = '', name = ''] = object.split('/');
   if (kind === 'Pod') return name;
   return `${kind === 'PersistentVolumeClaim' ? 'PVC' : kind.toLowerCase()} ${name}`;
 }
 
-export function ownersOf(object: KubernetesObject, { sets = [], jobs = [] }: Facts): string[] {
+export function ownersOf(
+  object: KubernetesObject,
+  { sets = [], jobs = [] }: ClusterFacts,
+): string[] {
   if (object.kind === 'PersistentVolumeClaim') {
     const { parent } = parsePodName(nameOf(object));
     return sets

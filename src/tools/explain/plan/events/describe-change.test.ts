@@ -4,14 +4,17 @@ import type { Deployment, Pod } from '../../../../core/api/generated/types.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { buildSet } from '../../../../statefulset/controller/plan/testing/set-builder.ts';
 import { explainDeployment } from '../kinds/explain-deployment.ts';
-import { buildFacts, memberOf, observed } from '../facts.fixture.ts';
-import type { Facts } from '../facts.ts';
+import { buildFacts, memberOf, withObservedStatus } from '../facts.fixture.ts';
+import type { ClusterFacts } from '../facts.ts';
 import { build, CRASHED, podNamed, secondsAgo } from '../objects.fixture.ts';
 import { describeChange } from './describe-change.ts';
 import { describeNextMember, describeWaits } from './describe-waits.ts';
 
 /** Each state after the one before it. */
-function story(states: readonly (KubernetesObject | undefined)[], parts: Partial<Facts> = {}) {
+function story(
+  states: readonly (KubernetesObject | undefined)[],
+  parts: Partial<ClusterFacts> = {},
+) {
   const told = states
     .slice(1)
     .flatMap((state, at) => describeChange(states[at], state, buildFacts(parts)));
@@ -83,7 +86,7 @@ test('watch reports a node that becomes unreachable and ready again, and ignores
   expect(story([undefined, build('Lease', 'a')])).toEqual([]);
 });
 
-const set = observed(buildSet());
+const set = withObservedStatus(buildSet());
 const turns = (pods: readonly Pod[], of = set) =>
   [...describeNextMember(of, buildFacts({ pods })).values()].map(({ message }) => message);
 
@@ -93,11 +96,11 @@ test('watch reports which member of a set is next, and what it waits for', () =>
   ]);
   const all = [0, 1, 2].map((ordinal) => memberOf(set, ordinal));
   expect(turns(all)).toEqual([]);
-  expect(turns(all, observed(buildSet({ replicas: 1 })))).toEqual([
+  expect(turns(all, withObservedStatus(buildSet({ replicas: 1 })))).toEqual([
     'web-1 will not be removed until web-2 is gone',
   ]);
   const old = [0, 1, 2].map((ordinal) => memberOf(set, ordinal, { revision: 'web-old' }));
-  expect(turns(old, observed(buildSet(), 'web-old'))).toEqual([
+  expect(turns(old, withObservedStatus(buildSet(), 'web-old'))).toEqual([
     'web-1 will not be updated until web-2 is updated and ready',
   ]);
 });

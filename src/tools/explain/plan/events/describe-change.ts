@@ -14,8 +14,8 @@ import { finalJobCondition } from '../../../../core/workload/plan/job-end.ts';
 import { isReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { containerStatusesOf } from '../../../../core/workload/plan/working-pods.ts';
 import { howItEnded, lastLinesOf } from '../pods/explain-crash.ts';
-import type { Facts } from '../facts.ts';
-import { ownersOf, subjectOf, type ClusterEvent } from './cluster-event.ts';
+import type { ClusterFacts } from '../facts.ts';
+import { ownersOf, objectDisplayName, type ClusterEvent } from './cluster-event.ts';
 
 /** `text` follows the name of the object. */
 interface Change extends Pick<ClusterEvent, 'reason' | 'lastLines'> {
@@ -30,7 +30,7 @@ interface Change extends Pick<ClusterEvent, 'reason' | 'lastLines'> {
 export function describeChange<T extends KubernetesObject>(
   before: T | undefined,
   after: T | undefined,
-  facts: Facts,
+  facts: ClusterFacts,
 ): ClusterEvent[] {
   const object = after ?? before;
   const teller = object && DESCRIBERS.get(object.kind);
@@ -55,7 +55,7 @@ export function describeChange<T extends KubernetesObject>(
     namespace: namespaceOf(object),
     owners: ownersOf(object, facts),
     ...rest,
-    message: `${subjectOf(name)} ${text}`,
+    message: `${objectDisplayName(name)} ${text}`,
     isTrouble,
   }));
 }
@@ -68,7 +68,7 @@ function tellDeletion(before: KubernetesObject | undefined, after: KubernetesObj
   return when(begins, 'Stopping', after.kind === 'Pod' ? 'is terminating' : 'is being deleted');
 }
 
-function tellPod(before: types.Pod | undefined, pod: types.Pod, facts: Facts): Change[] {
+function tellPod(before: types.Pod | undefined, pod: types.Pod, facts: ClusterFacts): Change[] {
   if (isTerminating(pod)) return [];
   const node = pod.spec?.nodeName ?? '';
   const [was, is] = [before !== undefined && isReady(before), isReady(pod)];
@@ -203,7 +203,7 @@ function tellNode(before: types.Node | undefined, node: types.Node): Change[] {
 type Describer = (
   before: KubernetesObject | undefined,
   after: KubernetesObject,
-  facts: Facts,
+  facts: ClusterFacts,
 ) => Change[];
 
 const DESCRIBERS = new Map<string, Describer>([

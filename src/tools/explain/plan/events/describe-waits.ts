@@ -12,9 +12,9 @@ import {
 } from '../../../../statefulset/controller/plan/identity.ts';
 import { plan } from '../../../../statefulset/controller/plan/plan.ts';
 import { snapshotOf } from '../sets/engine-view.ts';
-import type { Facts } from '../facts.ts';
-import { subjectOf, type ClusterEvent } from './cluster-event.ts';
-import type { Explained, Reason } from '../reason.ts';
+import type { ClusterFacts } from '../facts.ts';
+import { objectDisplayName, type ClusterEvent } from './cluster-event.ts';
+import type { DerivedExplanation, Reason } from '../reason.ts';
 
 /** For each ordering gate: which end of an ordinal range is next, and the wording of the wait. */
 const TURNS: Partial<Record<GateName, { next: 'first' | 'last'; what: string; until: string }>> = {
@@ -30,7 +30,7 @@ const TURNS: Partial<Record<GateName, { next: 'first' | 'last'; what: string; un
  * Describes which member is next and which member it waits for. Needs only the set's pods and
  * revisions.
  */
-export function describeNextMember(set: AnySet, facts: Facts): Map<string, ClusterEvent> {
+export function describeNextMember(set: AnySet, facts: ClusterFacts): Map<string, ClusterEvent> {
   const told = new Map<string, ClusterEvent>();
   const isInvalid = validationErrorsOf(set).length > 0 || reportedStall(set) !== undefined;
   // Multi-cluster sets are skipped, because their pods in other clusters would look missing.
@@ -40,8 +40,8 @@ export function describeNextMember(set: AnySet, facts: Facts): Map<string, Clust
   for (const { gate, object, ordinals, waitsFor } of plan(snapshot).waits) {
     const turn = TURNS[gate];
     if (!turn || !waitsFor.object.startsWith('Pod/')) continue;
-    const ordinal = ordinals?.[turn.next] ?? parsePodName(subjectOf(object)).ordinal;
-    const [name, other] = [podNameOf(set, ordinal), subjectOf(waitsFor.object)];
+    const ordinal = ordinals?.[turn.next] ?? parsePodName(objectDisplayName(object)).ordinal;
+    const [name, other] = [podNameOf(set, ordinal), objectDisplayName(waitsFor.object)];
     const key = `${turn.what} ${other}`;
     if (name === other || going.has(ordinal) || told.has(key)) continue;
     told.set(key, {
@@ -75,7 +75,7 @@ export function describeWaits({
   namespace,
   waits,
   members,
-}: Explained): Map<string, ClusterEvent> {
+}: DerivedExplanation): Map<string, ClusterEvent> {
   const told = new Map<string, ClusterEvent>();
   const parts = [{ object, waits }, ...members];
   for (const part of parts) {
@@ -90,7 +90,7 @@ export function describeWaits({
         namespace,
         owners: part.object === object ? [] : [object],
         reason,
-        message: `${subjectOf(part.object)}: ${message}`,
+        message: `${objectDisplayName(part.object)}: ${message}`,
         isTrouble: !byItself,
       });
     }

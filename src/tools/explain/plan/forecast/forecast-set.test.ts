@@ -17,8 +17,8 @@ import {
 import { buildNode } from '../../../../cluster/controllers/scheduler/plan/cluster.fixture.ts';
 import { writeForecast, writeStep } from '../../written.ts';
 import { explainRefusal } from '../sets/explain-creation.ts';
-import { buildFacts, memberOf, observed } from '../facts.fixture.ts';
-import type { Facts } from '../facts.ts';
+import { buildFacts, memberOf, withObservedStatus } from '../facts.fixture.ts';
+import type { ClusterFacts } from '../facts.ts';
 import { kubectl } from '../command.ts';
 import { forecastSet } from './forecast-set.ts';
 
@@ -42,7 +42,11 @@ const killed = {
   lastTimestamp: formatTime(NOW_MS - 3625 * SECOND_MS),
 };
 
-function forecast(live: StatefulSet, spec: Partial<StatefulSetSpec>, parts: Partial<Facts> = {}) {
+function forecast(
+  live: StatefulSet,
+  spec: Partial<StatefulSetSpec>,
+  parts: Partial<ClusterFacts> = {},
+) {
   const wanted = { ...live, spec: { ...live.spec, ...spec } } as StatefulSet;
   const metadata = { name: 'web-new', labels: { app: 'web' } };
   const revisions = [{ ...NEW_REVISION, metadata, data: revisionData(live) }];
@@ -54,7 +58,7 @@ const NEXT = {
   metadata: { labels: { app: 'web' } },
   spec: { containers: [{ name: 'c', image: 'b' }] },
 };
-const web = observed(buildSet());
+const web = withObservedStatus(buildSet());
 
 describe('forecast steps', () => {
   it('of an update start at the highest ordinal, and each takes as long as earlier pod starts', () => {
@@ -79,7 +83,7 @@ describe('forecast steps', () => {
       const creationTimestamp = formatTime(NOW_MS - 86_400 * SECOND_MS);
       return ordinal === 0 ? pod : { ...pod, metadata: { ...pod.metadata, creationTimestamp } };
     });
-    const takes = (parts: Partial<Facts>) =>
+    const takes = (parts: Partial<ClusterFacts>) =>
       forecast(web, { template: NEXT }, { pods, ...parts }).rollout.steps[0]?.takesMs;
     expect(takes({ pods: pods.slice(0, 2) })).toBe(20 * SECOND_MS); // of the missing web-2
     const lastTransitionTime = formatTime(NOW_MS - 3600 * SECOND_MS);
@@ -89,13 +93,13 @@ describe('forecast steps', () => {
   });
 
   it('wait for minReadySeconds between two pods', () => {
-    const set = observed(buildSet({ minReadySeconds: 60 }));
+    const set = withObservedStatus(buildSet({ minReadySeconds: 60 }));
     const starts = forecast(set, { template: NEXT }).rollout.steps.map(({ atMs }) => atMs);
     expect(starts).toEqual([0, 85 * SECOND_MS, 170 * SECOND_MS]);
   });
 
   it('of scaling name the new PVCs, and what happens to those of removed pods', () => {
-    const set = observed(buildSetWithClaims());
+    const set = withObservedStatus(buildSetWithClaims());
     const up = forecast(set, { replicas: 4 });
     expect(up.rollout.steps).toMatchObject([{ pod: 'web-3', does: 'start' }]);
     expect(up.rollout.newClaims).toContain('data-web-3');
@@ -106,7 +110,9 @@ describe('forecast steps', () => {
 
   it('include a surge member with maxSurge, so that all members stay available', () => {
     const rollingUpdate: AnyRollingUpdate = { partition: 0, maxSurge: 1, group: { name: 'zones' } };
-    const set = observed(buildSet({ updateStrategy: { type: 'RollingUpdate', rollingUpdate } }));
+    const set = withObservedStatus(
+      buildSet({ updateStrategy: { type: 'RollingUpdate', rollingUpdate } }),
+    );
     const { rollout, notes } = forecast({ ...set, kind: 'OrdinalSet' }, { template: NEXT });
     expect(rollout.steps.map(({ pod, does }) => `${pod} ${does}`)).toEqual([
       'web-3 start',
@@ -125,17 +131,17 @@ describe('forecast steps', () => {
     const set = buildSet({ volumeClaimTemplates: [claimTemplate('data-a')] });
     const volumes = volumesWithClaims(other, 0, []);
     const pod = memberOf(other, 0, { spec: { containers: [], volumes } });
-    const { notes } = forecast(observed(set), {}, { pods: [pod] });
+    const { notes } = forecast(withObservedStatus(set), {}, { pods: [pod] });
     expect(notes[0]).toContain('The pods of a-web use PVCs with the same names');
   });
 
   it('end at a partition, under OnDelete and at a pod that is broken', () => {
     const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { partition: 2 } };
-    const parted = forecast(observed(buildSet({ updateStrategy })), { template: NEXT });
+    const parted = forecast(withObservedStatus(buildSet({ updateStrategy })), { template: NEXT });
     expect(parted.rollout.steps.map(({ pod }) => pod)).toEqual(['web-2']);
     expect(parted.rollout.stuck[0]?.how).toContain('web-0…1: partition 2');
 
-    const byHand = observed(buildSet({ updateStrategy: { type: 'OnDelete' } }));
+    const byHand = withObservedStatus(buildSet({ updateStrategy: { type: 'OnDelete' } }));
     expect(forecast(byHand, { template: NEXT }).rollout).toMatchObject({
       steps: [],
       stuck: [{ commands: ['kubectl delete pod/web-2 -n shop'] }],
@@ -231,7 +237,7 @@ describe('immutable fields', () => {
   );
 
   it('get a workaround that expands the PVCs one by one, if their StorageClass allows it', () => {
-    const set = observed(buildSetWithClaims());
+    const set = withObservedStatus(buildSetWithClaims());
     const [template] = set.spec?.volumeClaimTemplates ?? [];
     const ofSize = (storage: string) =>
       [
@@ -274,7 +280,7 @@ describe('of an OrdinalSet', () => {
       spec: { ...template.spec, resources: { requests: { storage } } },
     })),
   });
-  const set = ordinal(observed(buildSetWithClaims()));
+  const set = ordinal(withObservedStatus(buildSetWithClaims()));
   const claims = [0, 1, 2].map((index) => ({
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
@@ -309,7 +315,7 @@ describe('of an OrdinalSet', () => {
         spec: { containers: [{ name: 'c', image: 'a', resources: { requests: { cpu } } }] },
       },
     });
-    const live = ordinal(observed(buildSet(specOf('1'))));
+    const live = ordinal(withObservedStatus(buildSet(specOf('1'))));
     const pods = readyPods(live).map((pod) => ({
       ...pod,
       metadata: { ...pod.metadata, generation: 1 },

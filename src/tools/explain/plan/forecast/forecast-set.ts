@@ -29,12 +29,12 @@ import { notesOnBudgets } from '../sets/explain-budgets.ts';
 import { isLeavingWait, notesOnLeaving, stepsForFailingLeave } from '../sets/explain-leaving.ts';
 import { createPlacement } from '../pods/explain-placement.ts';
 import { explainPod } from '../pods/explain-pod.ts';
-import type { Facts } from '../facts.ts';
+import type { ClusterFacts } from '../facts.ts';
 import { simulateRollout, type ForecastStep } from './simulate-rollout.ts';
 import { type Command, kubectl } from '../command.ts';
 import { explainTemplateReverts, podsLackingVolumes } from '../sets/outdated-pods.ts';
 import { timingsOf } from './pod-timings.ts';
-import { listed, type Reason, type Step } from '../reason.ts';
+import { truncatedListText, type Reason, type Step } from '../reason.ts';
 import {
   canGrow,
   advanceRevisionStep,
@@ -95,7 +95,7 @@ interface SetChange {
 }
 
 /** The forecast assumes that the user runs the commands of the steps. */
-export function forecastSet({ live, wanted, given }: SetChange, facts: Facts): SetForecast {
+export function forecastSet({ live, wanted, given }: SetChange, facts: ClusterFacts): SetForecast {
   const fields = live ? changedFields(live, wanted) : [];
   const immutable = wanted.kind === 'OrdinalSet' ? [] : immutableChanges(fields);
   const steps =
@@ -137,12 +137,12 @@ export function forecastSet({ live, wanted, given }: SetChange, facts: Facts): S
   };
 }
 
-function stoppedBy({ steps }: Rollout, { pods }: Facts): Pod[] {
+function stoppedBy({ steps }: Rollout, { pods }: ClusterFacts): Pod[] {
   const stopped = new Set(steps.filter(({ does }) => does !== 'resize').map(({ pod }) => pod));
   return pods.filter((pod) => stopped.has(nameOf(pod)));
 }
 
-const deletedClaimsOf = (pod: Pod, { claims = [] }: Facts) =>
+const deletedClaimsOf = (pod: Pod, { claims = [] }: ClusterFacts) =>
   claims.filter((claim) => isTerminating(claim) && claimNames(pod).includes(nameOf(claim)));
 
 /**
@@ -204,7 +204,11 @@ function bornAgain({ status: _status, ...set }: AnySet): AnySet {
 }
 
 /** The facts after the set was deleted, either with `--cascade=orphan` or with its pods. */
-function afterDeletion(live: AnySet, facts: Facts, { stopsPods, labels }: EffectOnSet): Facts {
+function afterDeletion(
+  live: AnySet,
+  facts: ClusterFacts,
+  { stopsPods, labels }: EffectOnSet,
+): ClusterFacts {
   const isOwned = (object: { metadata: AnySet['metadata'] }) =>
     object.metadata.ownerReferences?.some(({ uid }) => uid === live.metadata.uid) === true;
   const orphaned = <T extends { metadata: AnySet['metadata'] }>(object: T): T =>
@@ -221,7 +225,7 @@ function afterDeletion(live: AnySet, facts: Facts, { stopsPods, labels }: Effect
   };
 }
 
-function rolloutOf(snapshot: Snapshot, known: readonly Pod[], facts: Facts): Rollout {
+function rolloutOf(snapshot: Snapshot, known: readonly Pod[], facts: ClusterFacts): Rollout {
   const { set, pods, revisions } = snapshot;
   const grace = set.spec?.template.spec?.terminationGracePeriodSeconds ?? 30;
   const timings = timingsOf(known, grace, facts);
@@ -288,7 +292,7 @@ function leastDuringRestarts(set: AnySet, restarts: number): number {
 function revertStep(set: AnySet, reverts: ReadonlyMap<number, Reason>): Step[] {
   const [reason] = reverts.values();
   if (!reason) return [];
-  const who = listed([...reverts.keys()].map((ordinal) => podNameOf(set, ordinal)));
+  const who = truncatedListText([...reverts.keys()].map((ordinal) => podNameOf(set, ordinal)));
   return reason.opens.map(({ how, commands }) => ({
     how: `${who}: ${reason.message}; ${how}`,
     commands,
@@ -324,7 +328,7 @@ interface Change {
   readonly live: AnySet | undefined;
   readonly wanted: AnySet;
   readonly fields: readonly FieldChange[];
-  readonly facts: Facts;
+  readonly facts: ClusterFacts;
   readonly keepsPods: boolean;
 }
 

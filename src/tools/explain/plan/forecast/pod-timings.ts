@@ -5,7 +5,7 @@ import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
 import { readySinceMs } from '../../../../core/workload/plan/pod-state.ts';
-import { eventTime, type Facts } from '../facts.ts';
+import { eventTime, type ClusterFacts } from '../facts.ts';
 
 export interface PodTimings {
   /** Undefined if no pod was ever ready. */
@@ -19,7 +19,11 @@ export interface PodTimings {
  * Estimates how long the pods take to start and to stop. Pods that became unready after their start
  * are skipped, because their Ready time does not measure startup.
  */
-export function timingsOf(pods: readonly Pod[], graceSeconds: number, facts: Facts): PodTimings {
+export function timingsOf(
+  pods: readonly Pod[],
+  graceSeconds: number,
+  facts: ClusterFacts,
+): PodTimings {
   const starts = pods.filter(isSinceItsStart(facts)).flatMap((pod) => {
     const [createdMs, readyMs] = [parseTime(pod.metadata.creationTimestamp), readySinceMs(pod)];
     return createdMs === undefined || readyMs === undefined ? [] : [readyMs - createdMs];
@@ -37,7 +41,7 @@ export function timingsOf(pods: readonly Pod[], graceSeconds: number, facts: Fac
  * the node was down, although other pods may have been unready in between too.
  */
 const isSinceItsStart =
-  ({ nodes = [] }: Facts) =>
+  ({ nodes = [] }: ClusterFacts) =>
   ({ metadata, spec, status }: Pod) => {
     const node = nodes.find((one) => nameOf(one) === spec?.nodeName);
     const backMs = parseTime(findCondition(node?.status?.conditions, 'Ready')?.lastTransitionTime);
@@ -46,7 +50,7 @@ const isSinceItsStart =
   };
 
 /** The time from the `Killing` event of the pod's predecessor to the pod's creation. */
-function stopBefore(pod: Pod, { events = [] }: Facts): number | undefined {
+function stopBefore(pod: Pod, { events = [] }: ClusterFacts): number | undefined {
   const createdMs = parseTime(pod.metadata.creationTimestamp);
   const killed = events
     .filter(({ reason, involvedObject: { kind, name, uid } }) => {

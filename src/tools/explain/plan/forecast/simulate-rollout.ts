@@ -30,7 +30,7 @@ import type {
 } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { finishStatus } from '../../../../statefulset/controller/plan/status.ts';
 import { isAvailableSince, isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
-import type { Placement } from '../pods/explain-placement.ts';
+import type { SchedulingSimulator } from '../pods/explain-placement.ts';
 import { podsLackingVolumes } from '../sets/outdated-pods.ts';
 import type { PodTimings } from './pod-timings.ts';
 import type { Reason } from '../reason.ts';
@@ -86,7 +86,7 @@ export interface SimulationInput {
   readonly timings: PodTimings;
   /** The names of the pods that will never become ready unless they are changed. */
   readonly broken: ReadonlySet<string>;
-  readonly placement: Placement;
+  readonly placement: SchedulingSimulator;
   /** Whether the PVC's StorageClass allows expansion. */
   readonly canGrow: (claim: PersistentVolumeClaim) => boolean;
 }
@@ -129,7 +129,7 @@ class World {
   #runsHooks = false;
   #turn = 0;
   #minAvailable: number | undefined;
-  readonly #placement: Placement;
+  readonly #placement: SchedulingSimulator;
   readonly #canGrow: SimulationInput['canGrow'];
   readonly #unplaced = new Map<string, Reason>();
   #set: Snapshot['set'];

@@ -7,7 +7,7 @@ import { claimName } from '../../../../statefulset/controller/plan/claims.ts';
 import { changedFields, type FieldChange } from '../../../../core/api/meta/changed-fields.ts';
 import { recreationSteps, resizeObstacle } from '../../../owners/plan/recreation.ts';
 import { membersOf } from '../sets/engine-view.ts';
-import type { Facts } from '../facts.ts';
+import type { ClusterFacts } from '../facts.ts';
 import { applyCommand, kubectl, plainKubectl, patchCommand } from '../command.ts';
 import type { Step } from '../reason.ts';
 import { desiredOrdinals } from '../../../../statefulset/controller/plan/ordinals.ts';
@@ -28,7 +28,7 @@ export function immutableChanges(changes: readonly FieldChange[]): FieldChange[]
 /** The steps of the workaround in order, with their consequences. */
 export function workaroundFor(
   { live, wanted }: { live: AnySet; wanted: AnySet },
-  facts: Facts,
+  facts: ClusterFacts,
 ): Step[] {
   const steps = recreationSteps({
     old: live,
@@ -45,13 +45,17 @@ export function workaroundFor(
   ];
 }
 
-const storageOf = ({ volumes = [], storageClasses = [] }: Facts) => ({
+const storageOf = ({ volumes = [], storageClasses = [] }: ClusterFacts) => ({
   volumes,
   classes: storageClasses,
 });
 
 /** The members' PVCs of a claim template. If PVCs may not be read, each pod has one. */
-function claimsOf(set: AnySet, template: string, { claims, pods }: Facts): PersistentVolumeClaim[] {
+function claimsOf(
+  set: AnySet,
+  template: string,
+  { claims, pods }: ClusterFacts,
+): PersistentVolumeClaim[] {
   const { indexOf } = desiredOrdinals(set);
   const ofPod = (pod: Pod) => ({
     apiVersion: 'v1',
@@ -140,7 +144,7 @@ const STORAGE = /^spec\.volumeClaimTemplates\[([^\]]+)\]\.spec\.resources\.reque
 export function growthObstacle(
   live: AnySet,
   { field, from, to }: FieldChange,
-  facts: Facts,
+  facts: ClusterFacts,
 ): string | undefined {
   const template = STORAGE.exec(field)?.[1];
   if (template === undefined || typeof from !== 'string' || typeof to !== 'string')
@@ -150,7 +154,7 @@ export function growthObstacle(
 }
 
 /** Also true if the StorageClass is unknown. */
-export function canGrow(claim: PersistentVolumeClaim, { storageClasses }: Facts): boolean {
+export function canGrow(claim: PersistentVolumeClaim, { storageClasses }: ClusterFacts): boolean {
   const storageClass = storageClasses?.find((item) => nameOf(item) === classOf(claim));
   return storageClass === undefined || storageClass.allowVolumeExpansion === true;
 }

@@ -22,7 +22,7 @@ import { MEMBER_NAMES_MISSING_CONDITION } from '../../../../statefulset/controll
 import { contextsOf } from '../../../../statefulset/controller/plan/divided/observation.ts';
 import { podNameOf } from '../../../../statefulset/controller/plan/identity.ts';
 import { objectArguments } from '../command.ts';
-import { listed } from '../reason.ts';
+import { truncatedListText } from '../reason.ts';
 
 /**
  * The notes that `ordinal plan` prints for a multi-cluster set. It cannot forecast such a set,
@@ -58,7 +58,8 @@ export function notesOnDivided(live: AnySet | undefined, wanted: AnySet): string
     moves.set(way, [...(moves.get(way) ?? []), podNameOf(wanted, ordinal)]);
   }
   const told = [...moves].map(
-    ([way, names]) => `${listed(names)}: ${way}, without the data; the old PVCs are retained.`,
+    ([way, names]) =>
+      `${truncatedListText(names)}: ${way}, without the data; the old PVCs are retained.`,
   );
   return [...notes, ...told, ...notesOnOldVolumes({ ...wanted, status: live.status }, targetOf)];
 }
@@ -83,7 +84,7 @@ function notesOnOldVolumes(
     );
     const claims = ordinals.flatMap((ordinal) => claimNames(set, ordinal));
     if (claims.length === 0) return [];
-    const pods = listed(ordinals.map((ordinal) => podNameOf(set, ordinal)));
+    const pods = truncatedListText(ordinals.map((ordinal) => podNameOf(set, ordinal)));
     const words = ['delete', 'pvc', ...claims, '-n', namespaceOf(set), '--context', context];
     return `${when}${pods} would return to earlier PVCs in ${context}, whose data is older than the present data. To start with empty volumes instead, first run: kubectl ${words.map(shellWord).join(' ')}`;
   });

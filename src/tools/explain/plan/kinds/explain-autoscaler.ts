@@ -5,15 +5,18 @@ import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/ob
 import { countWithNoun } from '../../../../core/base/pure/text.ts';
 import { kubectl, plainKubectl, whyCommand, objectArguments } from '../command.ts';
 import { explainDeletion, explainUnobservedSpec } from './explain-controller.ts';
-import type { Facts } from '../facts.ts';
-import { explained, makeReason, type Explained, type Reason } from '../reason.ts';
+import type { ClusterFacts } from '../facts.ts';
+import { buildExplanation, makeReason, type DerivedExplanation, type Reason } from '../reason.ts';
 
-export function explainAutoscaler(scaler: HorizontalPodAutoscaler, facts: Facts): Explained {
+export function explainAutoscaler(
+  scaler: HorizontalPodAutoscaler,
+  facts: ClusterFacts,
+): DerivedExplanation {
   const { minReplicas = 1, maxReplicas } = scaler.spec ?? {};
   const { currentReplicas = 0, conditions = [] } = scaler.status ?? {};
   const fault =
     conditions.length === 0 ? explainUnobservedSpec(scaler, facts) : explainFault(scaler);
-  return explained(scaler, {
+  return buildExplanation(scaler, {
     summary: `${countWithNoun(currentReplicas, 'replica')} of ${targetText(scaler)}, from ${minReplicas} to ${maxReplicas}`,
     waits: [...explainDeletion(scaler), ...(fault ? [fault] : explainLimit(scaler))],
     works: fault === undefined,

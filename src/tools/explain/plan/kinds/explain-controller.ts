@@ -4,9 +4,9 @@ import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.
 import { countWithNoun } from '../../../../core/base/pure/text.ts';
 import { formatTime, parseTime } from '../../../../core/base/pure/time.ts';
 import { plainKubectl, removeFinalizersCommand } from '../command.ts';
-import { TIMEOUT_MS } from '../sets/controller-silence.ts';
+import { CONTROLLER_REACTION_TIMEOUT_MS } from '../sets/controller-silence.ts';
 import { explainRefusal } from '../sets/explain-creation.ts';
-import { newestEvent, type Facts } from '../facts.ts';
+import { newestEvent, type ClusterFacts } from '../facts.ts';
 import { makeReason, type Reason } from '../reason.ts';
 
 /** Kubernetes' own finalizers, which eventually complete. */
@@ -33,11 +33,11 @@ export function explainDeletion(object: KubernetesObject): Reason[] {
 }
 
 /** Explains an object whose controller has not observed the latest spec. */
-export function explainUnobservedSpec(object: KubernetesObject, { nowMs }: Facts): Reason {
+export function explainUnobservedSpec(object: KubernetesObject, { nowMs }: ClusterFacts): Reason {
   const { creationTimestamp, managedFields = [] } = object.metadata;
   const times = [creationTimestamp, ...managedFields.map(({ time }) => time)];
   const changedMs = Math.max(0, ...times.map((time) => parseTime(time) ?? 0));
-  const isLate = nowMs - changedMs > TIMEOUT_MS;
+  const isLate = nowMs - changedMs > CONTROLLER_REACTION_TIMEOUT_MS;
   return makeReason(isLate ? 'ControllerSilent' : 'NotSeenYet', {
     message: isLate
       ? `no ${object.kind} controller has observed the latest spec`
@@ -52,7 +52,7 @@ export function explainUnobservedSpec(object: KubernetesObject, { nowMs }: Facts
 }
 
 /** Returns a reason if the workload's last attempt to create a pod failed. */
-export function explainFailedCreate(workload: KubernetesObject, facts: Facts): Reason[] {
+export function explainFailedCreate(workload: KubernetesObject, facts: ClusterFacts): Reason[] {
   const newest = (wanted: string) =>
     newestEvent(facts, workload, ({ reason }) => reason === wanted);
   const [failed, made] = [newest('FailedCreate'), newest('SuccessfulCreate')];

@@ -5,13 +5,19 @@ import { formatTime } from '../../../../core/base/pure/time.ts';
 import { dueTime, type DueTime } from '../../../../cluster/controllers/cronjob/plan/due-time.ts';
 import { finalJobCondition } from '../../../../core/workload/plan/job-end.ts';
 import { kubectl, plainKubectl, patchCommand } from '../command.ts';
-import { TIMEOUT_MS } from '../sets/controller-silence.ts';
+import { CONTROLLER_REACTION_TIMEOUT_MS } from '../sets/controller-silence.ts';
 import { explainDeletion } from './explain-controller.ts';
 import { explainJob } from './explain-job.ts';
-import { newestWarning, type Facts } from '../facts.ts';
-import { explained, makeReason, reasonAbout, type Explained, type Reason } from '../reason.ts';
+import { newestWarning, type ClusterFacts } from '../facts.ts';
+import {
+  buildExplanation,
+  makeReason,
+  reasonAbout,
+  type DerivedExplanation,
+  type Reason,
+} from '../reason.ts';
 
-export function explainCronJob(cronJob: CronJob, facts: Facts): Explained {
+export function explainCronJob(cronJob: CronJob, facts: ClusterFacts): DerivedExplanation {
   const jobs = (facts.jobs ?? [])
     .filter((job) => isControlledBy(job, cronJob))
     .toSorted((left, right) => (createdAt(left) < createdAt(right) ? 1 : -1));
@@ -31,7 +37,7 @@ export function explainCronJob(cronJob: CronJob, facts: Facts): Explained {
   const nextMs = cronJob.spec?.suspend === true ? undefined : due?.nextInMs;
   const next =
     nextMs === undefined ? '' : `, the next is due at ${formatTime(facts.nowMs + nextMs)}`;
-  return explained(cronJob, {
+  return buildExplanation(cronJob, {
     summary: `${active.length > 0 ? `${active.length} running, ` : ''}${last}${next}`,
     waits,
     works: cronJob.spec?.suspend === true || (lastEnded !== undefined && !hasFailed),
@@ -53,7 +59,7 @@ function dueOf(cronJob: CronJob, nowMs: number): DueTime | undefined {
  * Explains a Job of the CronJob. The remedy for a failed Job is to correct the CronJob's template
  * for the next run.
  */
-function explainRun(cronJob: CronJob, job: Job, facts: Facts): Reason[] {
+function explainRun(cronJob: CronJob, job: Job, facts: ClusterFacts): Reason[] {
   const name = nameOf(cronJob);
   const again = ['job', `${name}-again`, `--from=cronjob/${name}`, '-n', namespaceOf(cronJob)];
   const how = 'correct the CronJob; to test it before the next scheduled time, run:';
@@ -67,7 +73,7 @@ function explainRun(cronJob: CronJob, job: Job, facts: Facts): Reason[] {
 function explainSchedule(
   cronJob: CronJob,
   { due, active }: { due: DueTime | undefined; active: readonly Job[] },
-  facts: Facts,
+  facts: ClusterFacts,
 ): Reason[] {
   const { suspend, schedule, concurrencyPolicy } = cronJob.spec ?? {};
   if (suspend === true) {
@@ -95,7 +101,7 @@ function explainSchedule(
       }),
     ];
   }
-  if (facts.nowMs - due.dueMs <= TIMEOUT_MS) return [];
+  if (facts.nowMs - due.dueMs <= CONTROLLER_REACTION_TIMEOUT_MS) return [];
   const said = newestWarning(facts, cronJob)?.message;
   return [
     makeReason('StartMissed', {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Facts } from '../facts.ts';
+import type { ClusterFacts } from '../facts.ts';
 import { explainCustom } from './explain-custom.ts';
 
 function told(status: unknown, events: object[] = []) {
@@ -8,7 +8,7 @@ function told(status: unknown, events: object[] = []) {
   const { severity, waits, notes } = explainCustom(object, {
     pods: [],
     events,
-  } as unknown as Facts);
+  } as unknown as ClusterFacts);
   return [severity, ...waits.map(({ message }) => message), ...(notes ?? [])];
 }
 const joining = { type: 'Ready', status: 'False', reason: 'Joining', message: 'shop-1 joins' };
@@ -38,7 +38,7 @@ test.each([
     metadata: { name: 'shop' },
     status: { conditions },
   };
-  const { waits } = explainCustom(object, { pods: [] } as unknown as Facts);
+  const { waits } = explainCustom(object, { pods: [] } as unknown as ClusterFacts);
   expect(waits[0]?.opens[0]?.commands.map(({ args }) => args[0])).toEqual([verb]);
 });
 

@@ -2,8 +2,8 @@
 import type { Condition } from '../../../../core/api/generated/types.ts';
 import { isControlledBy, uidOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { kubectl } from '../command.ts';
-import type { Facts } from '../facts.ts';
-import { explained, makeReason, type Explained, type Reason } from '../reason.ts';
+import type { ClusterFacts } from '../facts.ts';
+import { buildExplanation, makeReason, type DerivedExplanation, type Reason } from '../reason.ts';
 import { explainDeletion } from './explain-controller.ts';
 
 interface Status {
@@ -14,7 +14,7 @@ interface Status {
 /** Conditions that are good when they are false. */
 const BAD_NEWS = /Degraded|Stalled|Reconciling|Progressing|Fail|Error/;
 
-export function explainCustom(object: KubernetesObject, facts: Facts): Explained {
+export function explainCustom(object: KubernetesObject, facts: ClusterFacts): DerivedExplanation {
   const { status } = object as { status?: Status };
   const conditions = Array.isArray(status?.conditions) ? status.conditions : [];
   const main = ['Ready', 'Available'].flatMap((name) =>
@@ -24,7 +24,7 @@ export function explainCustom(object: KubernetesObject, facts: Facts): Explained
   const isUnseen = seen !== undefined && seen !== object.metadata.generation;
   const sets = facts.sets?.filter((set) => isControlledBy(set, object)) ?? [];
   const isReady = main?.status === 'True';
-  return explained(object, {
+  return buildExplanation(object, {
     summary: !main
       ? 'its status has no Ready condition'
       : isReady
@@ -54,7 +54,11 @@ function unseen(object: KubernetesObject): Reason {
  * Turns a condition that reports a problem into a reason. If the operator has also emitted a
  * warning event for it, the reason needs the user's attention.
  */
-function notReady(object: KubernetesObject, condition: Partial<Condition>, facts: Facts): Reason {
+function notReady(
+  object: KubernetesObject,
+  condition: Partial<Condition>,
+  facts: ClusterFacts,
+): Reason {
   const { reason = 'NotReady', message, lastTransitionTime: since } = condition;
   const isWarnedOf = facts.events?.some(
     (event) =>

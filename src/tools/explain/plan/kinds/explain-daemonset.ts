@@ -11,11 +11,17 @@ import {
   explainUnobservedSpec,
   explainPodsToBeCreated,
 } from './explain-controller.ts';
-import type { Facts } from '../facts.ts';
+import type { ClusterFacts } from '../facts.ts';
 import { explainPods, podsOf } from '../pods/owned-pods.ts';
-import { explained, listed, makeReason, type Explained, type Reason } from '../reason.ts';
+import {
+  buildExplanation,
+  truncatedListText,
+  makeReason,
+  type DerivedExplanation,
+  type Reason,
+} from '../reason.ts';
 
-export function explainDaemonSet(set: DaemonSet, facts: Facts): Explained {
+export function explainDaemonSet(set: DaemonSet, facts: ClusterFacts): DerivedExplanation {
   const { desiredNumberScheduled: wanted = 0, observedGeneration = 0 } = set.status ?? {};
   const pods = podsOf(set, facts);
   const staying = pods.filter((pod) => !isTerminating(pod));
@@ -32,7 +38,7 @@ export function explainDaemonSet(set: DaemonSet, facts: Facts): Explained {
     ...explainUpdate(set),
   ];
   if (waits.length === 0 && missing > 0) waits.push(explainPodsToBeCreated(set, missing));
-  return explained(set, {
+  return buildExplanation(set, {
     summary: `${ready} of ${wanted} ready`,
     waits,
     works: ready > 0,
@@ -50,7 +56,7 @@ function nodesLeftOut(set: DaemonSet, nodes: readonly Node[]): string[] {
     const cause = causeOf(set, node);
     byCause.set(cause, [...(byCause.get(cause) ?? []), nameOf(node)]);
   }
-  return [...byCause].map(([cause, names]) => `${cause} (${listed(names)})`);
+  return [...byCause].map(([cause, names]) => `${cause} (${truncatedListText(names)})`);
 }
 
 function causeOf(set: DaemonSet, node: Node): string {
@@ -58,13 +64,13 @@ function causeOf(set: DaemonSet, node: Node): string {
     nodeFitOf(set, { ...node, spec: { ...node.spec, taints } }).runs;
   if (fitsWith([])) {
     const keys = node.spec?.taints?.filter((taint) => !fitsWith([taint])).map(({ key }) => key);
-    return `it does not tolerate the taint ${listed(keys ?? [])}`;
+    return `it does not tolerate the taint ${truncatedListText(keys ?? [])}`;
   }
   const lacking = Object.entries(set.spec?.template.spec?.nodeSelector ?? {})
     .filter(([key, value]) => node.metadata.labels?.[key] !== value)
     .map((pair) => pair.join('='));
   return lacking.length > 0
-    ? `the label ${listed(lacking)} of its nodeSelector is missing`
+    ? `the label ${truncatedListText(lacking)} of its nodeSelector is missing`
     : 'its node affinity does not match';
 }
 

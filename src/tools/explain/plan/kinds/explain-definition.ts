@@ -5,13 +5,13 @@ import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { kubectl, plainKubectl } from '../command.ts';
 import { explainDeletion } from './explain-controller.ts';
 import { explainService } from './explain-service.ts';
-import type { Facts } from '../facts.ts';
+import type { ClusterFacts } from '../facts.ts';
 import {
-  explained,
-  listed,
+  buildExplanation,
+  truncatedListText,
   makeReason,
   reasonAbout,
-  type Explained,
+  type DerivedExplanation,
   type Reason,
 } from '../reason.ts';
 
@@ -19,15 +19,18 @@ import {
  * Explains a CRD. `facts` must have either the Services and pods of its conversion webhook's
  * namespace, or no Services at all.
  */
-export function explainDefinition(definition: CustomResourceDefinition, facts: Facts): Explained {
+export function explainDefinition(
+  definition: CustomResourceDefinition,
+  facts: ClusterFacts,
+): DerivedExplanation {
   const { spec, status } = definition;
   const served = spec.versions.filter((version) => version.served).map(({ name }) => name);
   const isServed = isConditionTrue(status?.conditions, 'Established') && served.length > 0;
   const storage = spec.versions.find((version) => version.storage)?.name;
   const older = (status?.storedVersions ?? []).filter((name) => name !== storage);
-  return explained(definition, {
+  return buildExplanation(definition, {
     summary: isServed
-      ? `${spec.names.kind} is served as ${listed(served)}`
+      ? `${spec.names.kind} is served as ${truncatedListText(served)}`
       : `${spec.names.kind} is not served`,
     waits: [
       ...explainEnd(definition),
@@ -89,7 +92,7 @@ function explainServing(definition: CustomResourceDefinition, served: readonly s
   return [makeReason('NotEstablished', { message, opens: 'no action is needed', byItself: true })];
 }
 
-function explainWebhook(definition: CustomResourceDefinition, facts: Facts): Reason[] {
+function explainWebhook(definition: CustomResourceDefinition, facts: ClusterFacts): Reason[] {
   const wanted = definition.spec.conversion?.webhook?.clientConfig?.service;
   if (!wanted || !facts.services) return [];
   const name = `${wanted.namespace}/${wanted.name}`;

@@ -11,11 +11,11 @@ import {
   explainPodsToBeCreated,
 } from './explain-controller.ts';
 import { explainRefusal } from '../sets/explain-creation.ts';
-import type { Facts } from '../facts.ts';
+import type { ClusterFacts } from '../facts.ts';
 import { explainPods, podsOf } from '../pods/owned-pods.ts';
-import { explained, makeReason, type Explained, type Reason } from '../reason.ts';
+import { buildExplanation, makeReason, type DerivedExplanation, type Reason } from '../reason.ts';
 
-export function explainDeployment(deployment: Deployment, facts: Facts): Explained {
+export function explainDeployment(deployment: Deployment, facts: ClusterFacts): DerivedExplanation {
   const { metadata, spec, status = {} } = deployment;
   const wanted = spec?.replicas ?? 1;
   // Evicted pods remain only for inspection, and have been replaced.
@@ -34,7 +34,7 @@ export function explainDeployment(deployment: Deployment, facts: Facts): Explain
   if (waits.length === 0 && staying.length < wanted) {
     waits.push(explainPodsToBeCreated(deployment, wanted - staying.length));
   }
-  return explained(deployment, {
+  return buildExplanation(deployment, {
     summary: `${ready} of ${wanted} ready${updated < replicas ? `, ${updated} of ${wanted} updated` : ''}`,
     waits,
     works: ready > 0 || wanted === 0,

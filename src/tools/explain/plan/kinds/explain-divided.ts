@@ -21,10 +21,10 @@ import { desiredOrdinals } from '../../../../statefulset/controller/plan/ordinal
 import { kubectl, MANIFEST } from '../command.ts';
 import { membersOf } from '../sets/engine-view.ts';
 import { explainPod, stateOf } from '../pods/explain-pod.ts';
-import type { Facts } from '../facts.ts';
+import type { ClusterFacts } from '../facts.ts';
 import { mergeMembers } from '../sets/merge-members.ts';
 import {
-  type Explained,
+  type DerivedExplanation,
   makeReason,
   type MemberReport,
   type Reason,
@@ -32,7 +32,10 @@ import {
 } from '../reason.ts';
 import { notesOnClusters, notesOnElection } from './divided-notes.ts';
 
-export function explainDivided(set: AnySet, facts: Facts): Explained & { isSettled: boolean } {
+export function explainDivided(
+  set: AnySet,
+  facts: ClusterFacts,
+): DerivedExplanation & { isSettled: boolean } {
   const { division, cluster } = set.status ?? {};
   const { count, ordinalAt } = desiredOrdinals(set);
   const wanted = Array.from({ length: count }, (_, index) => ordinalAt(index));

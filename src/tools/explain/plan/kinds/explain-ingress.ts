@@ -7,17 +7,17 @@ import { classOf, wantedClass, isOwnIngress } from '../../../../core/api/network
 import { kubectl, plainKubectl, patchCommand, safeNameArgument } from '../command.ts';
 import { explainDeletion } from './explain-controller.ts';
 import { explainService } from './explain-service.ts';
-import type { Facts } from '../facts.ts';
+import type { ClusterFacts } from '../facts.ts';
 import {
-  explained,
-  listed,
+  buildExplanation,
+  truncatedListText,
   makeReason,
   reasonAbout,
-  type Explained,
+  type DerivedExplanation,
   type Reason,
 } from '../reason.ts';
 
-export function explainIngress(ingress: Ingress, facts: Facts): Explained {
+export function explainIngress(ingress: Ingress, facts: ClusterFacts): DerivedExplanation {
   const addresses = (ingress.status?.loadBalancer?.ingress ?? []).flatMap(
     ({ ip, hostname, ports = [] }) => {
       const host = ip ?? hostname;
@@ -28,8 +28,8 @@ export function explainIngress(ingress: Ingress, facts: Facts): Explained {
   const untaken = addresses.length > 0 ? [] : [explainController(ingress, facts)];
   // A Service may be behind several paths and ports.
   const reasons = new Map(routes.flat().map((reason) => [reason.message, reason]));
-  return explained(ingress, {
-    summary: addresses.length > 0 ? `at ${listed(addresses)}` : 'no address',
+  return buildExplanation(ingress, {
+    summary: addresses.length > 0 ? `at ${truncatedListText(addresses)}` : 'no address',
     waits: [
       ...explainDeletion(ingress),
       ...reasons.values(),
@@ -50,14 +50,14 @@ function backendsOf({ spec }: Ingress): IngressServiceBackend[] {
 function explainBackend(
   ingress: Ingress,
   { name, port }: IngressServiceBackend,
-  facts: Facts,
+  facts: ClusterFacts,
 ): Reason[] {
   if (!facts.services) return [];
   const commands = [kubectl('edit', ingress)];
   const service = facts.services.find((one) => nameOf(one) === name);
   if (!service) {
     const others = facts.services.map(nameOf).filter((other) => other !== 'kubernetes');
-    const known = others.length > 0 ? ` (available: ${listed(others)})` : '';
+    const known = others.length > 0 ? ` (available: ${truncatedListText(others)})` : '';
     const message = `it routes to the Service ${name}, which does not exist`;
     return [
       makeReason('ServiceMissing', {
@@ -72,7 +72,9 @@ function explainBackend(
     port?.name ? one.name === port.name : one.port === port?.number,
   );
   if (!isThere && service.spec?.type !== 'ExternalName') {
-    const has = listed(ports.map((one) => `${one.port}${one.name ? ` (${one.name})` : ''}`));
+    const has = truncatedListText(
+      ports.map((one) => `${one.port}${one.name ? ` (${one.name})` : ''}`),
+    );
     const message =
       `it routes to port ${port?.name || port?.number} of the ` +
       `Service ${name}, which has ${has || 'none'}`;
@@ -86,7 +88,7 @@ function explainBackend(
   return own.map((reason) => reasonAbout(service, `service ${name}`, reason));
 }
 
-function explainTls(ingress: Ingress, { unfitSecrets }: Facts): Reason[] {
+function explainTls(ingress: Ingress, { unfitSecrets }: ClusterFacts): Reason[] {
   const namespace = namespaceOf(ingress);
   const names = new Set((ingress.spec?.tls ?? []).flatMap(({ secretName }) => secretName ?? []));
   return [...names].flatMap((name) => {
@@ -110,7 +112,7 @@ function explainTls(ingress: Ingress, { unfitSecrets }: Facts): Reason[] {
   });
 }
 
-function explainAnnotations(ingress: Ingress, { ingressClasses = [] }: Facts): Reason[] {
+function explainAnnotations(ingress: Ingress, { ingressClasses = [] }: ClusterFacts): Reason[] {
   if (ingressClasses.length === 0 || !isOwnIngress(ingress, ingressClasses)) return [];
   const opens = 'remove these annotations, or install ingress-nginx and use its class:';
   return ignoredAnnotations(ingress).map(({ reason, message }) =>
@@ -118,7 +120,7 @@ function explainAnnotations(ingress: Ingress, { ingressClasses = [] }: Facts): R
   );
 }
 
-function explainController(ingress: Ingress, { ingressClasses: classes }: Facts): Reason {
+function explainController(ingress: Ingress, { ingressClasses: classes }: ClusterFacts): Reason {
   const since = ingress.metadata.creationTimestamp;
   const wanted = wantedClass(ingress);
   const own = classOf(ingress, classes ?? []);
@@ -144,7 +146,7 @@ function explainController(ingress: Ingress, { ingressClasses: classes }: Facts)
       ? `it requests the IngressClass ${wanted}, which does not exist`
       : 'it specifies no IngressClass, and none is the default',
     since,
-    opens: `specify an existing class (${listed(classes.map(nameOf))}):`,
+    opens: `specify an existing class (${truncatedListText(classes.map(nameOf))}):`,
     commands: [patchCommand(ingress, { spec: { ingressClassName: nameOf(first) } })],
   });
 }

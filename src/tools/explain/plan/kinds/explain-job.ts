@@ -10,11 +10,11 @@ import {
   explainFailedCreate,
   explainUnobservedSpec,
 } from './explain-controller.ts';
-import type { Facts } from '../facts.ts';
+import type { ClusterFacts } from '../facts.ts';
 import { explainPods, podsOf } from '../pods/owned-pods.ts';
-import { explained, makeReason, type Explained, type Reason } from '../reason.ts';
+import { buildExplanation, makeReason, type DerivedExplanation, type Reason } from '../reason.ts';
 
-export function explainJob(job: Job, facts: Facts): Explained {
+export function explainJob(job: Job, facts: ClusterFacts): DerivedExplanation {
   const { succeeded = 0, failed = 0, conditions } = job.status ?? {};
   const counts = `${succeeded} of ${job.spec?.completions ?? 1} done${failed > 0 ? `, ${countWithNoun(failed, 'pod')} failed` : ''}`;
   const deletion = explainDeletion(job);
@@ -22,7 +22,7 @@ export function explainJob(job: Job, facts: Facts): Explained {
   const end =
     finalJobCondition(job) ?? (isDoomed ? findCondition(conditions, 'FailureTarget') : undefined);
   if (end?.type === 'Complete') {
-    return explained(job, { summary: `complete, ${counts}`, waits: deletion, works: true });
+    return buildExplanation(job, { summary: `complete, ${counts}`, waits: deletion, works: true });
   }
   const pods = podsOf(job, facts);
   const failures = explainPods(
@@ -36,20 +36,20 @@ export function explainJob(job: Job, facts: Facts): Explained {
       opens: reason.opens.map((step) => ({ ...step, how: 'see the logs:' })),
     }));
     const waits = [...deletion, ...causes, explainFailure(job, end, pods)];
-    return explained(job, { summary: `failed, ${counts}`, waits, works: false });
+    return buildExplanation(job, { summary: `failed, ${counts}`, waits, works: false });
   }
   const living = pods.filter((pod) => !isTerminal(pod));
   const causes = [...deletion, ...explainStart(job, living, facts), ...explainPods(living, facts)];
   const waits = [...causes, ...failures];
   if (causes.length === 0) waits.push(goesOn(job, living));
-  return explained(job, {
+  return buildExplanation(job, {
     summary: counts,
     waits,
     works: succeeded > 0 || living.some(isRunningReady) || job.spec?.suspend === true,
   });
 }
 
-function explainStart(job: Job, living: readonly Pod[], facts: Facts): Reason[] {
+function explainStart(job: Job, living: readonly Pod[], facts: ClusterFacts): Reason[] {
   if (job.spec?.suspend === true) {
     return [
       makeReason('Suspended', {

@@ -8,23 +8,23 @@ import { kubectl, plainKubectl } from '../command.ts';
 import { explainBreakage } from '../pods/explain-breakage.ts';
 import { explainDeletion } from './explain-controller.ts';
 import { explainEviction, OUT_OF_SERVICE } from '../pods/explain-node.ts';
-import type { Facts } from '../facts.ts';
+import type { ClusterFacts } from '../facts.ts';
 import {
-  explained,
-  listed,
+  buildExplanation,
+  truncatedListText,
   makeReason,
   reasonAbout,
-  type Explained,
+  type DerivedExplanation,
   type Reason,
 } from '../reason.ts';
 
-export function explainNodeObject(node: Node, facts: Facts): Explained {
+export function explainNodeObject(node: Node, facts: ClusterFacts): DerivedExplanation {
   const isOn = (pod: Pod) => pod.spec?.nodeName === nameOf(node) && !isTerminal(pod);
   const pods = (facts.allPods ?? facts.pods).filter(isOn);
   const ready = findCondition(node.status?.conditions, 'Ready')?.status;
   const state = ready === 'True' ? 'ready' : ready === 'Unknown' ? 'unreachable' : 'not ready';
   const broken = explainBreakage(node, 'it');
-  return explained(node, {
+  return buildExplanation(node, {
     summary: `${state}, ${countWithNoun(pods.length, 'pod')}`,
     waits: [
       ...broken,
@@ -54,7 +54,7 @@ function explainUnready(node: Node, pods: readonly Pod[], isOnPurpose: boolean):
   }
   const held =
     pods.length > 0
-      ? `; it is unknown whether its pods are still running: ${listed(pods.map(keyOf))}`
+      ? `; it is unknown whether its pods are still running: ${truncatedListText(pods.map(keyOf))}`
       : '';
   return makeReason('NodeLost', {
     message: `its kubelet has stopped reporting${held}`,
@@ -89,7 +89,7 @@ function explainPressure(node: Node): Reason[] {
 }
 
 /** Explains a cordon, including the pods that would block a drain. */
-function explainCordon(node: Node, pods: readonly Pod[], facts: Facts): Reason[] {
+function explainCordon(node: Node, pods: readonly Pod[], facts: ClusterFacts): Reason[] {
   if (node.spec?.unschedulable !== true) return [];
   const kept = pods.flatMap((pod) => {
     const budgets = facts.budgets?.filter((budget) => namespaceOf(budget) === namespaceOf(pod));

@@ -23,27 +23,33 @@ import { isRunningReady, isTerminal } from '../../../../core/workload/plan/pod-s
 import { kubectl, plainKubectl, patchCommand, whyCommand } from '../command.ts';
 import { explainDeletion } from './explain-controller.ts';
 import { explainPolicies } from '../network/explain-policies.ts';
-import type { Facts } from '../facts.ts';
+import type { ClusterFacts } from '../facts.ts';
 import { portText } from '../pods/failed-probe.ts';
 import { explainPods } from '../pods/owned-pods.ts';
-import { explained, listed, makeReason, type Explained, type Reason } from '../reason.ts';
+import {
+  buildExplanation,
+  truncatedListText,
+  makeReason,
+  type DerivedExplanation,
+  type Reason,
+} from '../reason.ts';
 
 type Labels = Readonly<Record<string, string>>;
 
-export function explainService(service: Service, facts: Facts): Explained {
+export function explainService(service: Service, facts: ClusterFacts): DerivedExplanation {
   const { selector = {}, type, externalName, ports = [] } = service.spec ?? {};
   const own = [...explainDeletion(service), ...explainAddress(service)];
   if (type === 'ExternalName' || Object.keys(selector).length === 0) {
     const summary = externalName
       ? `an alias for ${externalName}`
       : 'no selector, so its endpoints are managed externally';
-    return explained(service, { summary, waits: own, works: true });
+    return buildExplanation(service, { summary, waits: own, works: true });
   }
   const wanted = selectorFromMap(selector);
   const pods = facts.pods.filter((pod) => !isTerminal(pod) && matches(wanted, pod.metadata.labels));
   if (pods.length === 0) {
     const waits = [explainNoPod(service, facts), ...own];
-    return explained(service, { summary: 'it selects no pods', waits, works: false });
+    return buildExplanation(service, { summary: 'it selects no pods', waits, works: false });
   }
   const ready = pods.filter((pod) => isRunningReady(pod) && !isTerminating(pod));
   const isServed = ready.length > 0 || service.spec?.publishNotReadyAddresses === true;
@@ -51,7 +57,7 @@ export function explainService(service: Service, facts: Facts): Explained {
   const policies = explainPolicies(service, pods, facts);
   // A headless Service resolves to its pods regardless of its ports.
   const hasPort = deadPorts.length < ports.length || service.spec?.clusterIP === 'None';
-  return explained(service, {
+  return buildExplanation(service, {
     summary: `${ready.length} of ${countWithNoun(pods.length, 'pod')} ready`,
     waits: [
       ...deadPorts,
@@ -67,13 +73,13 @@ export function explainService(service: Service, facts: Facts): Explained {
 function unreadyNote(pods: readonly Pod[], ready: readonly Pod[]): string[] {
   const serving = new Set(ready);
   const others = pods.filter((pod) => !serving.has(pod)).map(nameOf);
-  return others.length === 0 ? [] : [`not ready: ${listed(others)}`];
+  return others.length === 0 ? [] : [`not ready: ${truncatedListText(others)}`];
 }
 
-function explainUnready(pods: readonly Pod[], facts: Facts): Reason[] {
+function explainUnready(pods: readonly Pod[], facts: ClusterFacts): Reason[] {
   const causes = explainPods(pods, facts);
   const reason = makeReason('NoPodReady', {
-    message: `none of its pods is ready, so it has no endpoints: ${listed(pods.map(nameOf))}`,
+    message: `none of its pods is ready, so it has no endpoints: ${truncatedListText(pods.map(nameOf))}`,
     opens: 'wait for one of them to become ready',
     byItself: causes.every(({ byItself }) => byItself),
     ...(causes[0]?.about === undefined ? {} : { waitsFor: causes[0].about }),
@@ -92,7 +98,7 @@ interface Workload extends KubernetesObject {
     | undefined;
 }
 
-function explainNoPod(service: Service, facts: Facts): Reason {
+function explainNoPod(service: Service, facts: ClusterFacts): Reason {
   const selector = service.spec?.selector ?? {};
   const { sets = [], deployments = [], daemonSets = [] } = facts;
   const workloads: readonly Workload[] = [...sets, ...deployments, ...daemonSets];
@@ -129,7 +135,11 @@ function explainNoPod(service: Service, facts: Facts): Reason {
  * Explains a Service that selects one specific member, which is missing. Changing the selector is
  * not suggested, because that would point the Service at another member.
  */
-function explainNoMember(service: Service, facts: Facts, nothing: string): Reason | undefined {
+function explainNoMember(
+  service: Service,
+  facts: ClusterFacts,
+  nothing: string,
+): Reason | undefined {
   const selector = service.spec?.selector ?? {};
   const { [POD_NAME_LABEL]: podName, [POD_INDEX_LABEL]: index, ...shared } = selector;
   const ordinal = index ?? /-(\d+)$/.exec(podName ?? '')?.[1];
@@ -155,7 +165,11 @@ const STANDARD_LABEL = /^(app|name|component|release|app\.kubernetes\.io\/.*)$/;
  * Explains a Service whose role label no pod has. Removing the label from the selector is not
  * suggested, because the leader's traffic would then go to the other members.
  */
-function explainNoRole(service: Service, { pods }: Facts, nothing: string): Reason | undefined {
+function explainNoRole(
+  service: Service,
+  { pods }: ClusterFacts,
+  nothing: string,
+): Reason | undefined {
   const labels = Object.entries(service.spec?.selector ?? {});
   const roles = labels.filter(
     ([key, value]) => !STANDARD_LABEL.test(key) && ROLE.test(`${key}=${value}`),
@@ -175,7 +189,7 @@ function explainNoRole(service: Service, { pods }: Facts, nothing: string): Reas
   });
 }
 
-function explainSelector(service: Service, facts: Facts, nothing: string): Reason {
+function explainSelector(service: Service, facts: ClusterFacts, nothing: string): Reason {
   const selector = service.spec?.selector ?? {};
   const near = nearestPod(service, facts.pods);
   const labels = near?.metadata.labels ?? {};
@@ -255,7 +269,7 @@ function explainPort(service: Service, port: ServicePort, pods: readonly Pod[]):
         `its port ${port.port} targets port ` +
         `${target}${protocol === 'TCP' ? '' : `/${protocol}`}, but no pod ` +
         'declares that port: they declare ' +
-        `${texts.length > 0 ? listed(texts) : 'none'}`,
+        `${texts.length > 0 ? truncatedListText(texts) : 'none'}`,
       opens: `${unless}correct its targetPort:`,
       commands: [
         only ? kubectl('patch', service, '--type=json', '-p', change) : kubectl('edit', service),

@@ -9,7 +9,7 @@ import {
   type ConnectionEnd,
 } from '../../../../cluster/net/policy/plan/policy-meaning.ts';
 import { whyNotEnforced } from './explain-policies.ts';
-import { listed } from '../reason.ts';
+import { truncatedListText } from '../reason.ts';
 
 export interface ConnectionFacts {
   readonly from: ConnectionEnd;
@@ -91,7 +91,7 @@ function endReport(
     if (alwaysAllowedAddresses(own).includes(other.address))
       return 'traffic between a pod and its own node is always allowed';
     if (policies.length === 0) return `no policy isolates ${name}`;
-    const named = `the NetworkPolicy ${listed(policies)}`;
+    const named = `the NetworkPolicy ${truncatedListText(policies)}`;
     return isAllowed
       ? `allowed by ${named}`
       : `blocked: ${name} is isolated by ${named}, and no rule allows this connection`;

@@ -6,7 +6,7 @@ import { parseTime } from '../../../../core/base/pure/time.ts';
 import { desiredOrdinals } from '../../../../statefulset/controller/plan/ordinals.ts';
 import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { applyCommand, kubectl, patchCommand } from '../command.ts';
-import type { Facts } from '../facts.ts';
+import type { ClusterFacts } from '../facts.ts';
 import { probeFailure } from '../pods/failed-probe.ts';
 import type { MemberReport, Reason, Step } from '../reason.ts';
 
@@ -20,7 +20,7 @@ const INIT_MS = 10_000;
 export function explainPeerDnsWait(
   { set, pods }: Snapshot,
   members: readonly MemberReport[],
-  facts: Facts,
+  facts: ClusterFacts,
 ): { waits: Reason[]; notes: string[] } {
   const none = { waits: [], notes: [] };
   const service = facts.services?.find((one) => nameOf(one) === set.spec?.serviceName);

@@ -18,8 +18,8 @@ import {
   type PolicyRule,
 } from '../../../../cluster/net/policy/plan/policy-meaning.ts';
 import { kubectl } from '../command.ts';
-import type { Facts } from '../facts.ts';
-import { listed, makeReason, type Reason } from '../reason.ts';
+import type { ClusterFacts } from '../facts.ts';
+import { truncatedListText, makeReason, type Reason } from '../reason.ts';
 
 interface PolicyFindings {
   readonly waits: readonly Reason[];
@@ -43,7 +43,7 @@ export function whyNotEnforced(policies: readonly NetworkPolicy[]): string | und
 export function explainPolicies(
   service: Service,
   pods: readonly Pod[],
-  facts: Facts,
+  facts: ClusterFacts,
 ): PolicyFindings {
   const { networkPolicies = [] } = facts;
   const notEnforced = whyNotEnforced(networkPolicies);
@@ -55,8 +55,8 @@ export function explainPolicies(
   for (const port of ports) {
     const { policies, peers } = admitted(port, pods, networkPolicies);
     const [first] = policies;
-    const stop = `the NetworkPolicy ${listed(policies.map(nameOf))} ${verb}`;
-    const from = listed([...new Set(peers?.map(peerText))]);
+    const stop = `the NetworkPolicy ${truncatedListText(policies.map(nameOf))} ${verb}`;
+    const from = truncatedListText([...new Set(peers?.map(peerText))]);
     if (first && peers?.every((peer) => isNobody(peer, facts.pods))) {
       const but = peers.length > 0 ? `: it allows only ${from}, and there are none` : '';
       waits.push(
@@ -73,7 +73,7 @@ export function explainPolicies(
     if (held.length > 0) {
       notes.push(
         `an egress NetworkPolicy ${verb} connections from ` +
-          `${listed(held)} to its port ${port.port}${here}`,
+          `${truncatedListText(held)} to its port ${port.port}${here}`,
       );
     }
   }
@@ -128,7 +128,7 @@ function isNobody(peer: NetworkPolicyPeer, pods: readonly Pod[]): boolean {
 }
 
 /** The other pods in the namespace whose egress policies certainly block the Service's backends. */
-function heldClients(port: ServicePort, behind: readonly Pod[], facts: Facts): Pod[] {
+function heldClients(port: ServicePort, behind: readonly Pod[], facts: ClusterFacts): Pod[] {
   const servers = new Set(behind);
   const closed = new Set(
     facts.networkPolicies?.filter(

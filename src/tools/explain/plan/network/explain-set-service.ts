@@ -3,7 +3,7 @@
 import type { Service } from '../../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import type { Facts } from '../facts.ts';
+import type { ClusterFacts } from '../facts.ts';
 import {
   applyCommand,
   kubectl,
@@ -22,7 +22,11 @@ import { updatePaceText } from '../sets/restarts.ts';
  * Explains a missing governing Service. Many sets name a Service that they never use, so it is
  * reported only if another Service selects the pods, or if nothing else is wrong (`isQuiet`).
  */
-export function explainSetService(set: AnySet, facts: Facts, isQuiet: boolean): Reason | undefined {
+export function explainSetService(
+  set: AnySet,
+  facts: ClusterFacts,
+  isQuiet: boolean,
+): Reason | undefined {
   const wanted = set.spec?.serviceName ?? '';
   const { services } = facts;
   if (wanted === '' || !services || services.some((one) => nameOf(one) === wanted)) {
@@ -58,7 +62,7 @@ function creationOf(service: string, set: AnySet): Command[] {
  * The step that corrects `serviceName`. It includes a restart, because a pod gets its DNS name only
  * when it is created.
  */
-function correctionOf(set: AnySet, serviceName: string, { pods }: Facts): Step {
+function correctionOf(set: AnySet, serviceName: string, { pods }: ClusterFacts): Step {
   const isFixed = set.kind === 'StatefulSet';
   const change = isFixed
     ? [kubectl('delete', set, '--cascade=orphan'), applyCommand(set)]

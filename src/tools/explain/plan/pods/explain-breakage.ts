@@ -2,7 +2,7 @@
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { breakagesOf, FAULT_DESCRIPTIONS } from '../../../../core/api/ordinal/breakage.ts';
-import type { Facts } from '../facts.ts';
+import type { ClusterFacts } from '../facts.ts';
 import { makeReason, type Reason } from '../reason.ts';
 
 /** `what` names the affected object in the message: `its node ordinal-1`. */
@@ -20,7 +20,7 @@ export function explainBreakage(object: KubernetesObject, what: string): Reason[
 }
 
 /** Explains faults on a pod and its node. For an unscheduled pod, all nodes are checked. */
-export function explainInjectedFaults(pod: Pod, { nodes = [] }: Facts): Reason[] {
+export function explainInjectedFaults(pod: Pod, { nodes = [] }: ClusterFacts): Reason[] {
   const own = pod.spec?.nodeName ?? '';
   const ofNodes = nodes
     .filter((node) => own === '' || nameOf(node) === own)

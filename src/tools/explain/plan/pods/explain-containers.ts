@@ -8,7 +8,7 @@ import {
   shortenErrorMessage,
   wasLostWithNode,
 } from './explain-crash.ts';
-import { newestEvent, newestWarning, type Facts } from '../facts.ts';
+import { newestEvent, newestWarning, type ClusterFacts } from '../facts.ts';
 import { kubectl, plainKubectl, logsCommand, safeNameArgument, type Command } from '../command.ts';
 import {
   containerOf,
@@ -21,7 +21,7 @@ import { makeReason, type Reason } from '../reason.ts';
 import { pullAdvice } from './pull-advice.ts';
 
 /** One reason for each failing container, or the pod's own reason if none is failing. */
-export function explainContainers(pod: Pod, facts: Facts): Reason[] {
+export function explainContainers(pod: Pod, facts: ClusterFacts): Reason[] {
   const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
   const sidecars = sidecarsOf(pod);
   const first = initContainerStatuses.find((status) => !isInitDone(status, sidecars));
@@ -49,7 +49,7 @@ function isInitDone(
   return state?.terminated?.exitCode === 0;
 }
 
-function explainInit(pod: Pod, status: ContainerStatus, facts: Facts): Reason {
+function explainInit(pod: Pod, status: ContainerStatus, facts: ClusterFacts): Reason {
   if (!status.state?.running) return explainContainer(pod, status, facts);
   // An init container that fails slowly is running most of the time, even in a crash loop.
   const ended = status.lastState?.terminated;
@@ -65,7 +65,7 @@ function explainInit(pod: Pod, status: ContainerStatus, facts: Facts): Reason {
   });
 }
 
-function explainContainer(pod: Pod, status: ContainerStatus, facts: Facts): Reason {
+function explainContainer(pod: Pod, status: ContainerStatus, facts: ClusterFacts): Reason {
   const { waiting, terminated } = status.state ?? {};
   if (waiting) return explainWaiting(pod, status, facts);
   if (terminated) return explainCrash(pod, status, facts);
@@ -81,7 +81,7 @@ const IMAGE_FAULTS = [
   'RegistryUnavailable',
 ];
 
-function explainWaiting(pod: Pod, status: ContainerStatus, facts: Facts): Reason {
+function explainWaiting(pod: Pod, status: ContainerStatus, facts: ClusterFacts): Reason {
   const { reason = '', message = '' } = status.state?.waiting ?? {};
   if (IMAGE_FAULTS.includes(reason)) return explainImage(pod, status, facts);
   if (status.lastState?.terminated) return explainCrash(pod, status, facts);
@@ -122,7 +122,11 @@ function missingConfig(pod: Pod, { kind, name }: { kind: string; name: string })
   });
 }
 
-function explainImage(pod: Pod, { name, image, state }: ContainerStatus, facts: Facts): Reason {
+function explainImage(
+  pod: Pod,
+  { name, image, state }: ContainerStatus,
+  facts: ClusterFacts,
+): Reason {
   const wanted = pod.spec?.containers.find((container) => container.name === name)?.image ?? image;
   const isTold = ({ message = '', reason }: { message?: string | undefined; reason?: unknown }) =>
     reason === 'Failed' && message.includes(wanted);
@@ -142,7 +146,7 @@ function explainImage(pod: Pod, { name, image, state }: ContainerStatus, facts: 
 }
 
 /** Explains a container that waits for its volumes, network or image. */
-function explainPreparation(pod: Pod, { name }: ContainerStatus, facts: Facts): Reason {
+function explainPreparation(pod: Pod, { name }: ContainerStatus, facts: ClusterFacts): Reason {
   const warning = newestWarning(facts, pod, PREPARATION_FAULTS);
   if (warning) {
     return makeReason('PreparationFails', {
@@ -185,7 +189,11 @@ const PREPARATION_FAULTS = [
   'FailedCreatePodContainer',
 ];
 
-function explainProbe(pod: Pod, { name, state, started }: ContainerStatus, facts: Facts): Reason {
+function explainProbe(
+  pod: Pod,
+  { name, state, started }: ContainerStatus,
+  facts: ClusterFacts,
+): Reason {
   const isStarting = started === false;
   const probe = isStarting ? 'startup' : 'readiness';
   const said = probeFailure(pod, probe, facts);
@@ -209,7 +217,7 @@ function explainProbe(pod: Pod, { name, state, started }: ContainerStatus, facts
 }
 
 /** Explains an unready pod whose containers are all ready, or have no status yet. */
-function explainConditions(pod: Pod, facts: Facts): Reason {
+function explainConditions(pod: Pod, facts: ClusterFacts): Reason {
   const conditions = pod.status?.conditions;
   const gate = pod.spec?.readinessGates?.find(
     ({ conditionType }) => findCondition(conditions, conditionType)?.status !== 'True',
@@ -239,7 +247,7 @@ const CAUSED_BY_MACHINE = ['ContainerCrashes', 'ContainerRefused', 'ImageNotPull
  * If the pod's node runs pods without a sandbox, suggests that as a possible cause, because the pod
  * may work on another machine.
  */
-function suspectMachine(reason: Reason, pod: Pod, { nodes }: Facts): Reason {
+function suspectMachine(reason: Reason, pod: Pod, { nodes }: ClusterFacts): Reason {
   const node = nodes?.find((candidate) => nameOf(candidate) === pod.spec?.nodeName);
   const sandbox = findCondition(node?.status?.conditions, 'ordinal.dev/SandboxAvailable');
   if (!node || sandbox?.status !== 'False' || !CAUSED_BY_MACHINE.includes(reason.reason))

@@ -7,7 +7,7 @@ import type {
 import { goDurationMs } from '../../../../core/api/meta/go-duration.ts';
 import { formatTime, parseTime } from '../../../../core/base/pure/time.ts';
 import { LOGGED_CAUSES } from '../../../catalog/plan/log-signs.ts';
-import { suspectedClaims } from '../volumes/explain-full-volume.ts';
+import { possiblyFullClaims } from '../volumes/explain-full-volume.ts';
 import {
   containerOf,
   killingProbe,
@@ -15,7 +15,7 @@ import {
   probeCause,
   probeTarget,
 } from './failed-probe.ts';
-import { logKey, type Facts } from '../facts.ts';
+import { logKey, type ClusterFacts } from '../facts.ts';
 import { kubectl, logsCommand } from '../command.ts';
 import { makeReason, type Reason } from '../reason.ts';
 
@@ -28,7 +28,7 @@ const MESSAGE_MAX = 10_240;
 /** The kubelet's termination reasons for a process that never started. */
 const NEVER_RAN = ['StartError', 'ContainerCannotRun'];
 
-export function explainCrash(pod: Pod, status: ContainerStatus, facts: Facts): Reason {
+export function explainCrash(pod: Pod, status: ContainerStatus, facts: ClusterFacts): Reason {
   const { name, state, lastState, restartCount } = status;
   const ended = state?.terminated ?? lastState?.terminated;
   const often = restartCount === 1 ? 'once' : `${restartCount} times`;
@@ -58,7 +58,7 @@ export const wasLostWithNode = ({ reason = '' }: ContainerStateTerminated) =>
  */
 export const CRASH_LOOP_THRESHOLDS = { restartsMin: 2, runsMs: 30_000 };
 
-export function explainCrashLoops(pod: Pod, facts: Facts): Reason[] {
+export function explainCrashLoops(pod: Pod, facts: ClusterFacts): Reason[] {
   return (pod.status?.containerStatuses ?? []).flatMap((status) => {
     const { name, state, lastState, restartCount } = status;
     const startedMs = parseTime(state?.running?.startedAt) ?? -Infinity;
@@ -81,7 +81,7 @@ export function explainCrashLoops(pod: Pod, facts: Facts): Reason[] {
 }
 
 /** `ended with exit code 7: no such table`. */
-export function howItEnded(pod: Pod, status: ContainerStatus, facts: Facts): string {
+export function howItEnded(pod: Pod, status: ContainerStatus, facts: ClusterFacts): string {
   const ended = status.state?.terminated ?? status.lastState?.terminated;
   const { reason = '', exitCode, message = '' } = ended ?? {};
   if (NEVER_RAN.includes(reason)) return `cannot be started: ${shortenErrorMessage(message)}`;
@@ -114,7 +114,7 @@ const LAST_LINES = 8;
 export function lastLinesOf(
   pod: Pod,
   { name, state, lastState }: ContainerStatus,
-  { logs }: Facts,
+  { logs }: ClusterFacts,
 ): Pick<Reason, 'lastLines'> {
   const message = (state?.terminated ?? lastState?.terminated)?.message?.trim() ?? '';
   const longMessage = message.includes('\n') ? message : '';
@@ -153,7 +153,11 @@ const OUTSIDE: readonly [RegExp, (suspects: () => string[]) => string][] = [
 /** The exit code after SIGKILL. */
 const KILLED = 137;
 
-function outputOf(pod: Pod, { name, state, lastState }: ContainerStatus, { logs }: Facts): string {
+function outputOf(
+  pod: Pod,
+  { name, state, lastState }: ContainerStatus,
+  { logs }: ClusterFacts,
+): string {
   const ended = state?.terminated ?? lastState?.terminated;
   return `${logs?.get(logKey(pod, name)) ?? ''}\n${ended?.message ?? ''}`;
 }
@@ -162,7 +166,11 @@ function outputOf(pod: Pod, { name, state, lastState }: ContainerStatus, { logs 
  * Whether the container may have crashed because it cannot open its data: the program exited by
  * itself, and nothing points to a cause other than its version.
  */
-export function mayHaveRejectedData(pod: Pod, status: ContainerStatus, facts: Facts): boolean {
+export function mayHaveRejectedData(
+  pod: Pod,
+  status: ContainerStatus,
+  facts: ClusterFacts,
+): boolean {
   const ended = status.state?.terminated ?? status.lastState?.terminated;
   if (!ended || [0, KILLED].includes(ended.exitCode) || NEVER_RAN.includes(ended.reason ?? '')) {
     return false;
@@ -173,7 +181,7 @@ export function mayHaveRejectedData(pod: Pod, status: ContainerStatus, facts: Fa
   return cause === 'version' && !isOutside && !killingProbe(pod, status, facts);
 }
 
-function remedyOf(pod: Pod, status: ContainerStatus, facts: Facts): { opens: string } {
+function remedyOf(pod: Pod, status: ContainerStatus, facts: ClusterFacts): { opens: string } {
   const ended = status.state?.terminated ?? status.lastState?.terminated;
   if (NEVER_RAN.includes(ended?.reason ?? '')) {
     const lacksCommand = /exec.*(not found|no such file)/i.test(ended?.message ?? '');
@@ -194,7 +202,7 @@ function remedyOf(pod: Pod, status: ContainerStatus, facts: Facts): { opens: str
   }
   const said = outputOf(pod, status, facts);
   const outside = OUTSIDE.find(([pattern]) => pattern.test(said));
-  if (outside) return { opens: outside[1](() => suspectedClaims(pod, said, facts)) };
+  if (outside) return { opens: outside[1](() => possiblyFullClaims(pod, said, facts)) };
   const logged = LOGGED_CAUSES.find(({ sign }) => sign.test(said));
   if (logged) return { opens: `${logged.advice} See the logs:` };
   const deadly = killingProbe(pod, status, facts);
@@ -243,12 +251,12 @@ function failedContainer({ status }: Pod): ContainerStatus | undefined {
 }
 
 /** Describes how the failed container of a terminated pod exited. */
-export function explainEndOf(pod: Pod, facts: Facts): string | undefined {
+export function explainEndOf(pod: Pod, facts: ClusterFacts): string | undefined {
   const failed = failedContainer(pod);
   return failed && `container ${failed.name} ${howItEnded(pod, failed, facts)}`;
 }
 
-export function lastLinesOfEnd(pod: Pod, facts: Facts): Pick<Reason, 'lastLines'> {
+export function lastLinesOfEnd(pod: Pod, facts: ClusterFacts): Pick<Reason, 'lastLines'> {
   const failed = failedContainer(pod);
   return failed ? lastLinesOf(pod, failed, facts) : {};
 }

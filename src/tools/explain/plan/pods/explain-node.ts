@@ -8,18 +8,18 @@ import { countWithNoun } from '../../../../core/base/pure/text.ts';
 import { POD_NAME_LABEL } from '../../../../statefulset/controller/plan/identity.ts';
 import { fencedSecondsOf } from '../../../../statefulset/controller/plan/fencing/guard-container.ts';
 import { explainOverlappingBudgets } from '../sets/explain-budgets.ts';
-import type { Facts } from '../facts.ts';
+import type { ClusterFacts } from '../facts.ts';
 import { kubectl, plainKubectl, safeNameArgument, patchCommand } from '../command.ts';
-import { listed, makeReason, type Reason } from '../reason.ts';
+import { truncatedListText, makeReason, type Reason } from '../reason.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
 
 /** The node that the pod is on, if it is known. */
-function nodeOf(pod: Pod, { nodes = [] }: Facts): Node | undefined {
+function nodeOf(pod: Pod, { nodes = [] }: ClusterFacts): Node | undefined {
   return nodes.find((node) => nameOf(node) === pod.spec?.nodeName);
 }
 
 /** Returns a reason if the node is gone or unreachable, so that the pod may still be running. */
-export function explainLostNode(pod: Pod, facts: Facts): Reason | undefined {
+export function explainLostNode(pod: Pod, facts: ClusterFacts): Reason | undefined {
   const name = pod.spec?.nodeName ?? '';
   if (name === '' || !facts.nodes) return undefined;
   const node = nodeOf(pod, facts);
@@ -69,14 +69,14 @@ function noSecond(pod: Pod): string {
 }
 
 /** Like `explainLostNode`, for an injected fault, where the node need not be declared dead. */
-export function explainSilentNode(pod: Pod, facts: Facts): Reason | undefined {
+export function explainSilentNode(pod: Pod, facts: ClusterFacts): Reason | undefined {
   const lost = explainLostNode(pod, facts);
   if (lost?.reason !== 'NodeLost') return undefined;
   return { ...lost, opens: [{ how: 'wait for the node to return', commands: [] }], byItself: true };
 }
 
 /** Explains a blocked drain: the node is cordoned, and a PDB prevents the pod's eviction. */
-export function explainEviction(pod: Pod, facts: Facts): Reason | undefined {
+export function explainEviction(pod: Pod, facts: ClusterFacts): Reason | undefined {
   if (nodeOf(pod, facts)?.spec?.unschedulable !== true) return undefined;
   const overlap = explainOverlappingBudgets(pod, facts.budgets);
   if (overlap) return overlap;
@@ -104,7 +104,7 @@ export function explainEviction(pod: Pod, facts: Facts): Reason | undefined {
  * The remedy for an eviction that a PDB blocks. It never suggests deleting a working pod, which
  * would bypass the PDB and cause the outage that it prevents.
  */
-function remedyOfBudget(pod: Pod, budget: PodDisruptionBudget, { pods }: Facts) {
+function remedyOfBudget(pod: Pod, budget: PodDisruptionBudget, { pods }: ClusterFacts) {
   if (!isUp(pod)) {
     return {
       opens: 'delete the pod, which is not ready anyway:',
@@ -134,7 +134,7 @@ function remedyOfBudget(pod: Pod, budget: PodDisruptionBudget, { pods }: Facts) 
   const down = pods
     .filter((one) => namespaceOf(one) === namespaceOf(pod) && !isUp(one))
     .filter((one) => matches(selector, one.metadata.labels));
-  const which = down.length > 0 ? listed(down.map(nameOf)) : 'the other pods';
+  const which = down.length > 0 ? truncatedListText(down.map(nameOf)) : 'the other pods';
   return {
     opens: `make ${which} ready, and do not delete this pod meanwhile; find the cause with:`,
     commands: [{ program: 'ordinal', args: ['why', '-n', namespaceOf(pod)] } as const],

@@ -3,12 +3,12 @@ import type { Pod } from '../../../../core/api/generated/types.ts';
 import { controllerOf, uidOf } from '../../../../core/api/meta/object.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { explainLonePod } from '../explain-object.ts';
-import type { Facts } from '../facts.ts';
+import type { ClusterFacts } from '../facts.ts';
 import { workloadKeyOf, workloadKeysOf } from './owned-pods.ts';
-import type { Explained } from '../reason.ts';
+import type { DerivedExplanation } from '../reason.ts';
 
 /** Explains one pod per owner, because the others usually have the same reason. */
-export function explainOtherPods(facts: Facts): Explained[] {
+export function explainOtherPods(facts: ClusterFacts): DerivedExplanation[] {
   const known = workloadKeysOf(facts);
   const groups = new Map<string, Pod[]>();
   for (const pod of facts.pods.filter((one) => !known.has(workloadKeyOf(one)))) {

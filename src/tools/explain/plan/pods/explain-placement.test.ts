@@ -11,9 +11,9 @@ import {
 import { writeReasons, writeStep } from '../../written.ts';
 import { explainPlacement } from './explain-placement.ts';
 import { buildFacts } from '../facts.fixture.ts';
-import type { Facts } from '../facts.ts';
+import type { ClusterFacts } from '../facts.ts';
 
-function explain(spec: Partial<PodSpec>, parts: Partial<Facts> = {}, requests = {}) {
+function explain(spec: Partial<PodSpec>, parts: Partial<ClusterFacts> = {}, requests = {}) {
   const reasons = explainPlacement(buildPod('web-0', { spec, requests }), buildFacts(parts));
   return writeReasons(reasons, writeStep);
 }

@@ -29,9 +29,9 @@ import {
 import { countWithNoun } from '../../../../core/base/pure/text.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { explainClaim } from '../volumes/explain-claim.ts';
-import type { Facts } from '../facts.ts';
+import type { ClusterFacts } from '../facts.ts';
 import { kubectl, plainKubectl, whyCommand } from '../command.ts';
-import { recoveriesOf } from '../volumes/lost-volume.ts';
+import { volumeRecoveryAdviceOf } from '../volumes/lost-volume.ts';
 import { makeReason, type Reason } from '../reason.ts';
 import {
   explainUnfitNodes,
@@ -42,7 +42,7 @@ import {
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 
 /** What keeps the pod from getting a node. */
-export function explainPlacement(pod: Pod, facts: Facts): Reason[] {
+export function explainPlacement(pod: Pod, facts: ClusterFacts): Reason[] {
   const gates = pod.spec?.schedulingGates ?? [];
   if (gates.length > 0) {
     const names = gates.map(({ name }) => name).join(', ');
@@ -66,7 +66,7 @@ export function explainPlacement(pod: Pod, facts: Facts): Reason[] {
 }
 
 /** Explains a ReadWriteOncePod PVC that another pod has. */
-function explainExclusive(pod: Pod, { claims = [], pods }: Facts): Reason | undefined {
+function explainExclusive(pod: Pod, { claims = [], pods }: ClusterFacts): Reason | undefined {
   const exclusive = claims
     .filter(({ spec }) => spec?.accessModes?.includes('ReadWriteOncePod'))
     .map(nameOf)
@@ -87,7 +87,7 @@ function explainExclusive(pod: Pod, { claims = [], pods }: Facts): Reason | unde
   });
 }
 
-function explainBlocker(pod: Pod, { pods }: Facts): Reason | undefined {
+function explainBlocker(pod: Pod, { pods }: ClusterFacts): Reason | undefined {
   const blocker = pods.find(
     (one) => isBlocker(one) && !isTerminal(one) && blockerSelects(one, pod),
   );
@@ -100,7 +100,7 @@ function explainBlocker(pod: Pod, { pods }: Facts): Reason | undefined {
   });
 }
 
-function explainBackup(pod: Pod, { pods }: Facts): Reason | undefined {
+function explainBackup(pod: Pod, { pods }: ClusterFacts): Reason | undefined {
   const backupOf = ({ metadata }: Pod) => metadata.annotations?.[STOPS_FOR_BACKUP];
   const helper = pods.find((one) => backupOf(one) && !isTerminal(one) && blockerSelects(one, pod));
   if (!helper) return undefined;
@@ -113,11 +113,11 @@ function explainBackup(pod: Pod, { pods }: Facts): Reason | undefined {
   });
 }
 
-function explainLostVolume(pod: Pod, { claims = [], volumes = [], nodes = [] }: Facts) {
+function explainLostVolume(pod: Pod, { claims = [], volumes = [], nodes = [] }: ClusterFacts) {
   const isLost = ({ spec }: PersistentVolumeClaim) =>
     volumes.some((volume) => nameOf(volume) === spec?.volumeName && isOnNoNode(volume, nodes));
   const claim = claims.find((one) => claimNames(pod).includes(nameOf(one)) && isLost(one));
-  const recoveries = claim && recoveriesOf(pod, claim);
+  const recoveries = claim && volumeRecoveryAdviceOf(pod, claim);
   if (!claim || !recoveries) return undefined;
   return makeReason('VolumeLost', {
     message: `the volume of PVC ${nameOf(claim)} is on a node that no longer exists`,
@@ -130,14 +130,14 @@ function explainLostVolume(pod: Pod, { claims = [], volumes = [], nodes = [] }: 
  * Explains the PVCs that keep the pod from being scheduled, because they are missing or have no
  * volume.
  */
-function explainClaims(pod: Pod, facts: Facts): Reason[] {
+function explainClaims(pod: Pod, facts: ClusterFacts): Reason[] {
   if (!facts.claims) return [];
   return claimNames(pod).flatMap((name) => {
     const claim = facts.claims?.find((candidate) => nameOf(candidate) === name);
     if (claim) {
       const reason = claim.status?.phase === 'Bound' ? undefined : explainClaim(claim, facts);
       const isLost = claim.status?.phase === 'Lost' && !claim.metadata.deletionTimestamp;
-      const recoveries = reason && isLost && recoveriesOf(pod, claim);
+      const recoveries = reason && isLost && volumeRecoveryAdviceOf(pod, claim);
       if (!recoveries) return reason ?? [];
       return makeReason('VolumeLost', {
         message: reason.message,
@@ -153,7 +153,7 @@ function explainClaims(pod: Pod, facts: Facts): Reason[] {
   });
 }
 
-function explainNodes(pod: Pod, facts: Facts): Reason {
+function explainNodes(pod: Pod, facts: ClusterFacts): Reason {
   const condition = findCondition(pod.status?.conditions, 'PodScheduled');
   const since = condition?.lastTransitionTime ?? pod.metadata.creationTimestamp;
   const view = viewOf(pod, facts);
@@ -230,7 +230,7 @@ function explainRefusal(
 }
 
 /** The scheduler's view of the cluster, or undefined if a required resource was not read. */
-function viewOf(pod: Pod, facts: Facts, given?: ClusterState): ClusterView | undefined {
+function viewOf(pod: Pod, facts: ClusterFacts, given?: ClusterState): ClusterView | undefined {
   const { nodes, allPods, claims = [], volumes, storageClasses } = facts;
   const isOurs = (pod.spec?.schedulerName ?? SCHEDULER_NAME) === SCHEDULER_NAME;
   const needsVolumes = claimNames(pod).length > 0;
@@ -258,9 +258,9 @@ function viewOf(pod: Pod, facts: Facts, given?: ClusterState): ClusterView | und
 }
 
 /** Cached per `Facts`, because many pods may be pending. */
-const states = new WeakMap<Facts, ClusterState>();
+const states = new WeakMap<ClusterFacts, ClusterState>();
 
-function stateOf(facts: Facts, nodes: readonly Node[], pods: readonly Pod[]): ClusterState {
+function stateOf(facts: ClusterFacts, nodes: readonly Node[], pods: readonly Pod[]): ClusterState {
   const state = states.get(facts) ?? buildState(nodes, pods);
   states.set(facts, state);
   return state;
@@ -274,7 +274,7 @@ function buildState(nodes: readonly Node[], pods: readonly Pod[]): ClusterState 
 }
 
 /** Simulates the scheduling of future pods, taking earlier placements into account. */
-export interface Placement {
+export interface SchedulingSimulator {
   /**
    * Simulates scheduling the pod, and returns why no node fits. Undefined if a node fits, or if
    * that cannot be determined.
@@ -288,7 +288,7 @@ export interface Placement {
   remove(pod: Pod): void;
 }
 
-export function createPlacement(facts: Facts): Placement {
+export function createPlacement(facts: ClusterFacts): SchedulingSimulator {
   const state = buildState(facts.nodes ?? [], facts.allPods ?? []);
   const isThere = (name: string) => facts.claims?.some((claim) => nameOf(claim) === name) === true;
   const place = (pod: Pod, nodeName?: string, on = state): Reason | undefined => {

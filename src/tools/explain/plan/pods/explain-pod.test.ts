@@ -5,12 +5,12 @@ import { buildNode } from '../../../../cluster/controllers/scheduler/plan/cluste
 import { buildSet, NOW_MS } from '../../../../statefulset/controller/plan/testing/set-builder.ts';
 import { writeReasons, writeStep } from '../../written.ts';
 import { explainPod } from './explain-pod.ts';
-import { logKey, type Facts } from '../facts.ts';
+import { logKey, type ClusterFacts } from '../facts.ts';
 import { buildFacts, memberOf, warningAbout } from '../facts.fixture.ts';
 
 const set = buildSet();
 
-function explain(pod: Pod, parts: Partial<Facts> = {}) {
+function explain(pod: Pod, parts: Partial<ClusterFacts> = {}) {
   return writeReasons(explainPod(pod, buildFacts({ pods: [pod], ...parts })), writeStep);
 }
 

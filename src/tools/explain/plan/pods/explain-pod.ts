@@ -15,7 +15,7 @@ import { explainCrashLoops, explainEndOf, lastLinesOfEnd } from './explain-crash
 import { explainFullClaims } from '../volumes/explain-full-volume.ts';
 import { explainEviction, explainLostNode, explainSilentNode } from './explain-node.ts';
 import { explainPlacement } from './explain-placement.ts';
-import type { Facts } from '../facts.ts';
+import type { ClusterFacts } from '../facts.ts';
 import { kubectl, removeFinalizersCommand } from '../command.ts';
 import { makeReason, type MemberState, type Reason } from '../reason.ts';
 
@@ -41,7 +41,7 @@ export function stateSince(pod: Pod): string | undefined {
 }
 
 /** Returns no reasons for a pod that is ready, can be evicted, and is not about to lose data. */
-export function explainPod(pod: Pod, facts: Facts): Reason[] {
+export function explainPod(pod: Pod, facts: ClusterFacts): Reason[] {
   // A restore's blocker pod is not meant to start. The restore is explained instead.
   if (isBlocker(pod) && pod.spec?.nodeName) return [];
   if (isTerminal(pod) && !isTerminating(pod)) return [explainEnd(pod, facts)];
@@ -71,7 +71,7 @@ function shutdownNote({ spec }: Pod): string {
   return notes.length > 0 ? `. ${notes[0]}` : '';
 }
 
-function explainTermination(pod: Pod, facts: Facts): Reason {
+function explainTermination(pod: Pod, facts: ClusterFacts): Reason {
   const since = stateSince(pod);
   const lost = explainLostNode(pod, facts);
   if (lost) return lost;
@@ -120,7 +120,7 @@ function explainTermination(pod: Pod, facts: Facts): Reason {
   });
 }
 
-function explainEnd(pod: Pod, facts: Facts): Reason {
+function explainEnd(pod: Pod, facts: ClusterFacts): Reason {
   const { reason: why = '', message, phase } = pod.status ?? {};
   const isFailed = phase === 'Failed';
   const end = explainEndOf(pod, facts);

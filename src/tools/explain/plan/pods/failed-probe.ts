@@ -6,8 +6,8 @@ import type {
   Probe,
 } from '../../../../core/api/generated/types.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
-import { eventTime, newestEvent, type Facts } from '../facts.ts';
-import { listed } from '../reason.ts';
+import { eventTime, newestEvent, type ClusterFacts } from '../facts.ts';
+import { truncatedListText } from '../reason.ts';
 
 type ProbeName = 'startup' | 'readiness' | 'liveness';
 
@@ -16,7 +16,7 @@ export function containerOf({ spec }: Pod, name: string): Container | undefined 
   return all.find((container) => container.name === name);
 }
 
-function newestFailure(pod: Pod, probe: ProbeName, facts: Facts) {
+function newestFailure(pod: Pod, probe: ProbeName, facts: ClusterFacts) {
   return newestEvent(
     facts,
     pod,
@@ -25,7 +25,7 @@ function newestFailure(pod: Pod, probe: ProbeName, facts: Facts) {
 }
 
 /** The output of the probe's last failure, on one line. Undefined if no event reports a failure. */
-export function probeFailure(pod: Pod, probe: ProbeName, facts: Facts): string | undefined {
+export function probeFailure(pod: Pod, probe: ProbeName, facts: ClusterFacts): string | undefined {
   const event = newestFailure(pod, probe, facts);
   const output = event && (event.message ?? '').replace(/^\w+ probe (failed|errored)[^:]*: ?/, '');
   // The cause can be on any line, for example in a row of a table.
@@ -61,7 +61,7 @@ const STOPPED = new Set([0, 137, 143]);
 export function killingProbe(
   pod: Pod,
   { name, state, lastState }: ContainerStatus,
-  facts: Facts,
+  facts: ClusterFacts,
 ): { probe: ProbeName; said: string } | undefined {
   const { exitCode = 1, startedAt, finishedAt } = state?.terminated ?? lastState?.terminated ?? {};
   const runSeconds = ((parseTime(finishedAt) ?? NaN) - (parseTime(startedAt) ?? NaN)) / 1000;
@@ -101,7 +101,7 @@ export function probePortMismatch(
   const ports = container?.ports ?? [];
   const isNamed = ports.some((port) => port.containerPort === asked || port.name === asked);
   if (asked === undefined || isNamed || ports.length === 0) return undefined;
-  const named = listed(ports.map(portText));
+  const named = truncatedListText(ports.map(portText));
   return {
     text: `it checks port ${asked}, but the container declares ${named}`,
     remedy: `point the probe at ${ports.length > 1 ? 'one of ' : ''}${named}`,

@@ -8,7 +8,7 @@ import {
 } from '../../../../core/api/meta/object.ts';
 import { HASH_LABEL } from '../../../../cluster/controllers/deployment/plan/replica-sets.ts';
 import { explainPod } from './explain-pod.ts';
-import type { Facts } from '../facts.ts';
+import type { ClusterFacts } from '../facts.ts';
 import { reasonAbout, type Reason } from '../reason.ts';
 
 /** Derives the Deployment from the ReplicaSet's name, so that ReplicaSets need not be read. */
@@ -23,7 +23,7 @@ const keyOfWorkload = (workload: KubernetesObject) =>
   workload.kind === 'Deployment' ? `Deployment/${nameOf(workload)}` : uidOf(workload);
 
 /** The keys of all workloads whose explanations cover their own pods. */
-export function workloadKeysOf(facts: Facts): ReadonlySet<string> {
+export function workloadKeysOf(facts: ClusterFacts): ReadonlySet<string> {
   const { sets = [], deployments = [], daemonSets = [], jobs = [] } = facts;
   return new Set([...sets, ...deployments, ...daemonSets, ...jobs].map(keyOfWorkload));
 }
@@ -31,7 +31,7 @@ export function workloadKeysOf(facts: Facts): ReadonlySet<string> {
 /** Cached per pod list, which all workloads of a namespace share. */
 const indexes = new WeakMap<readonly Pod[], Map<string, Pod[]>>();
 
-export function podsOf(workload: KubernetesObject, { pods }: Facts): readonly Pod[] {
+export function podsOf(workload: KubernetesObject, { pods }: ClusterFacts): readonly Pod[] {
   let index = indexes.get(pods);
   if (!index) {
     index = new Map();
@@ -47,7 +47,7 @@ export function podsOf(workload: KubernetesObject, { pods }: Facts): readonly Po
 }
 
 /** Returns each reason once with an example pod. Reasons that need the user's action come first. */
-export function explainPods(pods: readonly Pod[], facts: Facts): Reason[] {
+export function explainPods(pods: readonly Pod[], facts: ClusterFacts): Reason[] {
   const groups = new Map<string, { pod: Pod; reason: Reason; count: number }>();
   for (const pod of pods) {
     for (const reason of explainPod(pod, facts)) {

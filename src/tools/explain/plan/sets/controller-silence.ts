@@ -6,12 +6,12 @@ import { plainKubectl } from '../command.ts';
 import { makeReason, type Reason } from '../reason.ts';
 
 /** How long a running controller may take to react. */
-export const TIMEOUT_MS = 15_000;
+export const CONTROLLER_REACTION_TIMEOUT_MS = 15_000;
 
 /** Returns a reason if the controller's reaction is overdue. */
 export function explainSilentController(snapshot: Snapshot): Reason | undefined {
   const changedMs = lastChangeMs(snapshot);
-  if (snapshot.nowMs - changedMs <= TIMEOUT_MS) return undefined;
+  if (snapshot.nowMs - changedMs <= CONTROLLER_REACTION_TIMEOUT_MS) return undefined;
   const controller = `${snapshot.set.kind} controller`;
   return makeReason('ControllerSilent', {
     message: isObserved(snapshot.set)

@@ -21,10 +21,10 @@ import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.
 import { failedRevision } from '../../../../statefulset/controller/plan/rollout/progress.ts';
 import { sortRevisions } from '../../../../core/workload/plan/revision-data.ts';
 import { parsedSelector } from '../../../../core/workload/plan/selector.ts';
-import type { Facts } from '../facts.ts';
+import type { ClusterFacts } from '../facts.ts';
 
 /** The snapshot of the controller's next sync. */
-export function snapshotOf(set: AnySet, facts: Facts): Snapshot {
+export function snapshotOf(set: AnySet, facts: ClusterFacts): Snapshot {
   const { nowMs, options, claims = [], nodes } = facts;
   const byName = new Map(claims.map((claim) => [nameOf(claim), claim]));
   const pods = membersOf(set, facts.pods);
@@ -46,7 +46,10 @@ export function snapshotOf(set: AnySet, facts: Facts): Snapshot {
 }
 
 /** The set with the spec that its members have, which is an earlier one if it is stalled. */
-export function runningSet(set: AnySet, { revisions = [] }: Pick<Facts, 'revisions'>): AnySet {
+export function runningSet(
+  set: AnySet,
+  { revisions = [] }: Pick<ClusterFacts, 'revisions'>,
+): AnySet {
   const record = reportedStall(set) && set.status?.accepted;
   const revision = record && revisions.find((one) => nameOf(one) === record.revision);
   return record && revision ? { ...set, spec: recordedSpec(record, revision) } : set;
@@ -67,7 +70,7 @@ function leaderOf(
  * How long each pod has been terminating, estimated from the API. The controller uses its own
  * clock.
  */
-function endingForMs({ pods, nowMs }: Facts): ReadonlyMap<string, number> {
+function endingForMs({ pods, nowMs }: ClusterFacts): ReadonlyMap<string, number> {
   return new Map(
     pods.flatMap((pod) => {
       const { deletionTimestamp, deletionGracePeriodSeconds = 0 } = pod.metadata;
@@ -79,7 +82,7 @@ function endingForMs({ pods, nowMs }: Facts): ReadonlyMap<string, number> {
 }
 
 /** The other sets of its rollout group. */
-function groupOf(set: AnySet, { sets = [] }: Facts): AnySet[] {
+function groupOf(set: AnySet, { sets = [] }: ClusterFacts): AnySet[] {
   const key = groupKeyOf(set);
   if (key === undefined) return [];
   return sets.filter((other) => groupKeyOf(other) === key && nameOf(other) !== nameOf(set));
@@ -95,7 +98,7 @@ export function membersOf(set: AnySet, pods: readonly Pod[]): Pod[] {
   });
 }
 
-function revisionsOf(set: AnySet, { revisions }: Facts): Snapshot['revisions'] {
+function revisionsOf(set: AnySet, { revisions }: ClusterFacts): Snapshot['revisions'] {
   const collisionCount = set.status?.collisionCount ?? 0;
   if (!revisions) {
     const named = (name = '') => ({ ...nameless(set), metadata: { name } });

@@ -21,17 +21,21 @@ import { podEvaluator } from '../../../../core/api/quota/pod-evaluator.ts';
 import type { QuotaEvaluator } from '../../../../core/api/quota/quota-evaluator.ts';
 import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { explainSilentController } from './controller-silence.ts';
-import { eventTime, newestEvent, type Facts } from '../facts.ts';
+import { eventTime, newestEvent, type ClusterFacts } from '../facts.ts';
 import { kubectl, plainKubectl, safeNameArgument } from '../command.ts';
 import { makeReason, type Reason } from '../reason.ts';
 
 /** What the controller would create now. */
-export interface Creation {
+export interface PodAndClaimsToCreate {
   readonly pod: Pod;
   readonly claims: readonly PersistentVolumeClaim[];
 }
 
-export function explainCreation(snapshot: Snapshot, creation: Creation, facts: Facts): Reason {
+export function explainCreation(
+  snapshot: Snapshot,
+  creation: PodAndClaimsToCreate,
+  facts: ClusterFacts,
+): Reason {
   const { set } = snapshot;
   const quota = explainQuota(creation, facts);
   if (quota) return quota;
@@ -77,7 +81,10 @@ function explainCollision(set: AnySet, { kind, name }: OwnerReference): Reason {
 }
 
 /** Returns a reason if a ResourceQuota would currently reject the pod or one of its PVCs. */
-function explainQuota({ pod, claims }: Creation, facts: Facts): Reason | undefined {
+function explainQuota(
+  { pod, claims }: PodAndClaimsToCreate,
+  facts: ClusterFacts,
+): Reason | undefined {
   const { quotas = [], nowMs } = facts;
   const objects: [KubernetesObject, QuotaEvaluator][] = [
     ...claims.map((claim): [KubernetesObject, QuotaEvaluator] => [claim, claimEvaluator]),

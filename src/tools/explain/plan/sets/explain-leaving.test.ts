@@ -19,12 +19,12 @@ import {
 } from '../../../../statefulset/controller/plan/testing/rules-test-kit.ts';
 import { explainEviction } from '../pods/explain-node.ts';
 import { explainSet } from './explain-set.ts';
-import { buildFacts, commandsFor, memberOf, observed } from '../facts.fixture.ts';
+import { buildFacts, commandsFor, memberOf, withObservedStatus } from '../facts.fixture.ts';
 import { forecastSet } from '../forecast/forecast-set.ts';
 
 const read = withDefaults({ featureGates: new Map(), emulatedVersion: '1.36' });
 const setOf = (spec: Partial<AnySetSpec>) =>
-  read(observed(buildOrdinalSet(spec) as StatefulSet) as AnySet) as StatefulSet;
+  read(withObservedStatus(buildOrdinalSet(spec) as StatefulSet) as AnySet) as StatefulSet;
 
 const LEAVES = {
   hooks: { leave: { command: ['leave'] } },

@@ -33,7 +33,7 @@ import {
 import type { Snapshot, Wait } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { podObject } from '../../../../statefulset/controller/plan/waits/waits.ts';
 import { kubectl } from '../command.ts';
-import { listed, makeReason, type Reason, type Step } from '../reason.ts';
+import { truncatedListText, makeReason, type Reason, type Step } from '../reason.ts';
 
 export const isLeavingWait = ({ gate }: Wait) =>
   gate === 'MemberLeaves' || gate === 'LeaveUnfinished';
@@ -44,8 +44,8 @@ function fateOfData(set: AnySet, pod: Pod): string {
   const claims = claimNames(set, ordinalOf(pod));
   if (claims.length === 0) return '';
   return retentionPolicy(set).whenScaled === 'Delete'
-    ? `, and its data in ${listed(claims)} is deleted (whenScaled: Delete)`
-    : `, and its data in ${listed(claims)} is kept`;
+    ? `, and its data in ${truncatedListText(claims)} is deleted (whenScaled: Delete)`
+    : `, and its data in ${truncatedListText(claims)} is kept`;
 }
 
 /** OS-336: the advice for skipping a `leave` hook that cannot succeed. */
@@ -86,7 +86,7 @@ export function explainOldData(pod: Pod, snapshot: Snapshot): Reason[] {
     return [];
   const claims = claimsOf(snapshot, ordinal);
   const reason = makeReason('DataOfLeftMember', {
-    message: `it has left the application's cluster earlier (hooks.leave), and has returned on its old data in PVC ${listed(claims.map(nameOf))}`,
+    message: `it has left the application's cluster earlier (hooks.leave), and has returned on its old data in PVC ${truncatedListText(claims.map(nameOf))}`,
     opens:
       'if its log shows that the application refuses that data, and the other members have it all, delete it, and the member joins as a new one:',
     commands: [
@@ -151,7 +151,7 @@ export function notesOnLeaving(snapshot: Snapshot, waits: readonly Wait[]): stri
       ? ' If the hook succeeds first, that data is deleted, unless you change whenScaled to Retain before the pod returns.'
       : '';
   const ofLost = leavingWithoutPod(snapshot).map((ordinal) => {
-    const claims = listed(claimNames(set, ordinal));
+    const claims = truncatedListText(claimNames(set, ordinal));
     return `${podNameOf(set, ordinal)} lost its pod before hooks.leave succeeded, so its data in ${claims} is kept. A new pod on that data continues to leave until you cancel that.${risk}`;
   });
   return [...ofPods, ...ofLost];

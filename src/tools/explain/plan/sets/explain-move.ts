@@ -15,7 +15,7 @@ import {
   type MoveRecord,
 } from '../../../../core/api/ordinal/move-record.ts';
 import { kubectl, objectArguments, type Command } from '../command.ts';
-import { listed, makeReason, type Reason } from '../reason.ts';
+import { truncatedListText, makeReason, type Reason } from '../reason.ts';
 
 export function explainMove(set: AnySet): Reason | undefined {
   const record = moveRecordOf(set);
@@ -45,7 +45,8 @@ export function explainMove(set: AnySet): Reason | undefined {
 }
 
 function explainSource(set: AnySet, record: MoveRecord): Reason {
-  const pods = (ordinals: readonly number[]) => listed(ordinals.map((one) => podNameOf(set, one)));
+  const pods = (ordinals: readonly number[]) =>
+    truncatedListText(ordinals.map((one) => podNameOf(set, one)));
   const moved = membersOnSide(record, 'away');
   const facts = [
     `a move to ${record.to} is under way`,

@@ -8,7 +8,13 @@ import { buildNode } from '../../../../cluster/controllers/scheduler/plan/cluste
 import { buildOrdinalSet } from '../../../../statefulset/controller/plan/testing/rules-test-kit.ts';
 import { buildSet, NOW_MS } from '../../../../statefulset/controller/plan/testing/set-builder.ts';
 import { explainSet } from './explain-set.ts';
-import { buildFacts, commandsFor, memberOf, observed, said } from '../facts.fixture.ts';
+import {
+  buildFacts,
+  commandsFor,
+  memberOf,
+  withObservedStatus,
+  memberSummaryLines,
+} from '../facts.fixture.ts';
 import { forecastSet } from '../forecast/forecast-set.ts';
 
 const read = withDefaults({ featureGates: new Map(), emulatedVersion: '1.36' });
@@ -16,7 +22,7 @@ const hook = { command: ['true'] };
 const leader = { selector: { matchLabels: { role: 'primary' } } };
 
 function setOf(spec: Partial<AnySetSpec>, status: Partial<AnySetStatus> = {}): StatefulSet {
-  const set = observed(buildOrdinalSet(spec) as StatefulSet);
+  const set = withObservedStatus(buildOrdinalSet(spec) as StatefulSet);
   return read({
     ...set,
     status: { replicas: 3, ...set.status, ...status },
@@ -31,7 +37,7 @@ const marked = (pod: Pod, marks: Partial<Pod['metadata']>): Pod => ({
 it('OS-328: names the member that is being verified, and its failure', () => {
   const set = setOf({ replicas: 2, hooks: { verify: hook } }, { currentRevision: 'web-old' });
   const [old, updated] = [memberOf(set, 0, { revision: 'web-old' }), memberOf(set, 1)];
-  expect(said(set, { pods: [old, updated] })).toEqual([
+  expect(memberSummaryLines(set, { pods: [old, updated] })).toEqual([
     'web-0 ready: UpdateOrder',
     'web-1 ready: MemberVerifies',
   ]);
@@ -45,7 +51,7 @@ it('OS-328: names the member that is being verified, and its failure', () => {
 it('OS-327: why advises deleting an adopted pod in which a hook cannot run, and plan stops at that pod', () => {
   const set = setOf({ replicas: 0, hooks: { leave: hook } });
   const pods = [memberOf(set, 0, { revision: 'foreign' })];
-  expect(said(set, { pods })).toEqual(['web-0 ready: HookRefused']);
+  expect(memberSummaryLines(set, { pods })).toEqual(['web-0 ready: HookRefused']);
   expect(commandsFor(set, 0, { pods })).toEqual(['kubectl delete pod/web-0 -n shop']);
   const { stuck } = forecastSet({ live: set, wanted: set }, buildFacts({ pods })).rollout;
   expect(stuck).toMatchObject([{ how: expect.stringContaining('not created from a revision') }]);
@@ -58,14 +64,17 @@ it('OS-329: why reports the pending leader hand-over on a cordoned node', () => 
     memberOf(set, 1, { spec: { nodeName: 'b' } }),
   ];
   const nodes = [{ ...buildNode('a'), spec: { unschedulable: true } }, buildNode('b')];
-  expect(said(set, { pods, nodes })).toEqual(['web-0 ready: LeaderCordoned', 'web-1 ready']);
+  expect(memberSummaryLines(set, { pods, nodes })).toEqual([
+    'web-0 ready: LeaderCordoned',
+    'web-1 ready',
+  ]);
 });
 
 it('OS-326: why reports that a scale-down waits for an election if the status shows a lost leader', () => {
   const lostTime = formatTime(NOW_MS - 5000);
   const set = setOf({ replicas: 1, leader }, { leader: { name: 'web-0', lostTime } });
   const pods = [memberOf(set, 0), memberOf(set, 1)];
-  expect(said(set, { pods })).toEqual(['web-0 ready', 'web-1 ready: LeaderBroken']);
+  expect(memberSummaryLines(set, { pods })).toEqual(['web-0 ready', 'web-1 ready: LeaderBroken']);
 });
 
 it('OS-105: reports the error of a sync that keeps failing', () => {
@@ -77,7 +86,7 @@ it('OS-105: reports the error of a sync that keeps failing', () => {
 });
 
 it.each([
-  observed(buildSet({ replicas: 2_000_000_000 })),
+  withObservedStatus(buildSet({ replicas: 2_000_000_000 })),
   setOf({ replicas: 2_000_000_000, ordinals: { removed: [1] } }),
 ])('OS-107: a $kind of two billion members is reported as invalid', (set) => {
   expect(explainSet(set, buildFacts()).waits).toMatchObject([{ reason: 'InvalidSpec' }]);

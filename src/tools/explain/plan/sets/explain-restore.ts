@@ -4,9 +4,9 @@ import {
   unfinishedText,
   finishOrUndoInstructions,
 } from '../../../backup/plan/unfinished-restore.ts';
-import type { Explained } from '../reason.ts';
+import type { DerivedExplanation } from '../reason.ts';
 
-export function explainRestore(restore: UnfinishedRestore): Explained {
+export function explainRestore(restore: UnfinishedRestore): DerivedExplanation {
   const reason = {
     reason: 'RestoreUnfinished',
     message: unfinishedText(restore),

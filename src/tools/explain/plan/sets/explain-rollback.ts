@@ -12,7 +12,7 @@ import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.
 import { parseImage } from '../../../catalog/plan/image.ts';
 import { kubectl, rolloutCommand, objectArguments } from '../command.ts';
 import { mayHaveRejectedData } from '../pods/explain-crash.ts';
-import type { Facts } from '../facts.ts';
+import type { ClusterFacts } from '../facts.ts';
 import type { Reason, Step } from '../reason.ts';
 import { needsDeletion } from './replacement.ts';
 
@@ -36,7 +36,7 @@ const isCrash = ({ reason }: Reason) => ['ContainerCrashes', 'ContainerRestarts'
 export function explainRollback(
   pod: Pod,
   reasons: readonly Reason[],
-  { snapshot, facts }: { snapshot: Snapshot; facts: Facts },
+  { snapshot, facts }: { snapshot: Snapshot; facts: ClusterFacts },
 ): Reason[] | undefined {
   if (!reasons.some(isCrash) || reasons.some(({ reason }) => reason === 'VolumeFull'))
     return undefined;

@@ -9,12 +9,12 @@ import {
   buildFacts,
   commandsFor,
   memberOf,
-  observed,
-  said,
+  withObservedStatus,
+  memberSummaryLines,
   warningAbout,
 } from '../facts.fixture.ts';
 
-const web = observed(buildSet());
+const web = withObservedStatus(buildSet());
 const members = (...states: ('ready' | 'unready')[]) =>
   states.map((state, ordinal) => memberOf(web, ordinal, { state }));
 
@@ -43,7 +43,7 @@ describe('the Service of a set', () => {
     return { apiVersion: 'v1', kind: 'Service', metadata, spec: { selector: { app } } };
   };
   const pods = members('ready', 'ready', 'ready');
-  const named = observed(buildSet({ serviceName: 'ngins' }));
+  const named = withObservedStatus(buildSet({ serviceName: 'ngins' }));
   const waits = (parts: Parameters<typeof buildFacts>[0]) =>
     explainSet(named, buildFacts(parts)).waits.map(({ message }) => message);
 
@@ -66,13 +66,13 @@ describe('members', () => {
   it('that are ready and up to date wait for nothing, and are reported together', () => {
     const pods = deepFreeze(members('ready', 'ready', 'ready'));
     const explained = explainSet(deepFreeze(web), buildFacts({ pods }));
-    expect(said(web, { pods })).toEqual(['web-0…2 ready']);
+    expect(memberSummaryLines(web, { pods })).toEqual(['web-0…2 ready']);
     expect(explained).toMatchObject({ summary: '3 of 3 ready', waits: [], isSettled: true });
   });
 
   it('wait for the one before them, which has its own reason', () => {
     const pods = members('ready', 'unready');
-    expect(said(web, { pods })).toEqual([
+    expect(memberSummaryLines(web, { pods })).toEqual([
       'web-0 ready',
       'web-1 not ready: PodStarting',
       'web-2 missing: EarlierSlot',
@@ -80,25 +80,28 @@ describe('members', () => {
   });
 
   it('that all wait for the same pod are reported in one line, even a thousand of them', () => {
-    const set = observed(buildSet({ replicas: 1000 }));
+    const set = withObservedStatus(buildSet({ replicas: 1000 }));
     const pods = [memberOf(set, 0, { state: 'unready' })];
-    expect(said(set, { pods })).toHaveLength(2);
+    expect(memberSummaryLines(set, { pods })).toHaveLength(2);
   });
 
   it('held back by a partition or OnDelete get the command that updates them', () => {
     const old = (set: typeof web) =>
       [0, 1, 2].map((ordinal) => memberOf(set, ordinal, { revision: 'web-old' }));
-    const parted = observed(
+    const parted = withObservedStatus(
       buildSet({ updateStrategy: { type: 'RollingUpdate', rollingUpdate: { partition: 3 } } }),
       'web-old',
     );
-    expect(said(parted, { pods: old(parted) })).toEqual(['web-0…2 ready: Partition']);
+    expect(memberSummaryLines(parted, { pods: old(parted) })).toEqual(['web-0…2 ready: Partition']);
     expect(commandsFor(parted, 0, { pods: old(parted) })).toEqual([
       "kubectl patch statefulset/web -n shop --type=merge -p '" +
         `{"spec":{"updateStrategy":{"rollingUpdate":{"partition":0}}}}'`,
     ]);
-    const byHand = observed(buildSet({ updateStrategy: { type: 'OnDelete' } }), 'web-old');
-    expect(said(byHand, { pods: old(byHand) })).toEqual(['web-0…2 ready: OnDelete']);
+    const byHand = withObservedStatus(
+      buildSet({ updateStrategy: { type: 'OnDelete' } }),
+      'web-old',
+    );
+    expect(memberSummaryLines(byHand, { pods: old(byHand) })).toEqual(['web-0…2 ready: OnDelete']);
     expect(commandsFor(byHand, 0, { pods: old(byHand) })).toEqual([
       'kubectl delete pod/web-2 -n shop',
     ]);
@@ -109,10 +112,10 @@ describe('a broken template', () => {
   const broken = memberOf(web, 2, { state: 'unready', status: crashing });
 
   it('gets advice to undo the rollout and to delete the broken pod', () => {
-    const rolling = observed(buildSet(), 'web-old');
+    const rolling = withObservedStatus(buildSet(), 'web-old');
     const healthy = [0, 1].map((ordinal) => memberOf(web, ordinal, { revision: 'web-old' }));
     const pods = [...healthy, broken];
-    expect(said(rolling, { pods })).toEqual([
+    expect(memberSummaryLines(rolling, { pods })).toEqual([
       'web-0…1 ready: ScalingFirst',
       'web-2 not ready: ContainerCrashes',
     ]);
@@ -124,7 +127,7 @@ describe('a broken template', () => {
   });
 
   it('of an OrdinalSet gets no advice to delete the pod, because a new template replaces it', () => {
-    const set = { ...observed(buildSet(), 'web-old'), kind: 'OrdinalSet' };
+    const set = { ...withObservedStatus(buildSet(), 'web-old'), kind: 'OrdinalSet' };
     const healthy = [0, 1].map((ordinal) => memberOf(web, ordinal, { revision: 'web-old' }));
     expect(commandsFor(set, 1, { pods: [...healthy, broken] })).toEqual([
       'kubectl logs pod/web-2 -n shop -c c --previous',
@@ -134,7 +137,7 @@ describe('a broken template', () => {
   it('that was corrected is reported as a stuck rollout, with advice to delete the old pod', () => {
     const old = { state: 'unready', revision: 'web-old', status: crashing } as const;
     const pods = [memberOf(web, 0), memberOf(web, 1, old), memberOf(web, 2, old)];
-    expect(said(web, { pods })).toEqual([
+    expect(memberSummaryLines(web, { pods })).toEqual([
       'web-0 ready',
       'web-1…2 not ready: StuckRollout, ContainerCrashes',
     ]);
@@ -142,7 +145,7 @@ describe('a broken template', () => {
   });
 
   it('gets no advice to delete the pod under the policy Parallel', () => {
-    const set = observed(buildSet({ podManagementPolicy: 'Parallel' }));
+    const set = withObservedStatus(buildSet({ podManagementPolicy: 'Parallel' }));
     const pods = [memberOf(set, 0), memberOf(set, 1), broken];
     expect(commandsFor(set, 1, { pods })).toEqual([
       'kubectl logs pod/web-2 -n shop -c c --previous',
@@ -160,7 +163,9 @@ describe('a pod that can not be made', () => {
       metadata: { name: 'small', namespace: 'shop' },
       status: { hard: { pods: '2' }, used: { pods: '2' } },
     };
-    expect(said(web, { pods, quotas: [quota] })[1]).toBe('web-2 missing: QuotaExceeded');
+    expect(memberSummaryLines(web, { pods, quotas: [quota] })[1]).toBe(
+      'web-2 missing: QuotaExceeded',
+    );
   });
 
   it.each([
@@ -171,13 +176,13 @@ describe('a pod that can not be made', () => {
   ])('because of %s', (cause, reason) => {
     const message = `create Pod web-2 in StatefulSet web failed error: ${cause}`;
     const events = [warningAbout(web, 'FailedCreate', message)];
-    expect(said(web, { pods, events })[1]).toBe(`web-2 missing: ${reason}`);
+    expect(memberSummaryLines(web, { pods, events })[1]).toBe(`web-2 missing: ${reason}`);
   });
 
   it('because no controller runs', () => {
-    expect(said(web, { pods })[1]).toBe('web-2 missing: ControllerSilent');
+    expect(memberSummaryLines(web, { pods })[1]).toBe('web-2 missing: ControllerSilent');
     const fresh = { ...web, metadata: { ...web.metadata, creationTimestamp: formatTime(NOW_MS) } };
-    expect(said(fresh, { pods })[1]).toBe('web-2 missing: AboutToBeCreated');
+    expect(memberSummaryLines(fresh, { pods })[1]).toBe('web-2 missing: AboutToBeCreated');
     const changed = { ...web, metadata: { ...web.metadata, generation: 2 } };
     const { waits } = explainSet(changed, buildFacts({ pods }));
     expect(waits.map(({ reason }) => reason)).toEqual(['ControllerSilent']);
@@ -249,18 +254,18 @@ it('OS-307, OS-308: a member running its leave hook is reported as leaving, even
 
 describe('problems that no controller can solve', () => {
   it('include an ownerless pod with the name of a member', () => {
-    const set = observed(buildSet());
+    const set = withObservedStatus(buildSet());
     const other = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web-0', namespace: 'shop' } };
-    expect(said(set, { pods: [other] })[0]).toBe('web-0 missing: NameTaken');
+    expect(memberSummaryLines(set, { pods: [other] })[0]).toBe('web-0 missing: NameTaken');
     expect(commandsFor(set, 0, { pods: [other] })).toEqual(['kubectl delete pod/web-0 -n shop']);
   });
 
   it('include the placeholder of a move, which must not be deleted', () => {
-    const set = observed(buildSet());
+    const set = withObservedStatus(buildSet());
     const metadata = { name: 'web-0', namespace: 'shop' };
     const spec = { containers: [], schedulingGates: [{ name: 'ordinal.dev/moved' }] };
     const pods = [{ apiVersion: 'v1', kind: 'Pod', metadata, spec }];
-    expect(said(set, { pods })[0]).toBe('web-0 missing: Moved');
+    expect(memberSummaryLines(set, { pods })[0]).toBe('web-0 missing: Moved');
     expect(commandsFor(set, 0, { pods })).toEqual([]);
   });
 

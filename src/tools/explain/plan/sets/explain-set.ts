@@ -35,7 +35,7 @@ import { explainPod, stateOf, stateSince } from '../pods/explain-pod.ts';
 import { explainRollback } from './explain-rollback.ts';
 import { explainSetService } from '../network/explain-set-service.ts';
 import { explainSetWaits } from './explain-whole.ts';
-import type { Facts } from '../facts.ts';
+import type { ClusterFacts } from '../facts.ts';
 import { withHelmRemedies } from '../helm-remedies.ts';
 import { explainDivided } from '../kinds/explain-divided.ts';
 import { mergeMembers } from './merge-members.ts';
@@ -43,20 +43,20 @@ import { explainOutdated } from './outdated-pods.ts';
 import {
   makeReason,
   severityOf,
-  type Explained,
+  type DerivedExplanation,
   type MemberReport,
   type Reason,
 } from '../reason.ts';
 import { explainReplacement, isStuck } from './replacement.ts';
 
 /** Explains what each member of a set waits for. The function is pure. */
-export function explainSet(set: AnySet, facts: Facts): ExplainedSet {
+export function explainSet(set: AnySet, facts: ClusterFacts): ExplainedSet {
   return withHelmRemedies(set, withRivals(set, facts, explainMembers(set, facts)));
 }
 
 function withRivals(
   { status = { replicas: 0 } }: AnySet,
-  { nowMs }: Facts,
+  { nowMs }: ClusterFacts,
   explained: ExplainedSet,
 ): ExplainedSet {
   const rivals = severalLeaders(status, nowMs);
@@ -71,9 +71,9 @@ function withRivals(
   return { ...explained, severity, waits: [reason, ...explained.waits], isSettled: false };
 }
 
-type ExplainedSet = Explained & { readonly isSettled: boolean };
+type ExplainedSet = DerivedExplanation & { readonly isSettled: boolean };
 
-function explainMembers(set: AnySet, facts: Facts): ExplainedSet {
+function explainMembers(set: AnySet, facts: ClusterFacts): ExplainedSet {
   const faults = [
     ...validationErrorsOf(set),
     ...(set.kind === 'OrdinalSet' ? claimFaults(set, facts) : []),
@@ -157,7 +157,7 @@ function severityOfSet(waits: readonly Reason[], members: readonly MemberReport[
 }
 
 /** OS-409: two sets whose claims have the same names would share volumes. */
-function claimFaults(set: AnySet, { sets = [] }: Facts): string[] {
+function claimFaults(set: AnySet, { sets = [] }: ClusterFacts): string[] {
   return nameCollisionsOf(set).flatMap((collision) =>
     sets
       .filter((other) => nameOf(other) === collision.set)
@@ -166,7 +166,7 @@ function claimFaults(set: AnySet, { sets = [] }: Facts): string[] {
 }
 
 /** The controller only repairs a set whose last edit it has not accepted (OS-109). */
-function explainStalled(set: AnySet, stall: Stall, facts: Facts) {
+function explainStalled(set: AnySet, stall: Stall, facts: ClusterFacts) {
   const reports = membersOf(set, facts.pods).map((pod): MemberReport => {
     const ordinal = ordinalOf(pod);
     const ordinals = { first: ordinal, last: ordinal };
@@ -211,7 +211,7 @@ function ordinalsOf(set: AnySet, others: readonly number[]): number[] {
   return [...new Set([...wanted, ...others])].toSorted((left, right) => left - right);
 }
 
-function explainMember(pod: Pod, snapshot: Snapshot, facts: Facts): Reason[] {
+function explainMember(pod: Pod, snapshot: Snapshot, facts: ClusterFacts): Reason[] {
   const reasons = [...explainOldData(pod, snapshot), ...explainPod(pod, facts)];
   return (
     explainRollback(pod, reasons, { snapshot, facts }) ?? explainReplacement(pod, reasons, snapshot)
@@ -222,7 +222,11 @@ function explainMember(pod: Pod, snapshot: Snapshot, facts: Facts): Reason[] {
  * Maps each ordinal to the reasons why the controller makes that pod wait, apart from the pod's own
  * state.
  */
-function gatesByOrdinal(snapshot: Snapshot, { waits }: Plan, facts: Facts): Map<number, Reason[]> {
+function gatesByOrdinal(
+  snapshot: Snapshot,
+  { waits }: Plan,
+  facts: ClusterFacts,
+): Map<number, Reason[]> {
   const found = new Map<number, Reason[]>();
   for (const wait of waits) {
     const reason = troubleOfHelper(wait, facts) ?? explainWait(snapshot, wait);
@@ -239,7 +243,7 @@ function gatesByOrdinal(snapshot: Snapshot, { waits }: Plan, facts: Facts): Map<
 }
 
 /** OS-404: why the helper pod of a migration cannot continue by itself, if that is so. */
-function troubleOfHelper({ gate, waitsFor }: Wait, facts: Facts): Reason | undefined {
+function troubleOfHelper({ gate, waitsFor }: Wait, facts: ClusterFacts): Reason | undefined {
   if (gate !== 'VolumeMigrates') return undefined;
   const pod = facts.pods.find((one) => podObject(nameOf(one)) === waitsFor.object);
   const trouble = pod && explainPod(pod, facts).find(({ byItself }) => !byItself);
@@ -255,7 +259,11 @@ function rangeOf({ object, ordinals }: Wait): { first: number; last: number } {
 }
 
 /** The reasons, by ordinal, why pods that no gate blocks are still missing. */
-function creationsOf(snapshot: Snapshot, { stages }: Plan, facts: Facts): Map<number, Reason[]> {
+function creationsOf(
+  snapshot: Snapshot,
+  { stages }: Plan,
+  facts: ClusterFacts,
+): Map<number, Reason[]> {
   const found = new Map<number, Reason[]>();
   for (const { ordinal, actions } of stages.flatMap(({ tasks }) => tasks)) {
     for (const action of actions) {

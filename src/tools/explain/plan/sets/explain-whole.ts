@@ -10,7 +10,7 @@ import {
 import type { Plan, Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { explainSilentController } from './controller-silence.ts';
 import { kubectl, removeFinalizersCommand } from '../command.ts';
-import { listed, makeReason, type Reason } from '../reason.ts';
+import { truncatedListText, makeReason, type Reason } from '../reason.ts';
 import { updatePaceText } from './restarts.ts';
 
 export function explainSetWaits(snapshot: Snapshot, { refusal, stages }: Plan): Reason[] {
@@ -58,7 +58,7 @@ function explainUnknownFields(set: AnySet): Reason[] {
   if (unknown.length === 0) return [];
   return [
     makeReason(UNKNOWN_FIELDS, {
-      message: `an override may have no effect: ${listed(unknown)}`,
+      message: `an override may have no effect: ${truncatedListText(unknown)}`,
       opens: `correct it, unless your version of Kubernetes has that field; its members then restart ${updatePaceText(set)}:`,
       commands: [kubectl('edit', set)],
     }),

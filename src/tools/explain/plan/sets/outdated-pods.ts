@@ -12,7 +12,7 @@ import { desiredOrdinals } from '../../../../statefulset/controller/plan/ordinal
 import { isInUpdateRange } from '../../../../statefulset/controller/plan/rollout/reach.ts';
 import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { patchCommand, objectArguments } from '../command.ts';
-import type { Facts } from '../facts.ts';
+import type { ClusterFacts } from '../facts.ts';
 import { makeReason, type Reason, type Step } from '../reason.ts';
 import { updatePaceText, restartAdviser } from './restarts.ts';
 
@@ -22,7 +22,7 @@ type Members = Pick<Snapshot, 'set' | 'pods'>;
  * Returns reasons by ordinal. They replace the planner's waits, which assume that its actions
  * succeed.
  */
-export function explainOutdated(snapshot: Snapshot, facts: Facts): Map<number, Reason> {
+export function explainOutdated(snapshot: Snapshot, facts: ClusterFacts): Map<number, Reason> {
   return new Map([
     ...explainOldNames(snapshot, facts),
     ...explainTemplateReverts(snapshot),
@@ -113,7 +113,7 @@ export function explainTemplateReverts(snapshot: Snapshot): [number, Reason][] {
   return membersWith(snapshot, reverts).map((pod) => [ordinalOf(pod), reason]);
 }
 
-function explainOldNames(snapshot: Snapshot, { services = [] }: Facts): [number, Reason][] {
+function explainOldNames(snapshot: Snapshot, { services = [] }: ClusterFacts): [number, Reason][] {
   const { set, revisions } = snapshot;
   const wanted = set.spec?.serviceName;
   if (!services.some((service) => nameOf(service) === wanted)) return [];

@@ -4,13 +4,13 @@ import type { PersistentVolumeClaim } from '../../../../core/api/generated/types
 import { isTerminating, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { parsePodName } from '../../../../statefulset/controller/plan/identity.ts';
-import type { Facts } from '../facts.ts';
+import type { ClusterFacts } from '../facts.ts';
 
 /** Warns about terminating PVCs, which disappear as soon as the change stops `pods`. */
 export function terminatingClaimWarnings(
   claims: readonly PersistentVolumeClaim[],
   pods: string,
-  volumes: Facts['volumes'] = [],
+  volumes: ClusterFacts['volumes'] = [],
 ): string[] {
   return claims.filter(isTerminating).map((claim) => {
     const name = claim.spec?.volumeName ?? '';
@@ -32,7 +32,10 @@ export const terminatingClaimLosses: typeof terminatingClaimWarnings = (
     pods,
   );
 
-const isRetained = ({ spec }: PersistentVolumeClaim, volumes: NonNullable<Facts['volumes']>) =>
+const isRetained = (
+  { spec }: PersistentVolumeClaim,
+  volumes: NonNullable<ClusterFacts['volumes']>,
+) =>
   volumes.find((one) => nameOf(one) === spec?.volumeName)?.spec?.persistentVolumeReclaimPolicy ===
   'Retain';
 
@@ -48,7 +51,7 @@ export function isClaimOfSet(set: AnySet, claim: string): boolean {
 export function notesOnReleasedVolumes(
   namespace: string,
   isMeant: (claim: string) => boolean,
-  { releasedVolumes = [], claims = [] }: Facts,
+  { releasedVolumes = [], claims = [] }: ClusterFacts,
 ): string[] {
   return releasedVolumes.flatMap((volume) => {
     const { name = '', namespace: place } = volume.spec?.claimRef ?? {};

@@ -11,7 +11,7 @@ import { capacityOf } from '../../../../core/api/storage/volume-usage.ts';
 import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import { defaultClassOf } from '../../../../cluster/controllers/persistentvolume/plan/plan-claim.ts';
 import { SELECTED_NODE } from '../../../../cluster/controllers/scheduler/plan/pod-volumes.ts';
-import { newestWarning, type Facts } from '../facts.ts';
+import { newestWarning, type ClusterFacts } from '../facts.ts';
 import {
   applyCommand,
   type Command,
@@ -28,7 +28,10 @@ import { isUp } from '../../../../core/workload/plan/working-pods.ts';
 const NO_PROVISIONER = 'kubernetes.io/no-provisioner';
 
 /** Returns undefined if the PVC is bound and healthy, or only waits for its pod. */
-export function explainClaim(claim: PersistentVolumeClaim, facts: Facts): Reason | undefined {
+export function explainClaim(
+  claim: PersistentVolumeClaim,
+  facts: ClusterFacts,
+): Reason | undefined {
   if (isTerminating(claim)) return explainDeletion(claim, facts);
   const phase = claim.status?.phase;
   if (phase === 'Bound') return explainGrowth(claim, facts);
@@ -50,7 +53,7 @@ export function explainClaim(claim: PersistentVolumeClaim, facts: Facts): Reason
   return explainUnbound(claim, facts);
 }
 
-function explainUnbound(claim: PersistentVolumeClaim, facts: Facts): Reason | undefined {
+function explainUnbound(claim: PersistentVolumeClaim, facts: ClusterFacts): Reason | undefined {
   const since = claim.metadata.creationTimestamp;
   const warning = newestWarning(facts, claim);
   const said = warning?.message ? `: ${warning.message.trim().replaceAll('\n', ' ')}` : '';
@@ -95,7 +98,7 @@ function explainNoProvisioner(claim: PersistentVolumeClaim, className: string): 
   });
 }
 
-function explainNoClass(claim: PersistentVolumeClaim, facts: Facts): Reason {
+function explainNoClass(claim: PersistentVolumeClaim, facts: ClusterFacts): Reason {
   const since = claim.metadata.creationTimestamp;
   const classes = facts.storageClasses ?? [];
   if (claim.spec?.storageClassName === '') return explainNoProvisioner(claim, '""');
@@ -130,7 +133,7 @@ const namesOf = (classes: readonly StorageClass[]) =>
     ? `is ${classes.map(nameOf).join()}`
     : `are ${classes.map(nameOf).join(', ')}`;
 
-function explainUnknownClass(claim: PersistentVolumeClaim, facts: Facts): Reason {
+function explainUnknownClass(claim: PersistentVolumeClaim, facts: ClusterFacts): Reason {
   const classes = facts.storageClasses ?? [];
   const known = classes.length === 0 ? 'there is none' : `there ${namesOf(classes)}`;
   return makeReason('NoSuchClass', {
@@ -147,7 +150,7 @@ function explainUnknownClass(claim: PersistentVolumeClaim, facts: Facts): Reason
  * The commands that recreate a PVC. A StatefulSet is deleted first, without its pods, because it
  * would immediately recreate the PVC from its old template.
  */
-function recreationOf(claim: PersistentVolumeClaim, { pods }: Facts): Command[] {
+function recreationOf(claim: PersistentVolumeClaim, { pods }: ClusterFacts): Command[] {
   const user = pods.find((pod) => claimNames(pod).includes(nameOf(claim)));
   const isOfTemplate = user !== undefined && nameOf(claim).endsWith(`-${nameOf(user)}`);
   const { kind = '', name } = (isOfTemplate ? controllerOf(user) : undefined) ?? {};
@@ -160,7 +163,7 @@ function recreationOf(claim: PersistentVolumeClaim, { pods }: Facts): Command[] 
   return [kubectl('delete', set, '--cascade=orphan'), deletion, apply];
 }
 
-function explainDeletion(claim: PersistentVolumeClaim, { pods }: Facts): Reason {
+function explainDeletion(claim: PersistentVolumeClaim, { pods }: ClusterFacts): Reason {
   const since = claim.metadata.deletionTimestamp;
   const users = pods.filter((pod) => claimNames(pod).includes(nameOf(claim)));
   const [finalizer = ''] = claim.metadata.finalizers ?? [];
@@ -211,7 +214,7 @@ function explainUse(claim: PersistentVolumeClaim, users: readonly Pod[]): Reason
 }
 
 /** Explains the pending expansion of a bound PVC. */
-function explainGrowth(claim: PersistentVolumeClaim, facts: Facts): Reason | undefined {
+function explainGrowth(claim: PersistentVolumeClaim, facts: ClusterFacts): Reason | undefined {
   const wanted = claim.spec?.resources?.requests?.['storage'];
   const condition = claim.status?.conditions?.find(({ type }) =>
     ['FileSystemResizePending', 'Resizing', 'ControllerResizeError', 'NodeResizeError'].includes(

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { explainFullClaim } from './explain-full-volume.ts';
-import type { Facts } from '../facts.ts';
+import type { ClusterFacts } from '../facts.ts';
 
 const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }];
 const facts = {
@@ -15,7 +15,7 @@ const facts = {
     },
   ],
   fills: new Map([['shop/data', { capacityBytes: 2 ** 26, availableBytes: 0 }]]),
-} as unknown as Facts;
+} as unknown as ClusterFacts;
 
 function adviceFor(storage: string, conditions: object[] = []) {
   const claim = {

@@ -7,7 +7,7 @@ import { classOf } from '../../../../core/api/storage/match-volume.ts';
 import { sharesFileSystem } from '../../../../core/api/storage/volume-usage.ts';
 import { patchCommand, kubectl } from '../command.ts';
 import { explainBreakage } from '../pods/explain-breakage.ts';
-import type { Facts, ClaimUsageStats } from '../facts.ts';
+import type { ClusterFacts, ClaimUsageStats } from '../facts.ts';
 import { pendingResize } from './pending-resize.ts';
 import { makeReason, type Reason } from '../reason.ts';
 import { canGrow } from '../forecast/workarounds.ts';
@@ -34,7 +34,7 @@ export const isFull = (fill: ClaimUsageStats | undefined) => lacksBytes(fill) ||
 export function explainFullClaim(
   claim: PersistentVolumeClaim,
   what: string,
-  facts: Facts,
+  facts: ClusterFacts,
 ): Reason[] {
   const broken = explainBreakage(claim, what);
   const fill = facts.fills?.get(keyOf(claim));
@@ -77,7 +77,7 @@ export function explainFullClaim(
   ];
 }
 
-export function explainFullClaims(pod: Pod, facts: Facts): Reason[] {
+export function explainFullClaims(pod: Pod, facts: ClusterFacts): Reason[] {
   const names = claimNames(pod);
   return (names.length === 0 ? [] : (facts.claims ?? []))
     .filter((claim) => names.includes(nameOf(claim)))
@@ -88,7 +88,7 @@ export function explainFullClaims(pod: Pod, facts: Facts): Reason[] {
  * Returns the PVCs that the out-of-space message `said` may be about: the full ones, or else those
  * whose mount paths it names, or else all.
  */
-export function suspectedClaims(pod: Pod, said: string, { fills }: Facts): string[] {
+export function possiblyFullClaims(pod: Pod, said: string, { fills }: ClusterFacts): string[] {
   const all = claimNames(pod);
   const full = all.filter((name) => isFull(fills?.get(`${namespaceOf(pod)}/${name}`)));
   if (full.length > 0) return full;

@@ -4,7 +4,7 @@ import { controllerOf, nameOf, namespaceOf } from '../../../../core/api/meta/obj
 import { REPLACE_VOLUME_ANNOTATION } from '../../../../core/api/storage/lost-volume.ts';
 import { type Command, kubectl } from '../command.ts';
 
-export interface Recoveries {
+export interface VolumeRecoveryAdvice {
   readonly opens: string;
   readonly commands: Command[];
 }
@@ -13,7 +13,10 @@ export interface Recoveries {
  * Returns the commands that recover a member whose volume is lost. Undefined unless the PVC belongs
  * to a member of a set.
  */
-export function recoveriesOf(pod: Pod, claim: PersistentVolumeClaim): Recoveries | undefined {
+export function volumeRecoveryAdviceOf(
+  pod: Pod,
+  claim: PersistentVolumeClaim,
+): VolumeRecoveryAdvice | undefined {
   const { kind = '', name = '' } = controllerOf(pod) ?? {};
   const isOfMember = nameOf(claim).endsWith(`-${nameOf(pod)}`);
   if (!['StatefulSet', 'OrdinalSet'].includes(kind) || !isOfMember) return undefined;

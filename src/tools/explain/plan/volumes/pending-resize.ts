@@ -6,7 +6,7 @@ import { isControlledBy, isTerminating, nameOf } from '../../../../core/api/meta
 import { parseTime } from '../../../../core/base/pure/time.ts';
 import { isGrowthHeld } from '../../../../statefulset/controller/plan/volumes/held-growth.ts';
 import { kubectl } from '../command.ts';
-import type { Facts } from '../facts.ts';
+import type { ClusterFacts } from '../facts.ts';
 import { updatePaceText, restartAdviser, type Restart } from '../sets/restarts.ts';
 
 /**
@@ -29,7 +29,7 @@ export interface PendingResize extends Restart {
  */
 export function pendingResize(
   claim: PersistentVolumeClaim,
-  facts: Facts,
+  facts: ClusterFacts,
 ): PendingResize | undefined {
   const { pods, nowMs, sets = [] } = facts;
   const pending = findCondition(claim.status?.conditions, 'FileSystemResizePending');
@@ -60,7 +60,7 @@ export function pendingResize(
   };
 }
 
-function firstWaiting(members: readonly Pod[], { claims = [] }: Facts): Pod | undefined {
+function firstWaiting(members: readonly Pod[], { claims = [] }: ClusterFacts): Pod | undefined {
   const held = new Set(claims.filter(isGrowthHeld).map(nameOf));
   return members.find((pod) => claimNames(pod).some((name) => held.has(name)));
 }

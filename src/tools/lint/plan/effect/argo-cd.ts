@@ -14,7 +14,7 @@ import type { ClusterModel } from './cluster-model.ts';
 import { fieldOf, textsAt } from './fields.ts';
 import { runHookScript } from './hook-script.ts';
 import { isIgnoredByArgo } from './ignored-differences.ts';
-import { APPLY, syncObject, type Method } from './sync.ts';
+import { APPLY, syncObject, type UpdateMethod } from './sync.ts';
 
 export const ARGO_CD = 'Argo CD';
 export const RESOURCES_FINALIZER = 'resources-finalizer.argocd.argoproj.io';
@@ -38,7 +38,7 @@ export function argoMethod(
   wanted: KubernetesObject,
   stored: KubernetesObject,
   application?: KubernetesObject,
-): Method {
+): UpdateMethod {
   const marks = [wanted, stored].flatMap((one) => listIn(one, SYNC_OPTIONS));
   if (!marks.includes('Force=true')) return APPLY;
   const options = [...marks, ...syncOptionsOf(application)];

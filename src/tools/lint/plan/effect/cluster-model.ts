@@ -4,9 +4,9 @@
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { append } from '../../../../core/base/pure/lists.ts';
-import type { Storage } from '../../../owners/plan/storage.ts';
+import type { KnownStorage } from '../../../owners/plan/storage.ts';
 import { definedKindOf, groupKindOf, identityOf } from '../object-names.ts';
-import type { RulesOf } from '../renders.ts';
+import type { KindRulesLookup } from '../renders.ts';
 import { templateClaimsOf } from '../workload.ts';
 import { blockedExpansionOf } from './growth.ts';
 import {
@@ -15,10 +15,10 @@ import {
   updateOf,
   type Rejection,
 } from './merged-update.ts';
-import type { Cause, Outcome, Refusal } from './outcome.ts';
+import type { OutcomeCause, ObjectOutcome, ObjectRefusal } from './outcome.ts';
 
 export interface ClusterOptions {
-  readonly rulesOf: RulesOf;
+  readonly rulesOf: KindRulesLookup;
   /**
    * Treats rejected requests as if they had succeeded, to show what happens once the user has
    * worked around them.
@@ -28,13 +28,13 @@ export interface ClusterOptions {
    * The storage objects of both the cluster and the new version, because changes are applied in no
    * fixed order.
    */
-  readonly storage: Storage;
+  readonly storage: KnownStorage;
 }
 
 export class ClusterModel {
   /** The outcome of each object, by `identityOf`. Untouched objects have no entry. */
-  readonly outcomes = new Map<string, Outcome>();
-  readonly refusals: Refusal[] = [];
+  readonly outcomes = new Map<string, ObjectOutcome>();
+  readonly refusals: ObjectRefusal[] = [];
   readonly #options: ClusterOptions;
   readonly #initial: ReadonlyMap<string, KubernetesObject>;
   readonly #objects = new Map<string, KubernetesObject>();
@@ -69,11 +69,11 @@ export class ClusterModel {
     return this.#objects.get(identityOf(object));
   }
 
-  refuse(refusal: Refusal): void {
+  refuse(refusal: ObjectRefusal): void {
     this.refusals.push(refusal);
   }
 
-  overcome(refusal: Refusal, sequel: string): void {
+  overcome(refusal: ObjectRefusal, sequel: string): void {
     this.refusals[this.refusals.indexOf(refusal)] = { ...refusal, sequel };
   }
 
@@ -106,7 +106,7 @@ export class ClusterModel {
   }
 
   /** `orphans` keeps the objects that it owns. */
-  delete(object: KubernetesObject, cause: Cause, { orphans = false } = {}): void {
+  delete(object: KubernetesObject, cause: OutcomeCause, { orphans = false } = {}): void {
     const pending = [{ object, cause }];
     for (const next of pending) {
       const identity = identityOf(next.object);
@@ -131,7 +131,7 @@ export class ClusterModel {
     const identity = identityOf(object);
     const initial = this.#initial.get(identity);
     const { cause } = this.outcomes.get(identity) ?? {};
-    const outcome: Outcome = initial
+    const outcome: ObjectOutcome = initial
       ? { action: 'replace', object: initial, cause }
       : { action: 'create', object };
     this.outcomes.set(identity, outcome);

@@ -3,7 +3,7 @@ import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { Application } from '../application.ts';
 import type { ClusterModel } from './cluster-model.ts';
 
-export interface Version {
+export interface ApplicationVersion {
   readonly application: Application;
   /** The CRDs in the `crds/` folders of a chart. */
   readonly crds: readonly KubernetesObject[];
@@ -17,8 +17,12 @@ export interface Deployer {
   keeps(object: KubernetesObject): boolean;
   /** The labels and annotations that an existing object needs before the deployer adopts it. */
   readonly ownership?: Record<'labels' | 'annotations', Readonly<Record<string, string>>>;
-  install(cluster: ClusterModel, version: Version): void;
+  install(cluster: ClusterModel, version: ApplicationVersion): void;
   /** Returns the version that the deployer has on record afterwards, even if it has failed. */
-  upgrade(cluster: ClusterModel, from: Version, to: Version): Version;
-  rollBack(cluster: ClusterModel, from: Version, to: Version): void;
+  upgrade(
+    cluster: ClusterModel,
+    from: ApplicationVersion,
+    to: ApplicationVersion,
+  ): ApplicationVersion;
+  rollBack(cluster: ClusterModel, from: ApplicationVersion, to: ApplicationVersion): void;
 }

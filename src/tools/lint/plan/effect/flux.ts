@@ -6,7 +6,7 @@ import {
   fluxAnnotationGroupOf,
 } from '../../../owners/plan/deployers.ts';
 import { fieldOf } from './fields.ts';
-import { APPLY, SKIP, type Method } from './sync.ts';
+import { APPLY, SKIP, type UpdateMethod } from './sync.ts';
 
 export const FLUX = 'Flux';
 
@@ -39,7 +39,7 @@ export function fluxMethod(
   wanted: KubernetesObject,
   stored: KubernetesObject,
   declaration?: KubernetesObject,
-): Method {
+): UpdateMethod {
   const group = fluxAnnotationGroupOf(declaration);
   if (isNeverUpdated(wanted, declaration) || isIgnoredByFlux(stored, group)) return SKIP;
   if ([wanted, stored].some((one) => hasFluxMark(one, `${group}/force`, 'enabled'))) {

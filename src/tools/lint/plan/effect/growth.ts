@@ -2,11 +2,15 @@
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import type { FieldChange } from '../../../../core/api/meta/changed-fields.ts';
 import { compareQuantities, parseQuantity } from '../../../../core/api/meta/quantity.ts';
-import { expansionObstacle, type Obstacle, type Storage } from '../../../owners/plan/storage.ts';
+import {
+  expansionObstacle,
+  type ExpansionObstacle,
+  type KnownStorage,
+} from '../../../owners/plan/storage.ts';
 
-export interface Growth {
+export interface BlockedExpansion {
   readonly size: FieldChange & Record<'from' | 'to', string>;
-  readonly obstacle: Obstacle;
+  readonly obstacle: ExpansionObstacle;
 }
 
 export const sizeOf = ({ spec }: PersistentVolumeClaim) => spec?.resources?.requests?.['storage'];
@@ -20,8 +24,8 @@ function largerSize(stored: PersistentVolumeClaim, wanted: PersistentVolumeClaim
 
 export function blockedExpansionOf(
   { stored, wanted }: Record<'stored' | 'wanted', PersistentVolumeClaim>,
-  storage: Storage,
-): Growth | undefined {
+  storage: KnownStorage,
+): BlockedExpansion | undefined {
   const size = stored.kind === 'PersistentVolumeClaim' ? largerSize(stored, wanted) : undefined;
   const obstacle = size && expansionObstacle(stored, storage);
   return size && obstacle && { size, obstacle };

@@ -8,7 +8,7 @@ import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.
 import { HELM_KEEP, helmKeepsOnUpgrade } from '../../../owners/plan/deployers.ts';
 import { definedKindOf, groupKindOf, identityOf } from '../object-names.ts';
 import { withMetadata, type ClusterModel } from './cluster-model.ts';
-import type { Deployer, Version } from './deployer.ts';
+import type { Deployer, ApplicationVersion } from './deployer.ts';
 import { appliesHooks, canRollBackKeptObjects, type HelmVersion } from './helm-versions.ts';
 import { runHookScript } from './hook-script.ts';
 
@@ -58,11 +58,11 @@ export function helmDeployer(release: HelmRelease): Deployer {
 interface Run {
   readonly cluster: ClusterModel;
   readonly release: HelmRelease;
-  readonly to: Version;
+  readonly to: ApplicationVersion;
 }
 
 /** The objects of the release. Hooks and `crds/` are not among them. */
-const managedOf = ({ application }: Version) =>
+const managedOf = ({ application }: ApplicationVersion) =>
   new Map([...application.objects].filter(([, object]) => hookEventsOf(object).length === 0));
 
 function owned(object: KubernetesObject, release: HelmRelease): KubernetesObject {
@@ -74,7 +74,7 @@ function owned(object: KubernetesObject, release: HelmRelease): KubernetesObject
 }
 
 /** Helm resolves all kinds before it applies anything, and never installs `crds/` in an upgrade. */
-function refuseUndefinedKinds({ cluster, to }: Run, from: Version): void {
+function refuseUndefinedKinds({ cluster, to }: Run, from: ApplicationVersion): void {
   const missing = new Map(
     [from, to]
       .flatMap(({ application, crds }) => [...application.objects.values(), ...crds])
@@ -88,7 +88,7 @@ function refuseUndefinedKinds({ cluster, to }: Run, from: Version): void {
   }
 }
 
-function refuseForeignObjects({ cluster, release, to }: Run, from: Version): void {
+function refuseForeignObjects({ cluster, release, to }: Run, from: ApplicationVersion): void {
   const [old, { labels, annotations }] = [managedOf(from), ownershipOf(release)];
   const hasAll = (wanted: object, present: Readonly<Record<string, string>> = {}) =>
     Object.entries(wanted).every(([key, value]) => present[key] === value);
@@ -100,7 +100,7 @@ function refuseForeignObjects({ cluster, release, to }: Run, from: Version): voi
   }
 }
 
-function change(operation: 'upgrade' | 'rollback', run: Run, from: Version): void {
+function change(operation: 'upgrade' | 'rollback', run: Run, from: ApplicationVersion): void {
   const { cluster, release, to } = run;
   const [old, next] = [managedOf(from), managedOf(to)];
   const adopts = operation === 'upgrade' || canRollBackKeptObjects(release.helmVersion);

@@ -9,14 +9,14 @@ import {
   KEPT,
   fluxAnnotationGroupOf,
   SYNC_OPTIONS,
-  type Fate,
+  type DeletionOutcome,
 } from '../../../owners/plan/deployers.ts';
 import { isHook, type Application } from '../application.ts';
 import { argoMethod } from './argo-cd.ts';
 import type { ClusterModel } from './cluster-model.ts';
-import type { Deployer, Version } from './deployer.ts';
+import type { Deployer, ApplicationVersion } from './deployer.ts';
 import { fluxMethod } from './flux.ts';
-import { syncObject, type MethodOf } from './sync.ts';
+import { syncObject, type UpdateMethodOf } from './sync.ts';
 
 export const kubectlDeployer: Deployer = {
   name: 'a tool that prunes',
@@ -33,7 +33,7 @@ export const kubectlDeployer: Deployer = {
   rollBack: applyAndPrune,
 };
 
-export function fateUnderAnyTool(object: KubernetesObject): Fate {
+export function fateUnderAnyTool(object: KubernetesObject): DeletionOutcome {
   const [ofFlux, fate] = [fluxFate(object), argoFateOnPrune(object)];
   if (isHook(object) || ofFlux.is === 'kept') return KEPT;
   if (fate.is === 'deleted' && ofFlux.condition) return ofFlux;
@@ -44,7 +44,7 @@ export function fateUnderAnyTool(object: KubernetesObject): Fate {
   return fate.is === 'deleted' && helmKeepsOnUpgrade(object) ? { ...fate, condition } : fate;
 }
 
-const methodOfAnyTool: MethodOf = (wanted, stored) => {
+const methodOfAnyTool: UpdateMethodOf = (wanted, stored) => {
   const method = fluxMethod(wanted, stored);
   return method.is === 'apply' ? argoMethod(wanted, stored) : method;
 };
@@ -60,7 +60,11 @@ export function applyWithAnyTool(cluster: ClusterModel, from: Application, to: A
   }
 }
 
-function applyAndPrune(cluster: ClusterModel, from: Version, to: Version): Version {
+function applyAndPrune(
+  cluster: ClusterModel,
+  from: ApplicationVersion,
+  to: ApplicationVersion,
+): ApplicationVersion {
   applyWithAnyTool(cluster, from.application, to.application);
   if (cluster.hasFailed) return to;
   for (const [identity, object] of from.application.objects) {

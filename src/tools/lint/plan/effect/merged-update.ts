@@ -15,7 +15,7 @@ import { applyMergePatch } from '../../../../core/api/meta/patch/merge-patch.ts'
 import { applyStrategicMerge } from '../../../../core/api/meta/patch/strategic-merge.ts';
 import { builtinTypes } from '../../../../core/api/meta/type-model.ts';
 import { isBuiltIn } from '../object-names.ts';
-import type { RulesOf } from '../renders.ts';
+import type { KindRulesLookup } from '../renders.ts';
 
 const CONTEXT: RuleContext = {
   featureGates: new Map(),
@@ -29,7 +29,7 @@ export const ALLOCATED_IP = '192.0.2.1';
 /** Stands for the name of the volume to which the cluster has bound a PVC. */
 const BOUND_VOLUME = 'the-bound-volume';
 
-export interface Versions {
+export interface ThreeWayMergeInput {
   /** The manifest that was applied before. Its fields are removed if `wanted` lacks them. */
   readonly original: KubernetesObject;
   readonly wanted: KubernetesObject;
@@ -38,7 +38,7 @@ export interface Versions {
 }
 
 /** A three-way merge, which keeps the fields that the cluster has set. */
-function mergedObject({ original, wanted, stored }: Versions): KubernetesObject {
+function mergedObject({ original, wanted, stored }: ThreeWayMergeInput): KubernetesObject {
   const model = builtinTypes;
   const name = isBuiltIn(wanted) && model.type(wanted.kind) ? wanted.kind : undefined;
   const type = name === undefined ? undefined : ({ form: 'object', name } as const);
@@ -93,7 +93,7 @@ const isLive = ({ metadata }: KubernetesObject) => metadata.uid !== undefined;
  * Whether the update changes only labels, annotations and pod templates, which are all mutable.
  * That is true of most upgrades.
  */
-export const changesOnlyMutableFields = ({ wanted, stored }: Versions) =>
+export const changesOnlyMutableFields = ({ wanted, stored }: ThreeWayMergeInput) =>
   !isLive(stored) && jsonEqual(withoutFreeFields(stored), withoutFreeFields(wanted));
 
 const volumeOf = (object: KubernetesObject) => (object as PersistentVolumeClaim).spec ?? {};
@@ -102,7 +102,10 @@ export const namesBoundVolume = (stored: KubernetesObject, wanted: KubernetesObj
   volumeOf(stored).volumeName === BOUND_VOLUME && Boolean(volumeOf(wanted).volumeName);
 
 /** Undefined if the rules of the kind are not known. */
-export function updateOf(versions: Versions, rulesOf: RulesOf): Update | undefined {
+export function updateOf(
+  versions: ThreeWayMergeInput,
+  rulesOf: KindRulesLookup,
+): Update | undefined {
   const rules = rulesOf(versions.wanted);
   // CRDs are not decoded, because their schemas are large.
   if (!rules || versions.wanted.kind === 'CustomResourceDefinition') return undefined;

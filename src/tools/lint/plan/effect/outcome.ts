@@ -1,16 +1,16 @@
 // What an upgrade or a rollback does to one object, and why.
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
-import type { Growth } from './growth.ts';
-import type { Rejection, Versions } from './merged-update.ts';
+import type { BlockedExpansion } from './growth.ts';
+import type { Rejection, ThreeWayMergeInput } from './merged-update.ts';
 
 /**
  * What happens to an object. `replace` deletes it and creates an empty one of the same name.
  * `leave` keeps an object that the deployer does not manage, or no longer manages. `skip` means
  * that the new version contains the object, but it does not get created.
  */
-export type Action = 'create' | 'update' | 'replace' | 'delete' | 'leave' | 'skip';
+export type ObjectAction = 'create' | 'update' | 'replace' | 'delete' | 'leave' | 'skip';
 
-export type Cause =
+export type OutcomeCause =
   /** The deployer no longer finds it among the objects that it manages. */
   | {
       readonly is: 'removed';
@@ -41,26 +41,26 @@ export type Cause =
   /** The set `of` loses the member, and its retention policy deletes the PVC. */
   | { readonly is: 'scaled'; readonly of: KubernetesObject };
 
-export interface Outcome {
-  readonly action: Action;
+export interface ObjectOutcome {
+  readonly action: ObjectAction;
   /** As it was before, if it existed. */
   readonly object: KubernetesObject;
   /** Why it is deleted. */
-  readonly cause?: Cause | undefined;
+  readonly cause?: OutcomeCause | undefined;
   /** For a PVC that is deleted: the PersistentVolume that keeps its data. */
   readonly retained?: KubernetesObject;
   /** For an update: the versions that are merged. */
-  readonly versions?: Versions;
+  readonly versions?: ThreeWayMergeInput;
 }
 
-export type Refusal = {
+export type ObjectRefusal = {
   readonly object: KubernetesObject;
   /** A sentence on how the deployer works around the refusal by itself. */
   readonly sequel?: string;
 } & (
   | { readonly is: 'immutable'; readonly rejection: Rejection }
   /** The object is a PVC that grows, although its storage does not allow that. */
-  | ({ readonly is: 'cannot-expand' } & Growth)
+  | ({ readonly is: 'cannot-expand' } & BlockedExpansion)
   /** The object exists, but does not belong to the deployer. */
   | { readonly is: 'foreign' }
   /** The object already exists, but the deployer tries to create it rather than update it. */
@@ -70,4 +70,5 @@ export type Refusal = {
 );
 
 /** The object, with its content, is gone afterwards. */
-export const destroys = ({ action }: Outcome) => action === 'delete' || action === 'replace';
+export const isDeletedOrReplaced = ({ action }: ObjectOutcome) =>
+  action === 'delete' || action === 'replace';

@@ -5,23 +5,23 @@ import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { ClusterModel } from './cluster-model.ts';
 
 /** How a tool updates an object that exists. */
-export type Method =
+export type UpdateMethod =
   | { readonly is: 'apply' | 'skip' }
   /**
    * `force` deletes and recreates the object if the update is rejected. `replace` always does so.
    */
   | { readonly is: 'force' | 'replace'; readonly by: string; readonly setting: string };
 
-export const APPLY: Method = { is: 'apply' };
-export const SKIP: Method = { is: 'skip' };
+export const APPLY: UpdateMethod = { is: 'apply' };
+export const SKIP: UpdateMethod = { is: 'skip' };
 
-export type MethodOf = (wanted: KubernetesObject, stored: KubernetesObject) => Method;
+export type UpdateMethodOf = (wanted: KubernetesObject, stored: KubernetesObject) => UpdateMethod;
 
 /** `original` is the manifest that was applied before. */
 export function syncObject(
   cluster: ClusterModel,
   { wanted, original }: { wanted: KubernetesObject; original: KubernetesObject | undefined },
-  methodOf: MethodOf,
+  methodOf: UpdateMethodOf,
 ): void {
   const stored = cluster.find(wanted);
   const method = stored ? methodOf(wanted, stored) : APPLY;

@@ -3,14 +3,14 @@ import type { FieldChange } from '../../../../core/api/meta/changed-fields.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { applicationOf } from '../application.ts';
 import type { Change } from '../change.ts';
-import { originOf } from '../deletions.ts';
-import { destroys, type Outcome } from '../effect/outcome.ts';
+import { rootDeletionOf } from '../deletions.ts';
+import { isDeletedOrReplaced, type ObjectOutcome } from '../effect/outcome.ts';
 import type { Finding } from '../finding.ts';
 import { identityOf } from '../object-names.ts';
 import { rejectedFields } from '../rejected-fields.ts';
-import { TRAITS } from '../rule-traits.ts';
+import { RULE_TRAITS } from '../rule-traits.ts';
 import { templateClaimsOf } from '../workload.ts';
-import { isJudged, upgradedObjects, type Pair } from './pairs.ts';
+import { isChangedAndRendered, upgradedObjects, type RenderedApplicationPair } from './pairs.ts';
 import type { Removal } from './removals.ts';
 import type { ControllerName } from './rendered-application.ts';
 
@@ -19,23 +19,26 @@ export interface FindingContext {
   /** The change of the whole cluster. */
   readonly change: Change;
   /** The application under which it is reported. */
-  readonly pair: Pair;
+  readonly pair: RenderedApplicationPair;
   /** For a finding about a deletion: the root deletion that causes the others. */
-  readonly deletion: Outcome | undefined;
+  readonly deletion: ObjectOutcome | undefined;
   readonly removal: Removal | undefined;
   /** The immutable fields whose change causes it. */
   readonly fields: readonly FieldChange[];
 }
 
-export type OwnerOf = (object: KubernetesObject) => Pair | undefined;
+export type OwnerOf = (object: KubernetesObject) => RenderedApplicationPair | undefined;
 
 /**
  * Returns a function that finds the application to which an object belongs. If there are several, a
  * changed one that still has the object is preferred.
  */
-export function ownerFinder(pairs: readonly Pair[]): OwnerOf {
-  const owners = new Map<string, Pair>();
-  for (const group of [pairs.filter((one) => !isJudged(one)), pairs.filter(isJudged)]) {
+export function ownerFinder(pairs: readonly RenderedApplicationPair[]): OwnerOf {
+  const owners = new Map<string, RenderedApplicationPair>();
+  for (const group of [
+    pairs.filter((one) => !isChangedAndRendered(one)),
+    pairs.filter(isChangedAndRendered),
+  ]) {
     for (const listOf of LISTS) {
       for (const pair of group) {
         for (const object of applicationOf(listOf(pair)).objects.values()) {
@@ -48,7 +51,7 @@ export function ownerFinder(pairs: readonly Pair[]): OwnerOf {
   return (object) => owners.get(identityOf(object));
 }
 
-const LISTS: readonly ((pair: Pair) => readonly KubernetesObject[])[] = [
+const LISTS: readonly ((pair: RenderedApplicationPair) => readonly KubernetesObject[])[] = [
   ({ old }) => old?.objects ?? [],
   ({ next }) => next?.objects ?? [],
   upgradedObjects,
@@ -79,17 +82,20 @@ export function findingContextOf(
 ): FindingContext | undefined {
   const { change, ownerOf, removed } = surroundings;
   if (isDeployerResource(finding.object)) return undefined;
-  const outcome = TRAITS[finding.rule].isAboutDeletion && change.effect.outcomeOf(finding.object);
+  const outcome =
+    RULE_TRAITS[finding.rule].isAboutDeletion && change.effect.outcomeOf(finding.object);
   // A Secret that is recreated counts as changed rather than deleted, because protecting it from
   // deletion would not preserve its values.
   const isChanged = finding.rule === 'secret-regenerated' && outcome && outcome.action !== 'delete';
   const deletion =
-    outcome && destroys(outcome) && !isChanged ? originOf(outcome, change) : undefined;
+    outcome && isDeletedOrReplaced(outcome) && !isChanged
+      ? rootDeletionOf(outcome, change)
+      : undefined;
   const cause = deletion?.cause;
   const removal =
     deletion && cause?.is === 'removed' ? removed.get(identityOf(deletion.object)) : undefined;
   const pair = removal?.pair ?? ownerOf(deletion?.object ?? finding.object);
-  if (!pair || !(isJudged(pair) || deletion)) return undefined;
+  if (!pair || !(isChangedAndRendered(pair) || deletion)) return undefined;
   const rejection = cause?.is === 'forced' ? cause.rejection : undefined;
   const fields =
     deletion && rejection ? rejectedFields(deletion.object, rejection) : finding.fields;

@@ -1,7 +1,7 @@
 // Compares the files of an application in two revisions, line by line.
-import type { Place, SourceFile } from './rendered-application.ts';
+import type { SourceLocation, SourceFile } from './rendered-application.ts';
 
-export interface ChangedLine extends Place {
+export interface ChangedLine extends SourceLocation {
   readonly text: string;
   /**
    * The line exists only in the base. `line` is then where it was removed, if the file still

@@ -2,7 +2,7 @@
 import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
 import { fieldOf } from '../effect/fields.ts';
 import { listText } from '../object-names.ts';
-import type { Pair } from './pairs.ts';
+import type { RenderedApplicationPair } from './pairs.ts';
 import type { RenderedApplication, ValuesSource } from './rendered-application.ts';
 import { objectsWithData, type SettingCheck } from './settings/setting-check.ts';
 import { titleOf } from './tools.ts';
@@ -17,7 +17,7 @@ const namesOf = (sources: Sources) => listText([...new Set(sources.map(({ name }
  * Whether the readable values differ. Sources that are unreadable in either revision are ignored,
  * because their values may be unchanged.
  */
-export function changesKnownValues({ old, next }: Pair): boolean {
+export function changesKnownValues({ old, next }: RenderedApplicationPair): boolean {
   const opaque = new Set(
     [old, next].flatMap(sourcesOf).flatMap((one) => (isOpaque(one) ? one.name : [])),
   );

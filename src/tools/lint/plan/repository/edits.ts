@@ -6,15 +6,15 @@ import { RESOURCES_FINALIZER } from '../effect/argo-cd.ts';
 import { identityOf, labelOf, listText } from '../object-names.ts';
 import { KINDS_WITH_DATA } from '../rules/upgrade-rejected.ts';
 import type { FindingContext } from './case.ts';
-import { causeOf, commonAnnotationOf, declarationPlace, documentOf, rootOf } from './places.ts';
+import { causeOf, commonAnnotationOf, declarationLocation, documentOf, rootOf } from './places.ts';
 import type { Removal } from './removals.ts';
-import type { Place, RenderedApplication } from './rendered-application.ts';
+import type { SourceLocation, RenderedApplication } from './rendered-application.ts';
 import { applyingToolOf, titleOf } from './tools.ts';
 
 export interface Edit {
   /** One or more whole sentences. */
   readonly how: string;
-  readonly place?: Place | undefined;
+  readonly place?: SourceLocation | undefined;
 }
 
 /** `leavesData`: the same object has an open finding of data-left-behind. */
@@ -73,7 +73,7 @@ function marking(object: KubernetesObject, application: RenderedApplication, mar
   const through = place ? '' : ", through the chart's values or a patch";
   return {
     what: `${labelOf(object)} the annotation ${mark}${through}`,
-    place: place ?? declarationPlace(application),
+    place: place ?? declarationLocation(application),
   };
 }
 
@@ -85,7 +85,7 @@ function againstRemoval(found: FindingContext, removal: Removal): Edit[] {
   if (reason.is === 'remediated') {
     const how =
       'Set spec.upgrade.remediation.strategy to rollback, and keep the immutable fields as they are.';
-    return [{ how, place: declarationPlace(pair.application) }];
+    return [{ how, place: declarationLocation(pair.application) }];
   }
   const whole = reason.is === 'ended' ? sparing(rootOf(removal).pair.old ?? old) : undefined;
   const isTakenOver = newOwner !== undefined || found.change.after.objects.has(identityOf(object));
@@ -111,7 +111,7 @@ function sparing(application: RenderedApplication): Edit | undefined {
   };
   const setting = settings[generator?.kind ?? ''] ?? settings[declaration?.kind ?? ''];
   const how = `Or, to keep all objects of ${titleOf(application)}, let that first commit ${setting}.`;
-  return setting === undefined ? undefined : { how, place: declarationPlace(application) };
+  return setting === undefined ? undefined : { how, place: declarationLocation(application) };
 }
 
 function againstRejection(found: FindingContext): Edit[] {
@@ -138,7 +138,7 @@ function againstRejection(found: FindingContext): Edit[] {
     : '';
   const retain = {
     how: `Or first merge a commit that sets persistentVolumeClaimRetentionPolicy.whenDeleted to Retain, and wait until it is applied.${versionAdviceOf(application)}`,
-    place: documentOf(object, pair.old) ?? declarationPlace(application),
+    place: documentOf(object, pair.old) ?? declarationLocation(application),
   };
   const [start, preparation] = old?.deletesClaims ? ['Then', [retain]] : ['Or', []];
   const mark = {

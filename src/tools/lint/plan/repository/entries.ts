@@ -1,7 +1,12 @@
 // Matches the `accept` entries of the options file with the applications of a repository.
-import { accepts, isAudited, isRecurringRule, type UnexaminedAcceptance } from '../acceptance.ts';
+import {
+  acceptsFinding,
+  isAudited,
+  isRecurringRule,
+  type UnexaminedAcceptance,
+} from '../acceptance.ts';
 import type { Acceptance } from '../finding.ts';
-import { isNamed, type RepositoryFinding } from './judge-applications.ts';
+import { matchesApplicationName, type RepositoryFinding } from './judge-applications.ts';
 import type { RenderedApplication } from './rendered-application.ts';
 
 export interface AcceptOptions {
@@ -15,7 +20,7 @@ export interface AcceptOptions {
 type Entry = Acceptance | UnexaminedAcceptance;
 
 /** What has become of an application that the change affects. */
-export interface Outcome {
+export interface ApplicationOutcome {
   readonly application: RenderedApplication;
   /** Why it was not examined. */
   readonly reason: string | undefined;
@@ -42,12 +47,12 @@ export function acceptanceForUnexamined(
   return [
     ...acceptedUnexamined.filter((one) => one.from === from),
     ...(from === undefined ? [] : ofAnyLoss),
-  ].find((one) => one.application && isNamed(application, one.application));
+  ].find((one) => one.application && matchesApplicationName(application, one.application));
 }
 
 interface Run {
   readonly findings: readonly RepositoryFinding[];
-  readonly changed: readonly Outcome[];
+  readonly changed: readonly ApplicationOutcome[];
   readonly isUpgrade: boolean;
 }
 
@@ -56,7 +61,7 @@ export function unusedInRepository(options: AcceptOptions, { findings, changed, 
   const { accepted = [], acceptedUnexamined = [], isNarrowed = false } = options;
   const used = new Set(changed.map(({ entry }) => entry));
   const isFor = ({ application: name }: Entry, application: RenderedApplication) =>
-    name === undefined || isNamed(application, name);
+    name === undefined || matchesApplicationName(application, name);
   /**
    * Whether the entry is unused. `isLasting` means that future changes of its application will need
    * the entry too.
@@ -70,7 +75,8 @@ export function unusedInRepository(options: AcceptOptions, { findings, changed, 
   const ofRules = accepted
     .filter(({ rule, application }) => application !== undefined || !isAudited(rule))
     .filter(
-      (entry) => !findings.some((one) => accepts(entry, one) && isFor(entry, one.application)),
+      (entry) =>
+        !findings.some((one) => acceptsFinding(entry, one) && isFor(entry, one.application)),
     )
     // The other recurring rules need an upgrade to show whether their entries are used.
     .filter(({ rule }) => isUpgrade || isAudited(rule) || !isRecurringRule(rule))

@@ -1,6 +1,6 @@
 // Judges the applications of a repository, those of each cluster together.
 import { nameOf } from '../../../../core/api/meta/object.ts';
-import { accepts } from '../acceptance.ts';
+import { acceptsFinding } from '../acceptance.ts';
 import { applicationOf } from '../application.ts';
 import { changeOf } from '../change.ts';
 import { unrenderedUpgrade } from '../deployer-refusals.ts';
@@ -8,43 +8,60 @@ import { examinedCountsOf, type ExaminedCounts } from '../examined.ts';
 import { findProblems } from '../find-problems.ts';
 import type { Acceptance, Finding } from '../finding.ts';
 import { identityOf } from '../object-names.ts';
-import type { Renders, RulesOf } from '../renders.ts';
+import type { RenderedVersions, KindRulesLookup } from '../renders.ts';
 import { withoutSecrets } from '../without-secrets.ts';
 import { findingContextOf, isDeployerResource, ownerFinder, type FindingContext } from './case.ts';
 import { downgradeIfUncertain } from './doubts.ts';
 import { editsOf, type Edit } from './edits.ts';
 import { deletedWithApplication } from './own-rules.ts';
-import { groupsOf, isJudged, pairsOf, upgradedObjects, type Pair } from './pairs.ts';
-import { causeOf, declarationPlace } from './places.ts';
+import {
+  groupsOf,
+  isChangedAndRendered,
+  pairsOf,
+  upgradedObjects,
+  type RenderedApplicationPair,
+} from './pairs.ts';
+import { causeOf, declarationLocation } from './places.ts';
 import { Removals } from './removals.ts';
-import type { Place, RenderedApplication, Revisions } from './rendered-application.ts';
+import type {
+  SourceLocation,
+  RenderedApplication,
+  ApplicationsByRevision,
+} from './rendered-application.ts';
 import { repositoryDeployer } from './repository-deployer.ts';
 import { checkSettings } from './settings/check-settings.ts';
 
 export interface RepositoryFinding extends Finding {
   readonly application: RenderedApplication;
-  readonly place: Place | undefined;
+  readonly place: SourceLocation | undefined;
   /** The repository edits that replace the finding's steps. */
   readonly edits: readonly Edit[];
 }
 
 interface Options {
-  readonly rulesOf: RulesOf;
+  readonly rulesOf: KindRulesLookup;
   readonly accepted: readonly Acceptance[];
 }
 
 /** A name that omits the cluster or namespace matches the application in all of them. */
-export function isNamed({ name, declaration }: RenderedApplication, given: string): boolean {
+export function matchesApplicationName(
+  { name, declaration }: RenderedApplication,
+  given: string,
+): boolean {
   const isOfDeclaration = declaration !== undefined && nameOf(declaration) === given;
   return name === given || name.startsWith(`${given} (`) || isOfDeclaration;
 }
 
-export function judgeApplications(revisions: Revisions, { rulesOf, accepted }: Options) {
+export function judgeApplications(
+  revisions: ApplicationsByRevision,
+  { rulesOf, accepted }: Options,
+) {
   const pairs = pairsOf(revisions);
   const removals = new Removals(pairs);
   const hasBase = revisions.previous !== undefined;
   // A parent in one cluster can delete an unchanged application of another.
-  const isAffected = (pair: Pair) => isJudged(pair) || removals.of(pair).length > 0;
+  const isAffected = (pair: RenderedApplicationPair) =>
+    isChangedAndRendered(pair) || removals.of(pair).length > 0;
   const groups = groupsOf(pairs)
     .filter((group) => group.some(isAffected))
     .map((group) => {
@@ -56,7 +73,7 @@ export function judgeApplications(revisions: Revisions, { rulesOf, accepted }: O
       const cases = withoutSecrets(findProblems(change, accepted, rules), change).flatMap(
         (finding) => findingContextOf(finding, surroundings) ?? [],
       );
-      const unrendered = group.filter(isJudged).flatMap((pair): FindingContext[] => {
+      const unrendered = group.filter(isChangedAndRendered).flatMap((pair): FindingContext[] => {
         const { release, namespace, refusal } = pair.next?.chart ?? {};
         const problems = unrenderedUpgrade({ current: [], release, namespace, refusal });
         const findings = problems.map((one) => ({ rule: 'upgrade-rejected' as const, ...one }));
@@ -64,7 +81,11 @@ export function judgeApplications(revisions: Revisions, { rulesOf, accepted }: O
         return withoutSecrets(findings, change).map((finding) => ({ finding, ...rest }));
       });
       const findings = findingsOf([...cases, ...unrendered], accepted);
-      return { change, findings, examined: examinedIn(group.filter(isJudged), hasBase) };
+      return {
+        change,
+        findings,
+        examined: examinedIn(group.filter(isChangedAndRendered), hasBase),
+      };
     });
   const rank = ({ severity }: Finding) => Number(severity !== 'error');
   return {
@@ -82,8 +103,8 @@ export function judgeApplications(revisions: Revisions, { rulesOf, accepted }: O
  * Merges the objects of a cluster's applications. If two have the same object, the manifest of a
  * changed application wins.
  */
-function rendersOf(group: readonly Pair[], hasBase: boolean): Renders {
-  const all = (listOf: (pair: Pair) => Renders['previous']) =>
+function rendersOf(group: readonly RenderedApplicationPair[], hasBase: boolean): RenderedVersions {
+  const all = (listOf: (pair: RenderedApplicationPair) => RenderedVersions['previous']) =>
     group.toReversed().flatMap((pair) => listOf(pair) ?? []);
   const current = all(({ next }) => next?.objects);
   const repeated = all(({ next }) => next?.repeated ?? next?.objects);
@@ -103,9 +124,9 @@ function rendersOf(group: readonly Pair[], hasBase: boolean): Renders {
  * Counts what was examined. Argo CD and Flux declarations are not counted as objects, because each
  * of them is counted as an application.
  */
-function examinedIn(pairs: readonly Pair[], hasBase: boolean): ExaminedCounts {
+function examinedIn(pairs: readonly RenderedApplicationPair[], hasBase: boolean): ExaminedCounts {
   const { previous = [], current } = rendersOf(pairs, hasBase);
-  const without = (objects: Renders['current']) =>
+  const without = (objects: RenderedVersions['current']) =>
     applicationOf(objects.filter((one) => !isDeployerResource(one)));
   const refusal = pairs.map(({ next }) => next?.chart?.refusal).find(Boolean);
   return examinedCountsOf({
@@ -115,10 +136,15 @@ function examinedIn(pairs: readonly Pair[], hasBase: boolean): ExaminedCounts {
   });
 }
 
-function acceptanceOf(finding: Finding, { application }: Pair, accepted: readonly Acceptance[]) {
+function acceptanceOf(
+  finding: Finding,
+  { application }: RenderedApplicationPair,
+  accepted: readonly Acceptance[],
+) {
   const reason = accepted.find(
     (entry) =>
-      isNamed(application, entry.application ?? application.name) && accepts(entry, finding),
+      matchesApplicationName(application, entry.application ?? application.name) &&
+      acceptsFinding(entry, finding),
   )?.reason;
   return finding.accepted ?? reason;
 }
@@ -144,7 +170,11 @@ function findingsOf(
   });
 }
 
-function reported(finding: Finding, pair: Pair, accepted: readonly Acceptance[]) {
+function reported(
+  finding: Finding,
+  pair: RenderedApplicationPair,
+  accepted: readonly Acceptance[],
+) {
   const reason = acceptanceOf(finding, pair, accepted);
   return {
     ...finding,
@@ -153,9 +183,12 @@ function reported(finding: Finding, pair: Pair, accepted: readonly Acceptance[])
   };
 }
 
-function ofSettings(pairs: readonly Pair[], accepted: readonly Acceptance[]): RepositoryFinding[] {
+function ofSettings(
+  pairs: readonly RenderedApplicationPair[],
+  accepted: readonly Acceptance[],
+): RepositoryFinding[] {
   return checkSettings(pairs).map(({ pair, how, place: given, ...rest }) => {
-    const found = given ?? declarationPlace(pair.application);
+    const found = given ?? declarationLocation(pair.application);
     const place = found && { file: found.file, line: found.line };
     return { ...reported({ ...rest, steps: [] }, pair, accepted), place, edits: [{ how, place }] };
   });

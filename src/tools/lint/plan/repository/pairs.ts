@@ -5,12 +5,12 @@ import { append } from '../../../../core/base/pure/lists.ts';
 import { operatedStoreOf } from '../../../catalog/plan/operated-store.ts';
 import { applicationOf } from '../application.ts';
 import { identityOf } from '../object-names.ts';
-import type { RenderedApplication, Revisions } from './rendered-application.ts';
+import type { RenderedApplication, ApplicationsByRevision } from './rendered-application.ts';
 import { withoutUnreadableFields } from './unknown-values.ts';
 import { fieldLocation } from '../field-place.ts';
 import { invalidManifest } from '../invalid-manifest.ts';
 
-export interface Pair {
+export interface RenderedApplicationPair {
   /** The new version of the application, or the old one if it is removed. */
   readonly application: RenderedApplication;
   /** Absent: the application is new. */
@@ -18,7 +18,7 @@ export interface Pair {
   /** Absent: the application is removed. */
   readonly next: RenderedApplication | undefined;
   /** The application that declares it. */
-  parent?: Pair | undefined;
+  parent?: RenderedApplicationPair | undefined;
   /** The change affects it, or there is no base. */
   readonly isChanged: boolean;
   /**
@@ -28,39 +28,42 @@ export interface Pair {
   readonly failure?: string;
 }
 
-export const isJudged = ({ isChanged, failure }: Pair) => isChanged && failure === undefined;
+export const isChangedAndRendered = ({ isChanged, failure }: RenderedApplicationPair) =>
+  isChanged && failure === undefined;
 
-export const unexaminedReasonOf = ({ old, next }: Pick<Pair, 'old' | 'next'>) =>
+export const unexaminedReasonOf = ({ old, next }: Pick<RenderedApplicationPair, 'old' | 'next'>) =>
   next?.gap ?? old?.gap;
 
 type ById = ReadonlyMap<string, RenderedApplication>;
 
 /** Without a previous revision, each application is paired with itself. */
-export function pairsOf({ previous, current }: Revisions): Pair[] {
+export function pairsOf({ previous, current }: ApplicationsByRevision): RenderedApplicationPair[] {
   const byId = (list: readonly RenderedApplication[]): ById =>
     new Map(list.map((one) => [one.id, withoutUnreadableFields(one)]));
   const news = byId(current);
   const olds = previous ? byId(previous) : news;
-  const pairs = [...new Map([...olds, ...news])].map(([id, application]): Pair => {
-    const [old, next] = [olds.get(id), news.get(id)];
-    const isChanged = [old, next].some((one) => one && one.isContext !== true);
-    const failureOf = (one?: RenderedApplication, other?: RenderedApplication) =>
-      one?.failure ?? (one && isChanged ? invalidObject(one, previous && other) : undefined);
-    const former = failureOf(old, next);
-    const failure =
-      // If the base is broken, that is reported instead of a chart that neither revision can
-      // download.
-      (old?.isBroken ? undefined : failureOf(next, old)) ??
-      (former && (next ? inBase(former, old) : former)) ??
-      (next ? undefined : hiddenBy(application, olds, news)) ??
-      (old ? undefined : hiddenBy(application, news, olds));
-    if (isChanged && failure === undefined) return { application, old, next, isChanged };
-    const same = isChanged ? old : application;
-    const known = same?.failure === undefined ? same : undefined;
-    // The application counts as unchanged, but keeps its old parent, because that may have changed.
-    const earlier = known && { ...known, parent: (old ?? known).parent };
-    return { application, old: earlier, next: known, isChanged, ...(failure && { failure }) };
-  });
+  const pairs = [...new Map([...olds, ...news])].map(
+    ([id, application]): RenderedApplicationPair => {
+      const [old, next] = [olds.get(id), news.get(id)];
+      const isChanged = [old, next].some((one) => one && one.isContext !== true);
+      const failureOf = (one?: RenderedApplication, other?: RenderedApplication) =>
+        one?.failure ?? (one && isChanged ? invalidObject(one, previous && other) : undefined);
+      const former = failureOf(old, next);
+      const failure =
+        // If the base is broken, that is reported instead of a chart that neither revision can
+        // download.
+        (old?.isBroken ? undefined : failureOf(next, old)) ??
+        (former && (next ? inBase(former, old) : former)) ??
+        (next ? undefined : hiddenBy(application, olds, news)) ??
+        (old ? undefined : hiddenBy(application, news, olds));
+      if (isChanged && failure === undefined) return { application, old, next, isChanged };
+      const same = isChanged ? old : application;
+      const known = same?.failure === undefined ? same : undefined;
+      // The application counts as unchanged, but keeps its old parent, because that may have changed.
+      const earlier = known && { ...known, parent: (old ?? known).parent };
+      return { application, old: earlier, next: known, isChanged, ...(failure && { failure }) };
+    },
+  );
   const pairOf = new Map(pairs.map((pair) => [pair.application.id, pair]));
   for (const pair of pairs) pair.parent = pairOf.get(pair.application.parent ?? '');
   return pairs;
@@ -77,7 +80,10 @@ function inBase(failure: string, old: RenderedApplication | undefined): string {
 /**
  * The IDs of the applications that the base cannot deploy, and that the change repairs or removes.
  */
-export function repairedApplicationIds({ previous = [], current }: Revisions): string[] {
+export function repairedApplicationIds({
+  previous = [],
+  current,
+}: ApplicationsByRevision): string[] {
   const news = new Map(current.map((one) => [one.id, one]));
   const isRepaired = (old: RenderedApplication) => {
     const next = news.get(old.id);
@@ -124,7 +130,7 @@ function hiddenBy(application: RenderedApplication, own: ById, other: ById): str
 }
 
 /** The objects that the deployer gets when it upgrades the application. */
-export const upgradedObjects = ({ old, next }: Pair) =>
+export const upgradedObjects = ({ old, next }: RenderedApplicationPair) =>
   (old && next?.chart?.upgraded) ?? next?.objects ?? [];
 
 /**
@@ -132,10 +138,12 @@ export const upgradedObjects = ({ old, next }: Pair) =>
  * different manifests for the same PVC or workload, such as two overlays, cannot share a cluster
  * and go into separate groups.
  */
-export function groupsOf(pairs: readonly Pair[]): Pair[][] {
-  type Group = { pairs: Pair[]; objects: Map<string, KubernetesObject> };
+export function groupsOf(pairs: readonly RenderedApplicationPair[]): RenderedApplicationPair[][] {
+  type Group = { pairs: RenderedApplicationPair[]; objects: Map<string, KubernetesObject> };
   const byCluster = new Map<string, Group[]>();
-  for (const pair of pairs.toSorted((left, right) => +isJudged(right) - +isJudged(left))) {
+  for (const pair of pairs.toSorted(
+    (left, right) => +isChangedAndRendered(right) - +isChangedAndRendered(left),
+  )) {
     const cluster = pair.application.cluster ?? '';
     const own = [pair.old, pair.next].flatMap((one, side) =>
       (one?.objects ?? [])

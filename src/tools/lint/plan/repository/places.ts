@@ -7,15 +7,15 @@ import {
   namespaceOf,
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
-import { TRAITS } from '../rule-traits.ts';
+import { RULE_TRAITS } from '../rule-traits.ts';
 import { manifestsOf, type FindingContext } from './case.ts';
 import { changedLines, linesOf, type ChangedLine } from './changed-lines.ts';
-import type { Pair } from './pairs.ts';
+import type { RenderedApplicationPair } from './pairs.ts';
 import type { Removal } from './removals.ts';
-import type { Place, RenderedApplication, SourceFile } from './rendered-application.ts';
+import type { SourceLocation, RenderedApplication, SourceFile } from './rendered-application.ts';
 import { fieldLocation } from '../field-place.ts';
 
-interface Document extends Place {
+interface Document extends SourceLocation {
   readonly kind: string;
   readonly name: string;
   readonly lines: readonly [first: number, last: number];
@@ -32,7 +32,7 @@ function cached<Key extends object, Value>(compute: (key: Key) => Value): (key: 
 
 export const filesOf = cached((application: RenderedApplication) => application.files?.() ?? []);
 const documentsOf = cached((one: RenderedApplication) => filesOf(one).flatMap(documentsIn));
-export const changesOf = cached(({ old, next }: Pair) =>
+export const changesOf = cached(({ old, next }: RenderedApplicationPair) =>
   changedLines(old ? filesOf(old) : [], next ? filesOf(next) : []),
 );
 
@@ -53,13 +53,13 @@ function documentsIn({ path: file, text }: SourceFile): Document[] {
   });
 }
 
-const foldersOf = ({ file }: Place) => file.split('/').slice(0, -1);
+const foldersOf = ({ file }: SourceLocation) => file.split('/').slice(0, -1);
 
 /**
  * The number of folder names that two paths share. For example, `base/wiki` and `prod/wiki` share
  * one.
  */
-const nearness = (place: Place, other: Place | undefined) =>
+const nearness = (place: SourceLocation, other: SourceLocation | undefined) =>
   other ? foldersOf(place).filter((name) => foldersOf(other).includes(name)).length : 0;
 
 /** The document with the object, whose name may have variables or get a prefix from kustomize. */
@@ -79,7 +79,7 @@ export function documentOf(object: KubernetesObject, application: RenderedApplic
 
 /** The line that sets an annotation for all objects, and so overwrites the object's own value. */
 export function commonAnnotationOf(key: string, application: RenderedApplication) {
-  return filesOf(application).flatMap(({ path: file, text }): Place[] => {
+  return filesOf(application).flatMap(({ path: file, text }): SourceLocation[] => {
     const lines = linesOf(text);
     const start = lines.findIndex((line) => line.startsWith('commonAnnotations:'));
     const end = lines.findIndex((line, index) => index > start && /^[^\s#]/.test(line));
@@ -90,7 +90,7 @@ export function commonAnnotationOf(key: string, application: RenderedApplication
   })[0];
 }
 
-export function declarationPlace(application: RenderedApplication): Place | undefined {
+export function declarationLocation(application: RenderedApplication): SourceLocation | undefined {
   const written = application.generator ?? application.declaration;
   const [first] = filesOf(application);
   return (
@@ -134,7 +134,7 @@ function cluesOf(found: FindingContext): [added: string[], removed: string[]] {
   if (fields.length > 0) return wordsOfChanges(fields);
   const [old, next] = manifestsOf(found);
   if (!old || !next) return [[nameOf(finding.object)], [nameOf(finding.object)]];
-  const pattern = TRAITS[finding.rule].fields;
+  const pattern = RULE_TRAITS[finding.rule].fields;
   return wordsOfChanges(changedFields(old, next).filter(({ field }) => pattern?.test(field)));
 }
 
@@ -145,7 +145,7 @@ const ownDocument = ({ finding, pair }: FindingContext) =>
  * Whether `place` is related to the object at `own`: it is in the object's folder, in a folder
  * above it, or in an overlay with that folder's name.
  */
-function concerns(place: Place, own: Place): boolean {
+function concerns(place: SourceLocation, own: SourceLocation): boolean {
   const [folders, ownFolders] = [foldersOf(place), foldersOf(own)];
   const name = ownFolders.findLast((one) => !/^(apps?|bases?|manifests|resources)$/.test(one));
   return folders.every((one, index) => one === ownFolders[index]) || folders.includes(name ?? '');
@@ -155,7 +155,7 @@ function concerns(place: Place, own: Place): boolean {
  * Finds the changed line that causes a finding. Changes near the object are preferred, because one
  * application may contain many programs, and a commit may change several of them.
  */
-function changedCause(found: FindingContext): Place | undefined {
+function changedCause(found: FindingContext): SourceLocation | undefined {
   const { pair, removal } = found;
   const own = ownDocument(found);
   // A variable or a patch of the parent may be the cause.
@@ -177,7 +177,7 @@ function changedCause(found: FindingContext): Place | undefined {
 export function lineWithValue(found: FindingContext, pair = found.pair): ChangedLine | undefined {
   const { finding, deletion } = found;
   const document = documentOf(deletion?.object ?? finding.object, pair.next);
-  const isInside = ({ file, line }: Place) =>
+  const isInside = ({ file, line }: SourceLocation) =>
     document?.file === file && line >= document.lines[0] && line <= document.lines[1];
   const own = ownDocument(found);
   const clues = cluesOf(found).map((words) => new Set(words));
@@ -201,21 +201,24 @@ export function rootOf(removal: Removal): Removal {
   return through?.reason.is === 'ended' ? rootOf(through) : removal;
 }
 
-const firstOfParent = ({ parent }: Pair) => parent && changesOf(parent)[0];
+const firstOfParent = ({ parent }: RenderedApplicationPair) => parent && changesOf(parent)[0];
 
 /**
  * Where to report the removal of an application. Deleting a folder removes a generated application
  * without changing its generator, so the object's own place, `own`, is used then.
  */
-function endingPlace({ application, parent }: Pair, own: Place | undefined): Place | undefined {
-  const declared = declarationPlace(application);
+function endingPlace(
+  { application, parent }: RenderedApplicationPair,
+  own: SourceLocation | undefined,
+): SourceLocation | undefined {
+  const declared = declarationLocation(application);
   if (!application.generator) return declared;
   const changes = parent ? changesOf(parent) : [];
   return changes.find(({ file }) => file === declared?.file) ?? own ?? declared;
 }
 
 /** Where the change causes the finding, or else where its object is written. */
-export function causeOf(found: FindingContext): Place | undefined {
+export function causeOf(found: FindingContext): SourceLocation | undefined {
   const { pair, finding, removal } = found;
   const { object, path } = finding;
   const ofField = path && fieldLocation({ object, path }, filesOf(pair.application));
@@ -227,6 +230,6 @@ export function causeOf(found: FindingContext): Place | undefined {
     : finding.isUnchanged || pair.old === pair.next || !pair.old
       ? own
       : changedCause(found);
-  const { file, line } = place ?? declarationPlace(pair.application) ?? {};
+  const { file, line } = place ?? declarationLocation(pair.application) ?? {};
   return file === undefined || line === undefined ? undefined : { file, line };
 }

@@ -2,16 +2,16 @@
 // object of its parent, so one deletion can lead to others.
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { append } from '../../../../core/base/pure/lists.ts';
-import { type Fate } from '../../../owners/plan/deployers.ts';
+import { type DeletionOutcome } from '../../../owners/plan/deployers.ts';
 import { applicationOf } from '../application.ts';
 import { deletesApplications } from '../effect/argo-cd.ts';
 import { targetChangeOf, type TargetChange } from '../effect/flux.ts';
 import { identityOf } from '../object-names.ts';
-import { upgradedObjects, type Pair } from './pairs.ts';
+import { upgradedObjects, type RenderedApplicationPair } from './pairs.ts';
 import type { RenderedApplication } from './rendered-application.ts';
 import { applyingToolOf, fateOnDeletion, fateOnPrune, fateOnUninstall, titleOf } from './tools.ts';
 
-export type Reason =
+export type RemovalReason =
   /** The object is no longer a part of the application. */
   | { readonly is: 'pruned' }
   /**
@@ -27,12 +27,12 @@ export type Reason =
 export interface Removal {
   readonly object: KubernetesObject;
   /** The application that had the object. */
-  readonly pair: Pair;
-  readonly reason: Reason;
+  readonly pair: RenderedApplicationPair;
+  readonly reason: RemovalReason;
   /** As in `Fate`. */
   readonly condition?: string | undefined;
   /** Another application, which has the object after the change but did not before. */
-  readonly newOwner?: Pair | undefined;
+  readonly newOwner?: RenderedApplicationPair | undefined;
 }
 
 type Ending = Pick<Removal, 'reason' | 'condition'>;
@@ -41,16 +41,16 @@ const has = (objects: readonly KubernetesObject[] | undefined, object: Kubernete
   objects !== undefined && applicationOf(objects).objects.has(identityOf(object));
 
 export class Removals {
-  readonly #pairs: ReadonlyMap<string, Pair>;
+  readonly #pairs: ReadonlyMap<string, RenderedApplicationPair>;
   /** The applications that have an object after the change, by its `identityOf`. */
-  readonly #holders = new Map<string, Pair[]>();
+  readonly #holders = new Map<string, RenderedApplicationPair[]>();
   /**
    * The declared or generated applications, by the `identityOf` of their declaration or generator.
    */
   readonly #declared = new Map<string, RenderedApplication[]>();
-  readonly #endings = new Map<Pair, Ending | undefined>();
+  readonly #endings = new Map<RenderedApplicationPair, Ending | undefined>();
 
-  constructor(pairs: readonly Pair[]) {
+  constructor(pairs: readonly RenderedApplicationPair[]) {
     this.#pairs = new Map(pairs.map((pair) => [pair.application.id, pair]));
     for (const pair of pairs) {
       for (const object of upgradedObjects(pair)) append(this.#holders, identityOf(object), pair);
@@ -61,23 +61,23 @@ export class Removals {
     }
   }
 
-  of(pair: Pair): Removal[] {
+  of(pair: RenderedApplicationPair): Removal[] {
     const objects = pair.old ? applicationOf(pair.old.objects).objects.values() : [];
     return [...objects].flatMap((object) => this.#removalOf(object, pair) ?? []);
   }
 
   /** Whether the application is installed anew, because it was deleted or uninstalled before. */
-  isReinstalled(pair: Pair): boolean {
+  isReinstalled(pair: RenderedApplicationPair): boolean {
     const ending = this.#endingOf(pair);
     return (ending !== undefined && !ending.condition) || retargetingOf(pair) !== undefined;
   }
 
-  #removalOf(object: KubernetesObject, pair: Pair): Removal | undefined {
+  #removalOf(object: KubernetesObject, pair: RenderedApplicationPair): Removal | undefined {
     const { old, next } = pair;
     if (!old) return undefined;
     const [ending, change] = [this.#endingOf(pair), retargetingOf(pair)];
     const ways: Ending[] = [];
-    const consider = (fate: Fate, { reason, condition }: Ending) => {
+    const consider = (fate: DeletionOutcome, { reason, condition }: Ending) => {
       if (fate.is === 'deleted') ways.push({ reason, condition: condition ?? fate.condition });
     };
     if (ending) consider(fateOnDeletion(object, old), ending);
@@ -101,7 +101,8 @@ export class Removals {
     // nothing is deleted if another application now has the object.
     if (!old.declaration && reason.is === 'ended')
       return newOwners.length > 0 ? undefined : removal;
-    const isNear = ({ application }: Pair) => application.cluster === old.cluster;
+    const isNear = ({ application }: RenderedApplicationPair) =>
+      application.cluster === old.cluster;
     const sharer = others.find((one) => isNear(one) && !newOwners.includes(one));
     // Argo CD and Flux delete only what has their own mark of ownership, but Helm does not check.
     if (sharer && /argocd|flux/.test(applyingToolOf(old))) {
@@ -112,7 +113,7 @@ export class Removals {
     return newOwner && old.deployer === 'kubectl' ? undefined : { ...removal, newOwner };
   }
 
-  #endingOf(pair: Pair): Ending | undefined {
+  #endingOf(pair: RenderedApplicationPair): Ending | undefined {
     if (!this.#endings.has(pair)) {
       // This entry stops the recursion for an application that declares itself.
       this.#endings.set(pair, undefined);
@@ -121,7 +122,7 @@ export class Removals {
     return this.#endings.get(pair);
   }
 
-  #findEnding(pair: Pair, old: RenderedApplication): Ending | undefined {
+  #findEnding(pair: RenderedApplicationPair, old: RenderedApplication): Ending | undefined {
     const { next } = pair;
     const { declaration, generator } = old;
     const ended = { reason: { is: 'ended' } } as const;
@@ -149,7 +150,7 @@ export class Removals {
   }
 }
 
-function retargetingOf({ old, next }: Pair): TargetChange | undefined {
+function retargetingOf({ old, next }: RenderedApplicationPair): TargetChange | undefined {
   const [from, to] = [old, next].map((one) =>
     one?.declaration?.kind === 'HelmRelease' && one.chart
       ? { ...one.chart, declaration: one.declaration }

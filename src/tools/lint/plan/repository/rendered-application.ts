@@ -1,6 +1,6 @@
 // One application of a GitOps repository at one revision, as the rules get it.
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
-import type { Renders } from '../renders.ts';
+import type { RenderedVersions } from '../renders.ts';
 
 /**
  * The tool that deploys an application. `helm` stands for a chart that nothing declares, and
@@ -10,7 +10,7 @@ export type DeployerName = 'argocd' | 'flux' | 'helmfile' | 'helm' | 'kubectl';
 /** The deployers that run in the cluster, and have kinds of their own. */
 export type ControllerName = Exclude<DeployerName, 'helmfile' | 'helm' | 'kubectl'>;
 
-export interface Place {
+export interface SourceLocation {
   /** From the root of the repository, with forward slashes. */
   readonly file: string;
   readonly line: number;
@@ -53,7 +53,7 @@ export interface VersionedChart {
 
 /** The Helm details of a release that Helm installs itself. Argo CD only renders charts. */
 export interface RenderedChart extends Pick<
-  Renders,
+  RenderedVersions,
   'crds' | 'upgraded' | 'refusal' | 'helmVersion'
 > {
   readonly release: string;
@@ -94,7 +94,7 @@ export interface RenderedApplication {
   /** For an application without a parent: a manifest that is still in its previous folder. */
   readonly leftBehind?: string | undefined;
   /** Where the declaration or its generator is written, or else the main file. */
-  readonly place?: Place | undefined;
+  readonly place?: SourceLocation | undefined;
   /**
    * The rendered objects, with their namespaces filled in. They include the declarations of other
    * applications.
@@ -137,7 +137,7 @@ export interface RenderedApplication {
  * The applications of two revisions. One that is in only one list counts as removed or new, so
  * every other affected application must be in both.
  */
-export interface Revisions {
+export interface ApplicationsByRevision {
   /**
    * The applications of the base revision. If absent, no upgrade is judged, and only the risks of
    * `current` itself are found.

@@ -6,16 +6,16 @@ import { HELM_KEEP, helmKeepsOnUpgrade } from '../../../owners/plan/deployers.ts
 import { applicationOf, type Application } from '../application.ts';
 import { argoSync } from '../effect/argo-cd.ts';
 import type { ClusterModel } from '../effect/cluster-model.ts';
-import type { Deployer, Version } from '../effect/deployer.ts';
+import type { Deployer, ApplicationVersion } from '../effect/deployer.ts';
 import { fieldOf } from '../effect/fields.ts';
 import { fluxMethod, remediatesByUninstalling } from '../effect/flux.ts';
 import { helmDeployer } from '../effect/helm.ts';
 import { RECENT_HELM } from '../effect/helm-versions.ts';
 import { applyWithAnyTool } from '../effect/kubectl.ts';
-import type { Refusal } from '../effect/outcome.ts';
+import type { ObjectRefusal } from '../effect/outcome.ts';
 import { syncObject } from '../effect/sync.ts';
 import { identityOf } from '../object-names.ts';
-import { isJudged, upgradedObjects, type Pair } from './pairs.ts';
+import { isChangedAndRendered, upgradedObjects, type RenderedApplicationPair } from './pairs.ts';
 import { removalText } from './removal-text.ts';
 import type { Removal, Removals } from './removals.ts';
 import type { RenderedApplication } from './rendered-application.ts';
@@ -26,7 +26,10 @@ export interface RepositoryDeployer extends Deployer {
   readonly removed: ReadonlyMap<string, Removal>;
 }
 
-export function repositoryDeployer(pairs: readonly Pair[], removals: Removals): RepositoryDeployer {
+export function repositoryDeployer(
+  pairs: readonly RenderedApplicationPair[],
+  removals: Removals,
+): RepositoryDeployer {
   const removed = new Map<string, Removal>();
   const remove = (cluster: ClusterModel, removal: Removal) => {
     const { object, condition, pair, reason } = removal;
@@ -65,7 +68,7 @@ export function repositoryDeployer(pairs: readonly Pair[], removals: Removals): 
             from: from.application,
             own: applicationOf(old?.objects ?? []),
           });
-        else if (isJudged(pair)) {
+        else if (isChangedAndRendered(pair)) {
           const rejected = rejectedInUpgrade(cluster, pair, old, next);
           const uninstalled = rejected.length > 0 ? remediationOf(pair, next) : [];
           for (const removal of uninstalled) remove(cluster, removal);
@@ -149,14 +152,14 @@ function sync(cluster: ClusterModel, next: RenderedApplication, { from, own }: A
 /** Simulates the upgrade without pruning, and returns the changes that the API server rejects. */
 function rejectedInUpgrade(
   cluster: ClusterModel,
-  pair: Pair,
+  pair: RenderedApplicationPair,
   old: RenderedApplication,
   next: RenderedApplication,
-): Refusal[] {
+): ObjectRefusal[] {
   const refusals = cluster.refusals.length;
   if (applyingToolOf(next) === 'helm') {
     const crds = next.chart?.crds ?? [];
-    const to: Version = { application: applicationOf(upgradedObjects(pair)), crds };
+    const to: ApplicationVersion = { application: applicationOf(upgradedObjects(pair)), crds };
     const staying = old.objects.filter((one) => to.application.objects.has(identityOf(one)));
     const from = { application: applicationOf(staying), crds: old.chart?.crds ?? [] };
     if (String(fieldOf(next.declaration, 'spec.upgrade.crds')).startsWith('Create')) {
@@ -178,7 +181,7 @@ function rejectedInUpgrade(
  * The objects that Flux deletes if it uninstalls the release after a failed upgrade. Helm
  * uninstalls the failed revision, so the annotations of the new manifests decide.
  */
-function remediationOf(pair: Pair, next: RenderedApplication): Removal[] {
+function remediationOf(pair: RenderedApplicationPair, next: RenderedApplication): Removal[] {
   if (!remediatesByUninstalling(next.declaration)) return [];
   return [...applicationOf(upgradedObjects(pair)).objects.values()]
     .filter((object) => fateOnUninstall(object).is === 'deleted')

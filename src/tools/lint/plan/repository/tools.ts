@@ -9,7 +9,7 @@ import {
   helmKeepsOnUninstall,
   helmKeepsOnUpgrade,
   KEPT,
-  type Fate,
+  type DeletionOutcome,
 } from '../../../owners/plan/deployers.ts';
 import { ARGO_CD, hasResourcesFinalizer, prunesAutomatically } from '../effect/argo-cd.ts';
 import { fieldOf } from '../effect/fields.ts';
@@ -35,7 +35,7 @@ export function titleOf({ deployer, declaration, name }: RenderedApplication): s
   return `the ${declaration?.kind ?? (deployer === 'helmfile' ? 'release' : 'application')} ${name}`;
 }
 
-const onCondition = (fate: Fate, condition: string | false): Fate =>
+const onCondition = (fate: DeletionOutcome, condition: string | false): DeletionOutcome =>
   fate.is === 'deleted' && condition ? { is: 'deleted', condition } : fate;
 
 /**
@@ -47,7 +47,7 @@ export function fateOnPrune(
   object: KubernetesObject,
   old: RenderedApplication,
   next: RenderedApplication,
-): Fate {
+): DeletionOutcome {
   const declarations = [old.declaration, next.declaration];
   switch (applyingToolOf(old)) {
     case 'argocd': {
@@ -70,7 +70,10 @@ export function fateOnPrune(
 }
 
 /** What happens to an object when its application is deleted or uninstalled. */
-export function fateOnDeletion(object: KubernetesObject, application: RenderedApplication): Fate {
+export function fateOnDeletion(
+  object: KubernetesObject,
+  application: RenderedApplication,
+): DeletionOutcome {
   const { declaration } = application;
   switch (applyingToolOf(application)) {
     case 'argocd':
@@ -85,5 +88,5 @@ export function fateOnDeletion(object: KubernetesObject, application: RenderedAp
   }
 }
 
-export const fateOnUninstall = (object: KubernetesObject): Fate =>
+export const fateOnUninstall = (object: KubernetesObject): DeletionOutcome =>
   helmKeepsOnUninstall(object) || hookEventsOf(object).length > 0 ? KEPT : DELETED;

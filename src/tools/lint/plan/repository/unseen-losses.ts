@@ -1,17 +1,20 @@
 // Decides whether a change may delete the data of an application that cannot be rendered.
 import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
-import type { Pair } from './pairs.ts';
+import type { RenderedApplicationPair } from './pairs.ts';
 import { Removals } from './removals.ts';
-import type { RenderedApplication, Revisions } from './rendered-application.ts';
+import type { RenderedApplication, ApplicationsByRevision } from './rendered-application.ts';
 
 /**
  * Returns a function that tells, for an application's `id`, whether the change may delete its data.
  */
-export function possibleLossFinder({ previous = [], current }: Revisions): (id: string) => boolean {
+export function possibleLossFinder({
+  previous = [],
+  current,
+}: ApplicationsByRevision): (id: string) => boolean {
   const byId = (list: readonly RenderedApplication[]) =>
     new Map(list.map((one) => [one.id, { ...one, objects: [...one.objects, claimOf(one)] }]));
   const [olds, news] = [byId(previous), byId(current)];
-  const pairs = new Map<string, Pair>();
+  const pairs = new Map<string, RenderedApplicationPair>();
   for (const [id, application] of [...olds, ...news]) {
     pairs.set(id, { application, old: olds.get(id), next: news.get(id), isChanged: true });
   }

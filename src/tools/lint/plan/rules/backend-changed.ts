@@ -1,6 +1,12 @@
 // The part of data-left-behind about servers that can store their data in several ways.
 import type { Rule } from '../change.ts';
-import { backendOf, locate, outlivesPod, serverIn, type Server } from '../data-directories.ts';
+import {
+  backendOf,
+  locateContainerPath,
+  outlivesPod,
+  serverIn,
+  type DatabaseContainer,
+} from '../data-directories.ts';
 import { settingsText } from '../data-paths.ts';
 import type { Problem } from '../finding.ts';
 import { movesFiles } from '../moved-path.ts';
@@ -13,7 +19,7 @@ export const backendChanged: Rule = ({ before, after }) =>
     return (old && next && (otherBackend(old, next) ?? otherDirectory(old, next))) ?? [];
   });
 
-function otherBackend(old: Server, next: Server): Problem | undefined {
+function otherBackend(old: DatabaseContainer, next: DatabaseContainer): Problem | undefined {
   const { name, backends } = next.database;
   const [from, to] = [old, next].map((one) => backendOf(one, 'setting'));
   if (!backends || !from || !to || from === to || from === backends.inMemory) return undefined;
@@ -34,10 +40,10 @@ function otherBackend(old: Server, next: Server): Problem | undefined {
  * Finds a backend whose configured directory changes. Other rules compare the mounts, but do not
  * read this setting.
  */
-function otherDirectory(old: Server, next: Server): Problem | undefined {
+function otherDirectory(old: DatabaseContainer, next: DatabaseContainer): Problem | undefined {
   const [from, to] = [old, next].map((one) => backendOf(one, 'directory'));
   if (!from || !to || from === to) return undefined;
-  const [before, after] = [locate(from, old), locate(to, next)];
+  const [before, after] = [locateContainerPath(from, old), locateContainerPath(to, next)];
   // A directory with a `source`, such as a host path, is judged by `dataLeftOnNodes` instead.
   if (!outlivesPod(before) || before.source !== undefined) return undefined;
   if (before.volume === after.volume && before.inner === after.inner) return undefined;

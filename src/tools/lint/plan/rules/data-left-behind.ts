@@ -13,7 +13,7 @@ import { movedPath, type MovedPath } from '../moved-path.ts';
 import { labelOf, listText } from '../object-names.ts';
 import { reassignment } from '../reassignment.ts';
 import { mountPathsOf, replacementOf, successionsOf } from '../successors.ts';
-import type { Disk, Workload } from '../workload.ts';
+import type { PvcVolume, Workload } from '../workload.ts';
 import { backendChanged } from './backend-changed.ts';
 import { dataLeftOnNodes } from './left-on-nodes.ts';
 import { dataLeftWithOperator } from './left-with-operator.ts';
@@ -22,7 +22,7 @@ interface Case {
   readonly old: Workload;
   readonly next: Workload;
   readonly isGuess: boolean;
-  readonly disk: Disk;
+  readonly disk: PvcVolume;
   readonly change: Change;
 }
 
@@ -47,7 +47,7 @@ const leftOnClaims: Rule = (change) =>
   );
 
 /** Whether the cluster has one of the disk's PVCs. Undefined if no cluster was read. */
-const isInCluster = ({ namespace }: Workload, { claims }: Disk, { renders }: Change) =>
+const isInCluster = ({ namespace }: Workload, { claims }: PvcVolume, { renders }: Change) =>
   renders.liveClaims && claims.some((claim) => renders.liveClaims?.has(`${namespace}/${claim}`));
 
 function problemOf(found: Case): Problem | undefined {
@@ -63,10 +63,13 @@ function problemOf(found: Case): Problem | undefined {
   return isStillUsed(old, disk, change) ? undefined : dropped(found);
 }
 
-const isStillUsed = ({ namespace }: Workload, { claims }: Disk, { after }: Change) =>
+const isStillUsed = ({ namespace }: Workload, { claims }: PvcVolume, { after }: Change) =>
   claims.some((claim) => after.users.has(`${namespace}/${claim}`));
 
-function moveBetween({ old, next, disk, change }: Case, nextDisk: Disk): MovedPath | undefined {
+function moveBetween(
+  { old, next, disk, change }: Case,
+  nextDisk: PvcVolume,
+): MovedPath | undefined {
   return movedPath(
     { application: change.before, workload: old, disk },
     { application: change.after, workload: next, disk: nextDisk },
@@ -76,7 +79,7 @@ function moveBetween({ old, next, disk, change }: Case, nextDisk: Disk): MovedPa
 const pathAdvice = ({ keep }: MovedPath) =>
   `Keep ${keep}, or move the files in an init container before the application starts.`;
 
-function movedOnDisk(found: Case, kept: Disk): Problem | undefined {
+function movedOnDisk(found: Case, kept: PvcVolume): Problem | undefined {
   const move = moveBetween(found, kept);
   if (!move) return undefined;
   return {
@@ -93,8 +96,8 @@ function movedOnDisk(found: Case, kept: Disk): Problem | undefined {
  * Reports a change of `ordinals.start`, after which a set keeps some of its PVCs and uses other
  * PVCs in place of the rest.
  */
-function renumbered({ next, disk, change }: Case, kept: Disk): Problem | undefined {
-  const without = ({ claims }: Disk, other: Disk) => {
+function renumbered({ next, disk, change }: Case, kept: PvcVolume): Problem | undefined {
+  const without = ({ claims }: PvcVolume, other: PvcVolume) => {
     const others = new Set(other.claims);
     return claims.filter((claim) => !others.has(claim));
   };
@@ -110,7 +113,7 @@ function renumbered({ next, disk, change }: Case, kept: Disk): Problem | undefin
   };
 }
 
-function replaced(found: Case, replacement: Disk): Problem {
+function replaced(found: Case, replacement: PvcVolume): Problem {
   const { old, next, isGuess, disk, change } = found;
   const { object } = next;
   const [from, to] = [listText(disk.claims), listText(replacement.claims)];
@@ -233,7 +236,7 @@ function dropped({ old, next, disk }: Case): Problem {
  * Reports the PVCs that a removed workload leaves unused. PVCs that are deleted with the workload
  * are reported as deletions instead.
  */
-function unused(old: Workload, disk: Disk, change: Change): Problem | undefined {
+function unused(old: Workload, disk: PvcVolume, change: Change): Problem | undefined {
   const claim = objectInNamespaceOf(change.before, old, [KIND, disk.claims[0]]);
   const isGone = disk.template ? old.deletesClaims : claim && isDeleted(claim, change);
   if (isGone || isStillUsed(old, disk, change) || !isDeleted(old.object, change)) return undefined;

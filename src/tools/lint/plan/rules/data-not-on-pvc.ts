@@ -12,7 +12,7 @@ import {
   serverIn,
   unmountedTemplatesOf,
   type Directory,
-  type Server,
+  type DatabaseContainer,
 } from '../data-directories.ts';
 import { volumePathOf } from '../data-paths.ts';
 import type { Problem } from '../finding.ts';
@@ -63,7 +63,7 @@ const lostInUpgrade = (old: Problem, { object }: Workload, standing?: Problem): 
   losesData: true,
 });
 
-function placeText({ storage, source, path }: Directory, { container }: Server): string {
+function placeText({ storage, source, path }: Directory, { container }: DatabaseContainer): string {
   if (storage === 'emptyDir') return 'on an emptyDir';
   if (storage === 'ephemeral') return 'on an ephemeral volume';
   const covered = volumePathOf(container, path)?.volume;
@@ -72,7 +72,7 @@ function placeText({ storage, source, path }: Directory, { container }: Server):
     : `on a volume that its image declares. With containerd, that volume at ${source} covers the pod's volume ${covered}`;
 }
 
-function lostDirectory(directory: Directory, server: Server): Problem {
+function lostDirectory(directory: Directory, server: DatabaseContainer): Problem {
   const { content, path, storage, source } = directory;
   const isAll = content === 'files';
   const [they, them] = isAll ? ['The files are', 'them'] : ['It is', 'it'];

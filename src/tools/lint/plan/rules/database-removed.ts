@@ -9,7 +9,7 @@ import {
 import { isDeleted, type Change, type Rule } from '../change.ts';
 import { hostFinder, remainingClients } from '../clients.ts';
 import { isConditional, preventionSteps, severityOf } from '../deletions.ts';
-import { destroys, type Outcome } from '../effect/outcome.ts';
+import { isDeletedOrReplaced, type ObjectOutcome } from '../effect/outcome.ts';
 import type { Problem, Step } from '../finding.ts';
 import { identityOf, labelOf, listText } from '../object-names.ts';
 import { successionsOf } from '../successors.ts';
@@ -28,7 +28,7 @@ export const databaseRemoved: Rule = (change) => {
   const resources = [...change.before.objects.values()].flatMap((object) => {
     const store = operatedStoreOf(object);
     const outcome = store && change.effect.outcomeOf(object);
-    return store && outcome && destroys(outcome) ? { object, store, outcome } : [];
+    return store && outcome && isDeletedOrReplaced(outcome) ? { object, store, outcome } : [];
   });
   if (workloads.length + resources.length === 0) return [];
   const clients = remainingClients(change);
@@ -77,7 +77,7 @@ function removedWorkload(
 interface Resource {
   readonly object: KubernetesObject;
   readonly store: OperatedStore;
-  readonly outcome: Outcome;
+  readonly outcome: ObjectOutcome;
 }
 
 function removedResource(

@@ -1,7 +1,12 @@
 // Finds databases that keep their files on a host path or on NFS, and will look for them elsewhere.
 import { directoryOf } from '../../../catalog/plan/families.ts';
 import type { Rule } from '../change.ts';
-import { backendOf, locate, serverIn, type Server } from '../data-directories.ts';
+import {
+  backendOf,
+  locateContainerPath,
+  serverIn,
+  type DatabaseContainer,
+} from '../data-directories.ts';
 import { comparablePathsOf, DATA_DIRECTORY } from '../data-paths.ts';
 import type { Problem } from '../finding.ts';
 
@@ -14,7 +19,7 @@ export const dataLeftOnNodes: Rule = ({ before, after }) =>
     return (old && next && problemOf(old, next)) ?? [];
   });
 
-function problemOf(old: Server, next: Server): Problem | undefined {
+function problemOf(old: DatabaseContainer, next: DatabaseContainer): Problem | undefined {
   const { database } = old;
   const [from, to] = [old, next].map(filesOf);
   if (from?.place === undefined || !to || from.place === to.place) return undefined;
@@ -34,14 +39,14 @@ function problemOf(old: Server, next: Server): Problem | undefined {
 const isOnNfs = ({ storage }: { storage: string }) => storage === 'nfs';
 
 /** Undefined if the data directory is not known. */
-function filesOf(server: Server) {
+function filesOf(server: DatabaseContainer) {
   const { container, workload, application, database } = server;
   const directory =
     backendOf(server, 'directory') ??
     comparablePathsOf(container, workload, application).get(DATA_DIRECTORY) ??
     directoryOf(container.image, database);
   if (directory === undefined) return undefined;
-  const { storage, volume, source, inner } = locate(directory, server);
+  const { storage, volume, source, inner } = locateContainerPath(directory, server);
   const place = volume && source && `${source}${inner}`.replaceAll(/\/+/g, '/');
   return { storage, place: place?.replace(/(?<=.)\/$/, '') };
 }

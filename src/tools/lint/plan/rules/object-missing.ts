@@ -8,11 +8,11 @@ import {
   deletionText,
   isConditional,
   shortKindOf,
-  originOf,
+  rootDeletionOf,
   preventionSteps,
 } from '../deletions.ts';
 import { runsScript } from '../effect/hook-script.ts';
-import type { Outcome } from '../effect/outcome.ts';
+import type { ObjectOutcome } from '../effect/outcome.ts';
 import type { Problem } from '../finding.ts';
 import { identityOf, isBuiltIn, labelOf } from '../object-names.ts';
 import { referencesOf } from '../references.ts';
@@ -27,7 +27,7 @@ const missingObjects: Rule = (change) => {
   const ofInstallation = new Map(
     (renders.upgraded ? renders.current : []).map((object) => [identityOf(object), object]),
   );
-  const missing = new Map<string, [Outcome, Workload]>();
+  const missing = new Map<string, [ObjectOutcome, Workload]>();
   for (const workload of after.workloads.values()) {
     if (effect.outcomeOf(workload.object)?.cause?.is === 'dependent') continue;
     for (const { identity } of referencesOf(workload).filter(({ isOptional }) => !isOptional)) {
@@ -46,12 +46,12 @@ const missingObjects: Rule = (change) => {
   });
 };
 
-function isMissing(outcome: Outcome, change: Change): boolean {
+function isMissing(outcome: ObjectOutcome, change: Change): boolean {
   const { action, object } = outcome;
   // Other rules report a deleted PVC, and objects that are deleted with a Namespace.
   const isReported =
     object.kind === 'PersistentVolumeClaim' ||
-    originOf(outcome, change).object.kind === 'Namespace';
+    rootDeletionOf(outcome, change).object.kind === 'Namespace';
   if (action === 'delete') return !isReported;
   // If the previous version did not create the object either, it must come from somewhere else.
   const wasSkipped = change.applied.objects.has(identityOf(object)) && !change.renders.live;
@@ -74,7 +74,7 @@ function namesMadeBy(object: KubernetesObject): string[] {
 }
 
 function problemOf(
-  outcome: Outcome,
+  outcome: ObjectOutcome,
   user: Workload,
   { change, mayBeMade }: { change: Change; mayBeMade: boolean },
 ): Problem {

@@ -4,13 +4,17 @@ import {
   conditionHolds,
   operatedVersionOf,
 } from '../../../catalog/plan/operated-store.ts';
-import { REJECTS, type Operator, type OperatorReaction } from '../../../catalog/plan/operator.ts';
+import {
+  OPERATOR_REJECTS,
+  type Operator,
+  type OperatorReaction,
+} from '../../../catalog/plan/operator.ts';
 import {
   adviceFor,
   isBefore,
   judgeVersions,
   versionTexts,
-  type Verdict,
+  type UpgradeVerdict,
   type Version,
 } from '../../../catalog/plan/versions.ts';
 import type { Change, Rule } from '../change.ts';
@@ -42,7 +46,8 @@ function problemOf(pair: OperatedChange, change: Change): Problem | undefined {
     };
   }
   const own = verdict.kind === 'downgrade' ? operator.onDowngrade : upgradeReaction(operator, to);
-  const reaction = own ?? (operator.guardsVersion && verdict.isCertain ? REJECTS : undefined);
+  const reaction =
+    own ?? (operator.guardsVersion && verdict.isCertain ? OPERATOR_REJECTS : undefined);
   const advice = { how: reaction?.advice ?? operatedAdvice(pair, verdict) };
   const found = { ...about, steps: [keep, advice] };
   if (reaction) {
@@ -61,7 +66,7 @@ function problemOf(pair: OperatedChange, change: Change): Problem | undefined {
 function upgradeReaction(operator: Operator, to: Version): OperatorReaction | undefined {
   const { onUpgrade, oldestUpgradeTarget: oldest } = operator;
   if (!isBefore(to, oldest)) return onUpgrade;
-  return { ...REJECTS, advice: `Upgrade to version ${oldest} or later instead.` };
+  return { ...OPERATOR_REJECTS, advice: `Upgrade to version ${oldest} or later instead.` };
 }
 
 const leavesVersionOpen = ({ operator, next }: OperatedChange) =>
@@ -74,7 +79,7 @@ const unpinned = ({ database, operator, next }: OperatedChange, version: string)
   steps: [{ how: 'Keep the version in the manifest.' }],
 });
 
-function operatedAdvice({ database, operator }: OperatedChange, verdict: Verdict): string {
+function operatedAdvice({ database, operator }: OperatedChange, verdict: UpgradeVerdict): string {
   if (verdict.kind === 'downgrade' || !operator?.upgradeKind)
     return adviceFor(verdict, database.versions);
   return `Convert the files with a ${operator.upgradeKind} first, and change the version when it has finished.`;
@@ -83,7 +88,11 @@ function operatedAdvice({ database, operator }: OperatedChange, verdict: Verdict
 /**
  * Returns a sentence about anything in the manifests that may prepare the data for the new version.
  */
-function helpFor({ operator, old }: OperatedChange, { kind }: Verdict, { before, after }: Change) {
+function helpFor(
+  { operator, old }: OperatedChange,
+  { kind }: UpgradeVerdict,
+  { before, after }: Change,
+) {
   const { name, prepares, upgradeKind } = operator ?? {};
   if (kind === 'unprepared' && prepares && conditionHolds(prepares, old))
     return ` ${name} was told to prepare it.`;

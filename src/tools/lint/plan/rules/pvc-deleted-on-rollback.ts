@@ -3,7 +3,7 @@ import { nameOf } from '../../../../core/api/meta/object.ts';
 import { append } from '../../../../core/base/pure/lists.ts';
 import type { Change, Rule } from '../change.ts';
 import { keepAnnotationCommands } from '../commands.ts';
-import { destroys } from '../effect/outcome.ts';
+import { isDeletedOrReplaced } from '../effect/outcome.ts';
 import type { Problem } from '../finding.ts';
 import { identityOf, labelOf, listText } from '../object-names.ts';
 
@@ -19,7 +19,7 @@ export const pvcDeletedOnRollback: Rule = (change) => {
   const ofSurvivors = survivors.flatMap((survivor): Problem[] => {
     const { object } = survivor;
     const outcome = change.rollback().outcomeOf(object);
-    const cause = outcome && destroys(outcome) ? outcome.cause : undefined;
+    const cause = outcome && isDeletedOrReplaced(outcome) ? outcome.cause : undefined;
     if (!cause || (cause.is === 'removed' && adopted.has(survivor))) return [];
     const why = 'of' in cause ? `because of ${labelOf(cause.of)}` : 'as a hook';
     const message = `This PVC survives the upgrade, but ${deployer.name} deletes it in a rollback, ${cause.is === 'removed' ? 'because the previous version does not have it' : why}.`;

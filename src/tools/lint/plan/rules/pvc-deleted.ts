@@ -6,12 +6,12 @@ import { isDeleted, type Change, type Rule } from '../change.ts';
 import { keepAnnotationCommands, stopCommands } from '../commands.ts';
 import {
   deletionText,
-  destroyed,
+  deletionOutcomesOf,
   isDeletedAsHook,
   preventionSteps,
   severityOf,
 } from '../deletions.ts';
-import type { Outcome } from '../effect/outcome.ts';
+import type { ObjectOutcome } from '../effect/outcome.ts';
 import type { Problem } from '../finding.ts';
 import { identityOf, isBuiltIn, labelOf, listText } from '../object-names.ts';
 import type { Workload } from '../workload.ts';
@@ -19,9 +19,9 @@ import type { Workload } from '../workload.ts';
 const KIND = 'PersistentVolumeClaim';
 
 export const pvcDeleted: Rule = (change) => {
-  const single: Outcome[] = [];
-  const bySet = new Map<string, Outcome[]>();
-  for (const outcome of [...destroyed(change, KIND), ...recreatedHooks(change)]) {
+  const single: ObjectOutcome[] = [];
+  const bySet = new Map<string, ObjectOutcome[]>();
+  for (const outcome of [...deletionOutcomesOf(change, KIND), ...recreatedHooks(change)]) {
     const { cause } = outcome;
     const set = cause?.is === 'scaled' || cause?.is === 'dependent' ? identityOf(cause.of) : '';
     if (change.before.workloads.get(set)?.members.length) append(bySet, set, outcome);
@@ -45,7 +45,7 @@ const usersOf = (claim: KubernetesObject, { users }: Change['before']) =>
  * Finds PVCs that are upgrade hooks, which Helm deletes and recreates. The simulated installation
  * does not create them, but the pods that mount them show that they exist.
  */
-function recreatedHooks({ before, after, effect, renders }: Change): Outcome[] {
+function recreatedHooks({ before, after, effect, renders }: Change): ObjectOutcome[] {
   return objectsOfKind(after, KIND)
     .filter((claim) => !renders.live && isDeletedAsHook(claim))
     .filter((claim) => ['create', 'skip'].includes(effect.outcomeOf(claim)?.action ?? ''))
@@ -57,7 +57,7 @@ function recreatedHooks({ before, after, effect, renders }: Change): Outcome[] {
  * If all these PVCs have retained volumes, returns a sentence that says so, with a leading space.
  * Otherwise returns an empty string.
  */
-function retentionText(outcomes: readonly Outcome[]): string {
+function retentionText(outcomes: readonly ObjectOutcome[]): string {
   const names = outcomes.flatMap(({ retained }) => (retained ? nameOf(retained) : []));
   if (names.length < outcomes.length) return '';
   const volumes =
@@ -67,7 +67,7 @@ function retentionText(outcomes: readonly Outcome[]): string {
   return ` Here the data stays, because the ${volumes} retained. A new PVC cannot bind a volume while it is released.`;
 }
 
-function deletedClaim(outcome: Outcome, change: Change): Problem {
+function deletedClaim(outcome: ObjectOutcome, change: Change): Problem {
   const { object, cause, retained } = outcome;
   const message = retained
     ? `${deletionText(outcome, change)}.${retentionText([outcome])}`
@@ -86,7 +86,11 @@ function deletedClaim(outcome: Outcome, change: Change): Problem {
   return { severity, object, message, steps: [{ how }, ...remedy.steps] };
 }
 
-function deletedByPolicy(old: Workload, outcomes: readonly Outcome[], change: Change): Problem {
+function deletedByPolicy(
+  old: Workload,
+  outcomes: readonly ObjectOutcome[],
+  change: Change,
+): Problem {
   const claims = listText(outcomes.map(({ object }) => nameOf(object)));
   const ofSet = change.effect.outcomeOf(old.object);
   const cause = outcomes[0]?.cause;

@@ -13,7 +13,7 @@ import { isHook } from '../application.ts';
 import type { Change, Rule } from '../change.ts';
 import { deleteCommand, kubectlInNamespaceOf, stopBothVersions } from '../commands.ts';
 import { refusedByDeployer, unrenderedUpgrade } from '../deployer-refusals.ts';
-import { blockedExpansionOf, type Growth } from '../effect/growth.ts';
+import { blockedExpansionOf, type BlockedExpansion } from '../effect/growth.ts';
 import {
   changesOnlyMutableFields,
   namesBoundVolume,
@@ -22,7 +22,7 @@ import {
   type Rejection,
   type Update,
 } from '../effect/merged-update.ts';
-import type { Outcome, Refusal } from '../effect/outcome.ts';
+import type { ObjectOutcome, ObjectRefusal } from '../effect/outcome.ts';
 import type { Problem, Step } from '../finding.ts';
 import { identityOf, labelOf, listText } from '../object-names.ts';
 import { fieldsText, rejectedFields } from '../rejected-fields.ts';
@@ -59,13 +59,13 @@ export const upgradeRejected: Rule = (change) => {
   return [...refusals, ...doubts, ...unrenderedUpgrade(change.renders)];
 };
 
-function refusedChange(refusal: Refusal, change: Change): Problem {
+function refusedChange(refusal: ObjectRefusal, change: Change): Problem {
   if (refusal.is === 'immutable') return immutableChange(refusal.object, refusal.rejection, change);
   if (refusal.is === 'cannot-expand') return rejectedGrowth(refusal.object, refusal);
   return refusedByDeployer(refusal, change);
 }
 
-function rejectedGrowth(object: KubernetesObject, { size, obstacle }: Growth): Problem {
+function rejectedGrowth(object: KubernetesObject, { size, obstacle }: BlockedExpansion): Problem {
   const { isCertain, reason } = obstacle;
   const start = `The PVC grows from ${size.from} to ${size.to}, and Kubernetes rejects this upgrade`;
   const keep = `keep the size ${size.from}, or copy the data to a new and larger PVC. Do not delete this one, because its data would be lost.`;
@@ -87,7 +87,7 @@ function immutableChange(object: KubernetesObject, rejection: Rejection, change:
   return { severity, object, message, fields, ...wayThrough(object, fields, change) };
 }
 
-function replacedByScript(wanted: KubernetesObject, outcome: Outcome, { rulesOf }: Change) {
+function replacedByScript(wanted: KubernetesObject, outcome: ObjectOutcome, { rulesOf }: Change) {
   const { object: stored, cause } = outcome;
   if (cause?.is !== 'script') return undefined;
   const update = updateOf({ original: stored, wanted, stored }, rulesOf);

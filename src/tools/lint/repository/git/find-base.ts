@@ -1,9 +1,9 @@
 // Finds the repository, and the commit with which its working tree is compared.
 import { errorMessage } from '../../../../core/base/errors.ts';
-import { inputError, type Tools } from '../../render/application-source.ts';
+import { inputError, type ProcessContext } from '../../render/application-source.ts';
 import { askGit, commitOf, runGit, type Git } from './run-git.ts';
 
-export interface Base {
+export interface BaseCommit {
   readonly commit: string;
   /** For sentences: `the merge base with origin/main`. */
   readonly name: string;
@@ -14,7 +14,7 @@ const TARGET_VARIABLES = ['GITHUB_BASE_REF', 'CI_MERGE_REQUEST_TARGET_BRANCH_NAM
 const USUAL_BRANCHES = ['main', 'master', 'trunk'];
 const FETCH = 'fetch the history (in GitHub Actions, with `fetch-depth: 0`)';
 
-export async function repositoryRoot(cwd: string, tools: Tools): Promise<string> {
+export async function repositoryRoot(cwd: string, tools: ProcessContext): Promise<string> {
   try {
     return (await runGit(['rev-parse', '--show-toplevel'], { ...tools, cwd })).replace(/\n$/, '');
   } catch (error) {
@@ -26,7 +26,10 @@ export async function repositoryRoot(cwd: string, tools: Tools): Promise<string>
 }
 
 /** Undefined in a repository that has no commit yet. */
-export async function findBase(since: string | undefined, git: Git): Promise<Base | undefined> {
+export async function findBase(
+  since: string | undefined,
+  git: Git,
+): Promise<BaseCommit | undefined> {
   if (since !== undefined) {
     const commit = await commitOf(since, git);
     if (commit !== undefined) return { commit, name: since };

@@ -1,15 +1,15 @@
 // Runs git so that it changes nothing in the user's repository, not even the index's timestamps.
 import { runTool } from '../../../../core/shell/run-tool.ts';
-import { inputError, type Tools } from '../../render/application-source.ts';
+import { inputError, type ProcessContext } from '../../render/application-source.ts';
 
-export interface Git extends Tools {
+export interface Git extends ProcessContext {
   readonly cwd: string;
 }
 
 /** Enough to fetch one commit of a large repository. */
 const GIT_MINUTES_MAX = 5;
 
-export const gitEnvironment = ({ environment }: Tools) => ({
+export const gitEnvironment = ({ environment }: ProcessContext) => ({
   ...environment,
   GIT_OPTIONAL_LOCKS: '0',
   GIT_TERMINAL_PROMPT: '0',

@@ -5,14 +5,14 @@ import {
   createConnections,
   type Connections,
 } from '../../../../cluster/node/image/registry/connections.ts';
-import { inputError, type Tools } from '../../render/application-source.ts';
+import { inputError, type ProcessContext } from '../../render/application-source.ts';
 
 /** The manifests of an operator with all its CRDs have a few MiB. */
 const FILE_MIB_MAX = 32;
 const FILE_SECONDS_MAX = 120;
 const REDIRECTS_MAX = 10;
 
-export async function fetchFile(url: string, tools: Tools): Promise<Buffer> {
+export async function fetchFile(url: string, tools: ProcessContext): Promise<Buffer> {
   const connections = createConnections({ env: tools.environment, tlsOf: () => undefined });
   connections.trustMachine();
   const signal = AbortSignal.any([tools.signal, AbortSignal.timeout(FILE_SECONDS_MAX * 1000)]);

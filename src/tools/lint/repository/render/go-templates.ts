@@ -7,10 +7,10 @@ import { digestOf, jsonText } from '../fields.ts';
 import { computeOnce, writeFolder, type Workspace } from '../workspace.ts';
 
 /** Functions that Helm lacks, by their names. Each is a template that gets the last argument. */
-export type Functions = Readonly<Record<string, string>>;
+export type TemplateFunctions = Readonly<Record<string, string>>;
 
 /** The template functions of the Flux Operator. */
-const FLUX_FUNCTIONS: Functions = {
+const FLUX_FUNCTIONS: TemplateFunctions = {
   slugify: '{{ regexReplaceAll "[^a-z0-9]+" (lower .) "-" | trunc 63 | trimAll "-" }}',
 };
 
@@ -28,7 +28,7 @@ export const mapCode = (action: string, change: (code: string) => string) =>
     .map((part, index) => (index % 2 === 0 ? change(part) : part))
     .join('');
 
-const withFunctions = (template: string, functions: Functions) =>
+const withFunctions = (template: string, functions: TemplateFunctions) =>
   mapActions(template, (action) =>
     mapCode(action, (code) =>
       code.replaceAll(/(?<![\w.$])\w+/g, (name) =>

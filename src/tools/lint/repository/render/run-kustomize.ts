@@ -9,7 +9,7 @@ import { jsonText } from '../fields.ts';
 import { fileTree } from '../git/file-tree.ts';
 import { objectsIn } from '../manifest-index.ts';
 import type { Revision } from '../revision.ts';
-import { decrypted } from '../unknown-values.ts';
+import { withPlaceholdersForEncrypted } from '../unknown-values.ts';
 import {
   digestOfFiles,
   notCachedError,
@@ -32,7 +32,9 @@ export async function buildKustomization(
   const { workspace } = revision;
   const { text, key } = await buildText(kustomization, revision, []);
   return computeOnce(workspace, `objects ${key}`, () =>
-    objectsIn(text, kustomization.folder).map((one) => decrypted(unmarked(one), workspace)),
+    objectsIn(text, kustomization.folder).map((one) =>
+      withPlaceholdersForEncrypted(unmarked(one), workspace),
+    ),
   );
 }
 
@@ -48,7 +50,7 @@ function unmarked(object: KubernetesObject): KubernetesObject {
 }
 
 /** Applies the fields of a kustomization to objects that are in no file. */
-export async function transformed(
+export async function applyKustomizeFields(
   objects: readonly KubernetesObject[],
   content: JsonObject,
   revision: Revision,

@@ -6,7 +6,7 @@ import {
   unreadableApplication,
   type Application,
   type DeclaredSource,
-  type Scope,
+  type RenderScope,
 } from '../application.ts';
 import { mappingAt, mappingsAt } from '../fields.ts';
 import { argoApplicationOf } from './argo-application.ts';
@@ -25,7 +25,7 @@ export const argoApplicationSet: DeclaredSource = {
     applications(set, scope).catch((error: unknown) => [withoutApplications(set, scope, error)]),
 };
 
-async function applications(set: KubernetesObject, scope: Scope): Promise<Application[]> {
+async function applications(set: KubernetesObject, scope: RenderScope): Promise<Application[]> {
   const spec = mappingAt(set, 'spec');
   const found: (Application & { declaration: KubernetesObject })[] = [];
   const gaps = new Set<string>();
@@ -95,7 +95,11 @@ async function applications(set: KubernetesObject, scope: Scope): Promise<Applic
  * file changes that its template names literally. Those files are not its inputs, so that they are
  * still judged on their own.
  */
-function withoutApplications(set: KubernetesObject, scope: Scope, error: unknown): Application {
+function withoutApplications(
+  set: KubernetesObject,
+  scope: RenderScope,
+  error: unknown,
+): Application {
   const template = { ...set, spec: mappingAt(set, 'spec', 'template', 'spec') };
   const ids = () => argoApplicationOf(template, scope).inputs.map((one) => scope.tree.idOf(one));
   const settings = () => Promise.resolve().then(ids);

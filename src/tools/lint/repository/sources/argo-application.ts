@@ -8,7 +8,7 @@ import {
   declaredFields,
   type Application,
   type DeclaredSource,
-  type Scope,
+  type RenderScope,
 } from '../application.ts';
 import { at, mappingAt, mappingsAt, textAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
@@ -19,7 +19,7 @@ import { argoDirectory } from './argo-directory.ts';
 import { argoHelm } from './argo-helm.ts';
 import { argoKustomize } from './argo-kustomize.ts';
 import { checkAnnotations } from './argo-manifests.ts';
-import { placeOf, type ArgoSource, type SourceTool } from './argo-source.ts';
+import { gitLocationOf, type ArgoSource, type SourceTool } from './argo-source.ts';
 import {
   namedTool,
   overrideFiles,
@@ -40,7 +40,7 @@ export const argoApplication: DeclaredSource = {
 
 const OWN_CLUSTER = /^(in-cluster|https:\/\/kubernetes\.default\.svc.*)$/;
 
-export function argoApplicationOf(declaration: KubernetesObject, scope: Scope): Application {
+export function argoApplicationOf(declaration: KubernetesObject, scope: RenderScope): Application {
   const spec = mappingAt(declaration, 'spec');
   const single = at(spec, 'source') ?? at(spec, 'sourceHydrator', 'drySource');
   const several = mappingsAt(spec, 'sources');
@@ -52,9 +52,9 @@ export function argoApplicationOf(declaration: KubernetesObject, scope: Scope): 
     .filter((one) => textAt(one, 'path') ?? textAt(one, 'chart') ?? several.length === 0)
     .map((fields): ArgoSource => ({ fields, all, application: declaration, namespace, scope }));
   const planned = sources.map(planOf);
-  const places = all.map(placeOf).filter((place) => scope.isHere(place));
+  const places = all.map(gitLocationOf).filter((place) => scope.isHere(place));
   const renderAgain = async (mode: RenderMode = {}) => {
-    const isOwn = (one: ArgoSource) => !isPackaged(one) && scope.isHere(placeOf(one.fields));
+    const isOwn = (one: ArgoSource) => !isPackaged(one) && scope.isHere(gitLocationOf(one.fields));
     const outputs = [];
     for (const source of mode.isPartial ? sources.filter(isOwn) : sources) {
       outputs.push(await renderSource({ ...source, scope: { ...scope, ...mode } }));
@@ -96,7 +96,7 @@ function releaseOf(source: ArgoSource): string {
 }
 
 function toolOf(source: ArgoSource, tree: FileTree): SourceTool {
-  const { path } = placeOf(source.fields);
+  const { path } = gitLocationOf(source.fields);
   if (!tree.isFolder(path)) throw tree.missing(path);
   const named = namedTool(source);
   if (named === 'kustomize') return argoKustomize;
@@ -108,7 +108,7 @@ function toolOf(source: ArgoSource, tree: FileTree): SourceTool {
 
 function planOf(source: ArgoSource): ReturnType<SourceTool['plan']> {
   const { fields, scope } = source;
-  const place = placeOf(fields);
+  const place = gitLocationOf(fields);
   if (isPackaged(source) || !scope.isHere(place)) return argoHelm.plan(source, undefined);
   const own = [place.path, ...overrideFiles(source)];
   try {
@@ -129,7 +129,7 @@ async function renderSource(source: ArgoSource) {
   const path = textAt(fields, 'path');
   if (path === undefined) throw buildError('its source has neither a path nor a chart');
   if (path.startsWith('/')) throw buildError(`its path ${path} is absolute, which Argo CD refuses`);
-  const tree = await scope.treeOf(placeOf(fields));
+  const tree = await scope.treeOf(gitLocationOf(fields));
   const complete = withOverrides(source, tree);
   const work = checkPlugin(complete);
   const objects = await toolOf(complete, tree).render(complete, tree);

@@ -5,9 +5,9 @@ import { at, textAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
 import { matchesGlob } from '../globs.ts';
 import { isManifestName } from '../manifest-index.ts';
-import { decrypted } from '../unknown-values.ts';
+import { withPlaceholdersForEncrypted } from '../unknown-values.ts';
 import { manifestsInFile } from './argo-manifests.ts';
-import { placeOf, type ArgoSource, type SourceTool } from './argo-source.ts';
+import { gitLocationOf, type ArgoSource, type SourceTool } from './argo-source.ts';
 
 export const argoDirectory: SourceTool = {
   plan: (source, tree) => ({ inputs: filesOf(source, tree) }),
@@ -18,7 +18,7 @@ export const argoDirectory: SourceTool = {
       return manifestsInFile(tree.text(file), file);
     });
     const { workspace } = source.scope;
-    return Promise.resolve(objects.map((one) => decrypted(one, workspace)));
+    return Promise.resolve(objects.map((one) => withPlaceholdersForEncrypted(one, workspace)));
   },
 };
 
@@ -29,7 +29,7 @@ const isSubmodule = (path: string, tree: FileTree) => tree.entries.get(path)?.ty
  * may contain.
  */
 function filesOf({ fields }: ArgoSource, tree: FileTree): string[] {
-  const { path } = placeOf(fields);
+  const { path } = gitLocationOf(fields);
   const isRecursive = at(fields, 'directory', 'recurse') === true;
   // Argo CD follows links to files, but not those to folders.
   const filesIn = (folder: string): string[] =>

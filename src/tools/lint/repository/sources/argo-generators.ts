@@ -2,7 +2,7 @@
 import { posix } from 'node:path';
 import { isJsonObject, type Json, type JsonObject } from '../../../../core/api/meta/object.ts';
 import { buildError, inputError } from '../../render/application-source.ts';
-import type { Scope } from '../application.ts';
+import type { RenderScope } from '../application.ts';
 import { at, jsonText, listAt, mappingAt, mappingsAt, merged, textAt, textsAt } from '../fields.ts';
 import { isWithin, pathFrom, type FileTree } from '../git/file-tree.ts';
 import { matchesGlob } from '../globs.ts';
@@ -11,7 +11,7 @@ import { branchOf } from '../revision.ts';
 import { dataOf } from '../unknown-values.ts';
 import type { FillTemplates } from './argo-templates.ts';
 
-export interface Generated {
+export interface GeneratedParameters {
   /** Without `goTemplate` they are not nested, and have names such as `cluster.address`. */
   readonly parameters: JsonObject;
   /** The files from which the parameters were read. */
@@ -19,7 +19,7 @@ export interface Generated {
 }
 
 export interface GeneratorContext {
-  readonly scope: Scope;
+  readonly scope: RenderScope;
   readonly fill: FillTemplates;
   readonly isGoTemplate: boolean;
   /** Collects the reasons why Argo CD may generate other applications than these. */
@@ -32,7 +32,7 @@ export interface GeneratorContext {
   readonly outer?: JsonObject;
 }
 
-type Generator = (fields: JsonObject, context: GeneratorContext) => Promise<Generated[]>;
+type Generator = (fields: JsonObject, context: GeneratorContext) => Promise<GeneratedParameters[]>;
 
 /** The maximum number of generated Applications, which is far more than one Argo CD can manage. */
 const APPLICATIONS_MAX = 20_000;
@@ -111,7 +111,7 @@ function printed(value: Exclude<Json, object>): string {
 const asParameters = (value: JsonObject, { isGoTemplate }: GeneratorContext) =>
   isGoTemplate ? value : flattened(value);
 
-function list(fields: JsonObject, context: GeneratorContext): Promise<Generated[]> {
+function list(fields: JsonObject, context: GeneratorContext): Promise<GeneratedParameters[]> {
   const written = documentsIn(textAt(fields, 'elementsYaml') ?? '', 'elementsYaml').flat();
   const elements = mappingsAt(fields, 'elements').map((element) => {
     const { values: _, ...rest } = element;
@@ -171,7 +171,7 @@ async function git(fields: JsonObject, context: GeneratorContext) {
   if (scope.isHere(place)) context.branches.add(branchOf(place));
   const tree = await scope.treeOf(place);
   const prefix = textAt(fields, 'pathParamPrefix');
-  return selected(tree).flatMap((found): Generated[] => {
+  return selected(tree).flatMap((found): GeneratedParameters[] => {
     const own = pathParameters(
       ofFiles ? posix.dirname(found) : found,
       ofFiles ? found : undefined,
@@ -223,7 +223,7 @@ async function matrix(fields: JsonObject, context: GeneratorContext) {
   if (!first || !second || others.length > 0) {
     throw buildError('its matrix must have exactly two generators');
   }
-  const combined: Generated[] = [];
+  const combined: GeneratedParameters[] = [];
   const outer = await generate(first, context);
   // The second generator may use the parameters of the first. Its `values` are filled with its own
   // parameters.
@@ -265,7 +265,8 @@ async function merge(fields: JsonObject, context: GeneratorContext) {
   }
   // With `goTemplate` the parameters are nested, so a merge key such as `path.basename` matches
   // nothing.
-  const keyOf = ({ parameters }: Generated) => jsonText(keys.map((key) => at(parameters, key)));
+  const keyOf = ({ parameters }: GeneratedParameters) =>
+    jsonText(keys.map((key) => at(parameters, key)));
   const lists = await Promise.all(generators.map((one) => generate(one, context)));
   if (lists.some((all) => new Set(all.map(keyOf)).size < all.length)) {
     refuse(`its mergeKeys ${keys.join(', ')} have the same values in several elements`, context);

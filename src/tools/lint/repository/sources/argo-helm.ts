@@ -8,7 +8,7 @@ import { chartSourceOf, helmTemplate, valuesPath } from '../render/helm-release.
 import { hasPlaceholder } from '../unknown-values.ts';
 import { withEnvironment } from './argo-environment.ts';
 import { manifestsIn } from './argo-manifests.ts';
-import { placeOf, type ArgoSource, type SourceTool } from './argo-source.ts';
+import { gitLocationOf, type ArgoSource, type SourceTool } from './argo-source.ts';
 import { readFileParameter, readValueFiles, valuesInputs } from './argo-values-files.ts';
 
 /**
@@ -19,14 +19,14 @@ export const argoHelm: SourceTool<FileTree | undefined> = {
   plan(source, tree) {
     const { fields } = source;
     const files = valuesInputs(source, { isChartHere: tree !== undefined });
-    const ofChart = tree ? chartInputs(tree, placeOf(fields).path) : [];
+    const ofChart = tree ? chartInputs(tree, gitLocationOf(fields).path) : [];
     const name = textAt(fields, 'chart') ?? textAt(fields, 'path') ?? '';
     return { inputs: [...ofChart, ...files], mayDeclare: /argocd-app|app-of-apps/.test(name) };
   },
   async render(source, tree) {
     const { fields, application, namespace, scope } = source;
     const { workspace } = scope;
-    const place = tree ? { tree, path: placeOf(fields).path } : packagedChart(source);
+    const place = tree ? { tree, path: gitLocationOf(fields).path } : packagedChart(source);
     const unchecked = await assembleChart(place, workspace, { checksValues: false });
     const files = await readValueFiles(source, tree ?? unchecked);
     const inline = at(fields, 'helm', 'valuesObject') ?? at(fields, 'helm', 'values') ?? '';

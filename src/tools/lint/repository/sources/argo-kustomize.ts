@@ -11,11 +11,11 @@ import {
 } from '../render/kustomization-file.ts';
 import { buildKustomization } from '../render/run-kustomize.ts';
 import { withEnvironment } from './argo-environment.ts';
-import { placeOf, type ArgoSource, type SourceTool } from './argo-source.ts';
+import { gitLocationOf, type ArgoSource, type SourceTool } from './argo-source.ts';
 
 export const argoKustomize: SourceTool = {
   plan(source, tree) {
-    const { path } = placeOf(source.fields);
+    const { path } = gitLocationOf(source.fields);
     const kustomization = kustomizationOf(source, tree);
     const inputs = kustomizationInputs(kustomization, source.scope);
     return {
@@ -44,7 +44,7 @@ export const argoKustomize: SourceTool = {
  * `kustomize edit`, and fails wherever that command fails.
  */
 function kustomizationOf(source: ArgoSource, tree: FileTree) {
-  const kustomization = readKustomization(tree, placeOf(source.fields).path);
+  const kustomization = readKustomization(tree, gitLocationOf(source.fields).path);
   const { content, folder } = kustomization;
   const options = mappingAt(source.fields, 'kustomize');
   const expand = (text: string) => withEnvironment(text, source);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { argo, OWN_URL, pvc, repositoryWorkshop } from '../repositories.fixture.ts';
+import { argo, OWN_URL, pvc, createRepositoryFixture } from '../repositories.fixture.ts';
 
 const VAULT = 'kubectl kustomize . | argocd-vault-plugin generate -';
 const running = (script: string) => ({ command: ['sh', '-c'], args: [script] });
@@ -24,7 +24,7 @@ test.for([
 ] as const)(
   'a PVC deletion is still found with a plugin %s that only fills in secrets',
   async ([, definition], context) => {
-    const { edit, lint } = repositoryWorkshop(context, filesWith(definition));
+    const { edit, lint } = createRepositoryFixture(context, filesWith(definition));
     edit({ 'db/pvc.yaml': pvc('other') });
     expect(await lint()).toMatchObject({
       errors: [expect.stringContaining('pvc-deleted')],
@@ -47,7 +47,7 @@ test.for([
 ])(
   'an application whose plugin does more than fill in secrets is not examined: %#',
   async (definition, context) => {
-    const { edit, lint } = repositoryWorkshop(context, filesWith(definition));
+    const { edit, lint } = createRepositoryFixture(context, filesWith(definition));
     edit({ 'db/pvc.yaml': pvc('other') });
     expect((await lint()).reasons).toEqual([expect.stringContaining('needs the plugin avp')]);
   },

@@ -6,7 +6,7 @@ import {
   type JsonObject,
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
-import type { Scope } from '../application.ts';
+import type { RenderScope } from '../application.ts';
 import { at, cached, mapTexts, orElse, textAt, textsAt } from '../fields.ts';
 import { documentsIn, type ManifestIndex } from '../manifest-index.ts';
 import { placeholderFor } from '../unknown-values.ts';
@@ -31,7 +31,7 @@ const DEFINITIONS = new WeakMap<ManifestIndex, Definition[]>();
 /** Undefined if the repository does not define the plugin, or if it does anything else. */
 export function behaviourOfPlugin(
   name: string,
-  { tree, index }: Scope,
+  { tree, index }: RenderScope,
 ): PluginBehaviour | undefined {
   const definitions = cached(DEFINITIONS, index, () =>
     [...tree.entries.keys()]

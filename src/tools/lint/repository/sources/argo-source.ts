@@ -1,6 +1,6 @@
 // One source of an Argo CD Application, and the interface of the tools that render it.
 import type { JsonObject, KubernetesObject } from '../../../../core/api/meta/object.ts';
-import type { Scope } from '../application.ts';
+import type { RenderScope } from '../application.ts';
 import { textAt } from '../fields.ts';
 import type { FileTree } from '../git/file-tree.ts';
 import type { Kustomization } from '../render/kustomization-file.ts';
@@ -13,7 +13,7 @@ export interface ArgoSource {
   readonly application: KubernetesObject;
   /** The destination namespace. */
   readonly namespace: string;
-  readonly scope: Scope;
+  readonly scope: RenderScope;
 }
 
 interface SourcePlan {
@@ -29,7 +29,7 @@ export interface SourceTool<Tree = FileTree> {
   render(source: ArgoSource, tree: Tree): Promise<readonly KubernetesObject[]>;
 }
 
-export const placeOf = (fields: JsonObject): GitLocation => ({
+export const gitLocationOf = (fields: JsonObject): GitLocation => ({
   url: textAt(fields, 'repoURL'),
   revision: textAt(fields, 'targetRevision'),
   path: rootedPath(textAt(fields, 'path')),

@@ -10,7 +10,7 @@ import { buildError } from '../../render/application-source.ts';
 import { at, mappingAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
 import { readMapping } from '../render/assemble-chart.ts';
-import { placeOf, type ArgoSource } from './argo-source.ts';
+import { gitLocationOf, type ArgoSource } from './argo-source.ts';
 
 const TOOLS = ['kustomize', 'helm', 'directory', 'plugin'];
 /** Options that only modify other options. */
@@ -44,7 +44,7 @@ export function withoutEmptyOptions(fields: JsonObject): JsonObject {
 /** The files that override a source's parameters. Argo CD Image Updater writes them. */
 export const overrideFiles = ({ fields, application }: ArgoSource) =>
   ['.argocd-source.yaml', `.argocd-source-${nameOf(application)}.yaml`].map((name) =>
-    pathFrom(placeOf(fields).path, name),
+    pathFrom(gitLocationOf(fields).path, name),
   );
 
 export function withOverrides(source: ArgoSource, tree: FileTree): ArgoSource {

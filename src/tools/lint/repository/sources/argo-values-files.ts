@@ -9,7 +9,7 @@ import { downloadFile } from '../render/download.ts';
 import { plainValues } from '../render/helm-release.ts';
 import { rootedPath, type GitLocation } from '../revision.ts';
 import { withEnvironment } from './argo-environment.ts';
-import { placeOf, type ArgoSource } from './argo-source.ts';
+import { gitLocationOf, type ArgoSource } from './argo-source.ts';
 
 /** Where the chart is. */
 type Own = FileTree | AssembledChart;
@@ -31,9 +31,9 @@ function fileOf(given: string, source: ArgoSource): string | (GitLocation & { is
   const [, ref, inner = ''] = /^\$([^/]+)\/(.*)$/.exec(named) ?? [];
   const other = ref === undefined ? undefined : source.all.find((one) => one['ref'] === ref);
   const file = withEnvironment(other ? inner : named, source);
-  if (other) return { ...placeOf(other), path: rootedPath(file), isOfRef: true };
+  if (other) return { ...gitLocationOf(other), path: rootedPath(file), isOfRef: true };
   if (file.includes('://')) return file;
-  const own = placeOf(source.fields);
+  const own = gitLocationOf(source.fields);
   return { ...own, path: file.startsWith('/') ? rootedPath(file) : pathFrom(own.path, file) };
 }
 

@@ -5,7 +5,7 @@ import {
   chartServer,
   OWN_URL,
   pvc,
-  repositoryWorkshop,
+  createRepositoryFixture,
 } from '../repositories.fixture.ts';
 
 const own = (path: string, more: object = {}) => ({ source: { repoURL: OWN_URL, path, ...more } });
@@ -28,7 +28,7 @@ test('a folder that is renamed under a git generator loses its PVC, and one that
     'apps/a/db/pvc.yaml': pvc('data'),
     'apps/a/wiki/pvc.yaml': pvc('data'),
   };
-  const { edit, lint } = repositoryWorkshop(context, files, []);
+  const { edit, lint } = createRepositoryFixture(context, files, []);
   edit({ 'apps/a': null, 'apps/b/db/pvc.yaml': pvc('data'), 'apps/a/docs/pvc.yaml': pvc('data') });
   expect((await lint()).errors).toEqual(['pvc-deleted wiki/data']);
   // What cannot be read is not taken for removed.
@@ -48,7 +48,7 @@ test('Go templates combine a list with the files of a git generator', async (con
   ];
   const templatePatch = 'spec: {source: {helm: {valuesObject: {size: {{ .size }} }}}}';
   const name = '{{ .path.basename }}-{{ .stage | normalize }}';
-  const { edit, lint } = repositoryWorkshop(
+  const { edit, lint } = createRepositoryFixture(
     context,
     {
       ...chartAt('chart'),
@@ -69,7 +69,7 @@ test('Go templates combine a list with the files of a git generator', async (con
 });
 
 test('lint follows a chart of Applications to a remote chart with values from a second source', async (context) => {
-  const workshop = repositoryWorkshop(context, {}, []);
+  const workshop = createRepositoryFixture(context, {}, []);
   const { url } = await chartServer(workshop, context);
   const sources = [
     {
@@ -97,7 +97,7 @@ test('lint follows a chart of Applications to a remote chart with values from a 
 });
 
 test("an Application's kustomize options are applied to its kustomization, which may use a remote file", async (context) => {
-  const workshop = repositoryWorkshop(context, {});
+  const workshop = createRepositoryFixture(context, {});
   const { url } = await chartServer(workshop, context, {
     files: { '/pvc.yaml': JSON.stringify(pvc('data')) },
   });
@@ -118,7 +118,11 @@ test('an Application pinned to a tag is rendered at that tag, and one on another
   const pinned = (targetRevision: string) => ({
     'db.yaml': argo('db', own('db', { targetRevision })),
   });
-  const { git, commit, edit, lint } = repositoryWorkshop(context, { 'db/pvc.yaml': pvc('db') }, []);
+  const { git, commit, edit, lint } = createRepositoryFixture(
+    context,
+    { 'db/pvc.yaml': pvc('db') },
+    [],
+  );
   git('tag', 'v1.0.0');
   commit({ ...pinned('v1.0.0'), 'db/pvc.yaml': pvc('db', '1Gi') });
   git('tag', 'stable');

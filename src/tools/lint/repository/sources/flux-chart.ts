@@ -3,7 +3,7 @@ import { posix } from 'node:path';
 import type { Json, KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { VersionedChart } from '../../plan/repository/rendered-application.ts';
 import { buildError, inputError } from '../../render/application-source.ts';
-import type { Release, Scope } from '../application.ts';
+import type { Release, RenderScope } from '../application.ts';
 import { at, digestOf, jsonText, textAt, textsAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
 import {
@@ -33,7 +33,7 @@ const valuesFilesOf = (spec: Json | undefined) =>
   [textAt(spec, 'valuesFile') ?? [], textsAt(spec, 'valuesFiles')].flat().map(rootedPath);
 
 /** The files of a chart in this repository. */
-export function localInputs(release: KubernetesObject, scope: Scope): string[] {
+export function localInputs(release: KubernetesObject, scope: RenderScope): string[] {
   const reference = referenceOf(at(release, 'spec', 'chartRef'), release);
   const owner = reference.kind === 'HelmChart' ? (scope.known(reference) ?? release) : release;
   const spec = owner === release ? at(release, 'spec', 'chart', 'spec') : at(owner, 'spec');
@@ -44,7 +44,7 @@ export function localInputs(release: KubernetesObject, scope: Scope): string[] {
 }
 
 /** The last part of its path or URL, which is usually the name in Chart.yaml. */
-export function namedChart(release: KubernetesObject, scope: Scope): string {
+export function namedChart(release: KubernetesObject, scope: RenderScope): string {
   const source = scope.known(referenceOf(at(release, 'spec', 'chartRef'), release));
   const path =
     textAt(release, 'spec', 'chart', 'spec', 'chart') ??
@@ -53,7 +53,7 @@ export function namedChart(release: KubernetesObject, scope: Scope): string {
   return posix.basename(path ?? '');
 }
 
-export async function chartOf(release: KubernetesObject, scope: Scope): Promise<FluxChart> {
+export async function chartOf(release: KubernetesObject, scope: RenderScope): Promise<FluxChart> {
   const chartRef = at(release, 'spec', 'chartRef');
   if (!chartRef) return await chartOfSpec(at(release, 'spec', 'chart', 'spec'), release, scope);
   const reference = referenceOf(chartRef, release);
@@ -90,7 +90,7 @@ function versionedChart(tree: FileTree, path: string, spec: Json | undefined) {
   };
 }
 
-async function chartOfSpec(spec: Json | undefined, owner: KubernetesObject, scope: Scope) {
+async function chartOfSpec(spec: Json | undefined, owner: KubernetesObject, scope: RenderScope) {
   const name = textAt(spec, 'chart');
   if (name === undefined) throw buildError('it names no chart');
   const reference = referenceOf(at(spec, 'sourceRef'), owner);

@@ -11,13 +11,13 @@ import {
   declaredFields,
   type Application,
   type DeclaredSource,
-  type Scope,
+  type RenderScope,
 } from '../application.ts';
 import { digestOf, jsonText, mappingAt, mappingsAt, once, textAt } from '../fields.ts';
 import { documentsIn } from '../manifest-index.ts';
 import { assembleChart } from '../render/assemble-chart.ts';
 import { chartSourceOf } from '../render/helm-release.ts';
-import { transformed } from '../render/run-kustomize.ts';
+import { applyKustomizeFields } from '../render/run-kustomize.ts';
 import { hasPlaceholder } from '../unknown-values.ts';
 import { chartOf, localInputs, namedChart } from './flux-chart.ts';
 import { kustomizeFields, withCommonMetadata } from './flux-patches.ts';
@@ -37,7 +37,7 @@ export const fluxHelmRelease: DeclaredSource = {
 /** Helm's limit. */
 const RELEASE_LENGTH_MAX = 53;
 
-function applicationOf(declaration: KubernetesObject, scope: Scope): Application {
+function applicationOf(declaration: KubernetesObject, scope: RenderScope): Application {
   const spec = mappingAt(declaration, 'spec');
   const chart = once(() => chartOf(declaration, scope));
   const given = once(() => valuesOf(declaration, scope));
@@ -95,7 +95,11 @@ function releaseNameOf(declaration: KubernetesObject): string {
   return `${name.slice(0, 40)}-${digestOf(name).slice(0, 12)}`;
 }
 
-async function postRendered(all: readonly KubernetesObject[], spec: JsonObject, scope: Scope) {
+async function postRendered(
+  all: readonly KubernetesObject[],
+  spec: JsonObject,
+  scope: RenderScope,
+) {
   // Hooks are also skipped if an object occurs twice, as a normal object and as a hook, because
   // kustomize rejects duplicates.
   const skipsHooks =
@@ -105,7 +109,7 @@ async function postRendered(all: readonly KubernetesObject[], spec: JsonObject, 
   for (const renderer of mappingsAt(spec, 'postRenderers')) {
     const { patches, images } = kustomizeFields(renderer['kustomize']);
     const targeted = patches.flatMap((patch) => withTargets(patch, objects));
-    objects = await transformed(objects, { patches: targeted, images }, scope);
+    objects = await applyKustomizeFields(objects, { patches: targeted, images }, scope);
   }
   return [...withCommonMetadata(objects, spec), ...all.filter(isSkipped)];
 }

@@ -7,7 +7,7 @@ import {
   declaredFields,
   type Application,
   type DeclaredSource,
-  type Scope,
+  type RenderScope,
 } from '../application.ts';
 import { at, cached, listAt, mappingAt, once, textAt, textsAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
@@ -47,7 +47,7 @@ const ALWAYS_IGNORED = new Set(
   codeship-services.yml codeship-steps.yml .goreleaser.yml .sops.yaml .flux.yaml`.split(/\s+/),
 );
 
-function applicationOf(declaration: KubernetesObject, scope: Scope): Application {
+function applicationOf(declaration: KubernetesObject, scope: RenderScope): Application {
   const spec = mappingAt(declaration, 'spec');
   const given = referenceOf(spec['sourceRef'], declaration);
   const { reference, path } = originOf(given, rootedPath(textAt(spec, 'path')), scope);
@@ -103,7 +103,7 @@ const submodulesIn = (path: string, tree: FileTree) =>
     ? tree.filesUnder(path).filter((one) => tree.submoduleOf(one))
     : [];
 
-function planOf(path: string, read: (tree: FileTree) => Kustomization, scope: Scope) {
+function planOf(path: string, read: (tree: FileTree) => Kustomization, scope: RenderScope) {
   const own = kustomizationFileIn(scope.tree, path) ?? path;
   try {
     const kustomization = read(scope.tree);

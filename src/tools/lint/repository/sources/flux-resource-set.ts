@@ -9,7 +9,7 @@ import {
 import { identityOf } from '../../plan/object-names.ts';
 import { inputError } from '../../render/application-source.ts';
 import { withNamespaces } from '../../render/render-source.ts';
-import { declaredFields, type DeclaredSource, type Scope } from '../application.ts';
+import { declaredFields, type DeclaredSource, type RenderScope } from '../application.ts';
 import { at, digestOf, jsonText, mappingAt, mappingsAt, once, textAt } from '../fields.ts';
 import { objectsIn } from '../manifest-index.ts';
 import { evaluateTemplates, mapCode } from '../render/go-templates.ts';
@@ -37,7 +37,7 @@ export const fluxResourceSet: DeclaredSource = {
   },
 };
 
-async function inputsOf(declaration: KubernetesObject, scope: Scope): Promise<JsonObject[]> {
+async function inputsOf(declaration: KubernetesObject, scope: RenderScope): Promise<JsonObject[]> {
   if (textAt(declaration, 'spec', 'inputStrategy', 'name') === 'Permute') {
     throw inputError('the input strategy Permute is not supported');
   }
@@ -56,7 +56,7 @@ async function inputsOf(declaration: KubernetesObject, scope: Scope): Promise<Js
   return inputs;
 }
 
-async function providersOf(entry: JsonObject, set: KubernetesObject, scope: Scope) {
+async function providersOf(entry: JsonObject, set: KubernetesObject, scope: RenderScope) {
   const labels = Object.entries(mappingAt(entry, 'selector', 'matchLabels'));
   if (at(entry, 'selector', 'matchExpressions'))
     throw inputError('matchExpressions are not supported');
@@ -83,7 +83,7 @@ const asGoTemplate = (template: string) =>
       : `{{${mapCode(action, (code) => code.replaceAll(/(?<![\w.$])inputs\b/g, '$$.inputs'))}}}`,
   );
 
-async function objectsOf(set: KubernetesObject, inputs: readonly JsonObject[], scope: Scope) {
+async function objectsOf(set: KubernetesObject, inputs: readonly JsonObject[], scope: RenderScope) {
   const spec = mappingAt(set, 'spec');
   const templates = [
     ...mappingsAt(spec, 'resources').map((one) =>

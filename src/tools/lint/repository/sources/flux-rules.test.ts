@@ -7,13 +7,13 @@ import {
   fluxFolder,
   helmRelease,
   pvc,
-  repositoryWorkshop,
+  createRepositoryFixture,
   type Contents,
 } from '../repositories.fixture.ts';
 import { mergedImages } from './flux-patches.ts';
 
 async function rendered(context: TestContext, files: Contents) {
-  const { revisions } = await repositoryWorkshop(context, files).lint({ since: 'HEAD' });
+  const { revisions } = await createRepositoryFixture(context, files).lint({ since: 'HEAD' });
   return (name: string) => revisions.current.find((one) => one.name.endsWith(`/${name}`));
 }
 

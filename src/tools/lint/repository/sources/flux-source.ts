@@ -2,7 +2,7 @@
 import { posix } from 'node:path';
 import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { inputError } from '../../render/application-source.ts';
-import type { Reference, Scope } from '../application.ts';
+import type { Reference, RenderScope } from '../application.ts';
 import { mappingsAt, textAt } from '../fields.ts';
 import { isWithin, type FileTree } from '../git/file-tree.ts';
 import { repositoryName } from '../git/remote-tree.ts';
@@ -26,7 +26,7 @@ export const notFound = ({ kind, namespace, name }: Reference) =>
  * An ArtifactGenerator copies folders of other sources into an ExternalArtifact. This follows a
  * path back to its source.
  */
-export function originOf(reference: Reference, path: string, { index, tree }: Scope) {
+export function originOf(reference: Reference, path: string, { index, tree }: RenderScope) {
   const generators =
     reference.kind === 'ExternalArtifact' ? index.objectsOfKind('ArtifactGenerator') : [];
   const origins = generators.flatMap(([, generator]) =>
@@ -75,7 +75,11 @@ export interface ResolvedSource {
  * Resolves a reference to a Flux source. A source that no file defines may still be this
  * repository, because installing Flux creates that source.
  */
-export function resolveSource(reference: Reference, path: string, scope: Scope): ResolvedSource {
+export function resolveSource(
+  reference: Reference,
+  path: string,
+  scope: RenderScope,
+): ResolvedSource {
   const source = scope.known(reference);
   const ref = (...fields: string[]) =>
     fields.map((field) => textAt(source, 'spec', 'ref', field)).find(Boolean);

@@ -6,7 +6,7 @@ import {
 } from '../../../../core/api/meta/object.ts';
 import type { UnknownValue, ValuesSource } from '../../plan/repository/rendered-application.ts';
 import { buildError } from '../../render/application-source.ts';
-import type { Scope } from '../application.ts';
+import type { RenderScope } from '../application.ts';
 import { at, mappingAt, mappingsAt, merged, textAt } from '../fields.ts';
 import { readMapping } from '../render/assemble-chart.ts';
 import {
@@ -25,7 +25,7 @@ interface Setting {
   readonly isKeptIn: (values: JsonObject) => boolean;
 }
 
-export async function valuesOf(declaration: KubernetesObject, scope: Scope) {
+export async function valuesOf(declaration: KubernetesObject, scope: RenderScope) {
   const [settings, unknown] = [new Array<Setting>(), new Array<UnknownValue>()];
   const sources: ValuesSource[] = [];
   const given = mappingAt(declaration, 'spec', 'values');

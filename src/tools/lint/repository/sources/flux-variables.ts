@@ -2,7 +2,7 @@
 import { nameOf, type Json, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { errorMessage } from '../../../../core/base/errors.ts';
 import { buildError } from '../../render/application-source.ts';
-import type { Scope } from '../application.ts';
+import type { RenderScope } from '../application.ts';
 import { at, jsonText, mappingAt, mappingsAt, textAt } from '../fields.ts';
 import { isManifestName } from '../manifest-index.ts';
 import { substituteValue, type Variables } from '../render/substitute.ts';
@@ -26,14 +26,14 @@ const SWITCH = 'kustomize.toolkit.fluxcd.io/substitute';
 const isSwitchedOff = ({ metadata }: KubernetesObject) =>
   [metadata.labels?.[SWITCH], metadata.annotations?.[SWITCH]].includes('disabled');
 
-const STRICT = new WeakMap<Scope['tree'], boolean>();
+const STRICT = new WeakMap<RenderScope['tree'], boolean>();
 
 /**
  * Whether an unset variable is an error. That is the default since Flux 2.9 (kustomize-controller
  * 1.9), unless a feature gate is off. If the repository shows neither the version nor the gate, the
  * variable is empty, as in older versions.
  */
-function isStrict({ tree, index }: Scope): boolean {
+function isStrict({ tree, index }: RenderScope): boolean {
   const texts = [...tree.entries.keys()].filter(isManifestName).map((file) => index.readText(file));
   const found = (pattern: RegExp) => texts.flatMap((text) => text.match(pattern) ?? []);
   const gates = found(/(?<=StrictPostBuildSubstitutions=)\w+/g);
@@ -77,7 +77,7 @@ function substituted(object: KubernetesObject, variables: Variables): Objects {
 
 export async function substitutionOf(
   declaration: KubernetesObject,
-  scope: Scope,
+  scope: RenderScope,
 ): Promise<Substitution> {
   const postBuild = at(declaration, 'spec', 'postBuild');
   const values = new Map<string, string>();

@@ -5,7 +5,7 @@ import {
   fluxFolder,
   helmRelease,
   pvc,
-  repositoryWorkshop,
+  createRepositoryFixture,
 } from '../repositories.fixture.ts';
 
 const settings = (data: object, kind = 'ConfigMap', namespace = 'flux-system') => ({
@@ -46,7 +46,7 @@ const TREE = {
 };
 
 test('a variable reaches a component through a patch of the parent, and affects only its users', async (context) => {
-  const { edit, lint } = repositoryWorkshop(context, TREE);
+  const { edit, lint } = createRepositoryFixture(context, TREE);
   edit({ 'apps/settings.yaml': settings({}) });
   expect(await lint()).toMatchObject({
     errors: ['upgrade-rejected shop/db'],
@@ -55,7 +55,7 @@ test('a variable reaches a component through a patch of the parent, and affects 
 });
 
 test('an application that is switched off or archived is removed, although its files stay', async (context) => {
-  const { edit, lint, commit } = repositoryWorkshop(context, TREE);
+  const { edit, lint, commit } = createRepositoryFixture(context, TREE);
   edit({ 'apps/kustomization.yaml': { resources: ['settings.yaml', 'db.yaml'] } });
   expect((await lint()).errors).toEqual(['pvc-deleted default/wiki']);
   edit({ 'apps/wiki.yaml': null, 'old/wiki.yaml': TREE['apps/wiki.yaml'] });
@@ -78,7 +78,7 @@ test('each cluster has its own variables, and its folder may be renamed', async 
     ...cluster('test', '5Gi'),
     'db/pvc.yaml': pvc('db', '${SIZE}'),
   };
-  const { edit, lint } = repositoryWorkshop(context, files);
+  const { edit, lint } = createRepositoryFixture(context, files);
   edit({ ...cluster('prod', '5Gi'), test: null, ...cluster('staging', '5Gi') });
   expect(await lint()).toMatchObject({
     errors: ['upgrade-rejected default/db'],
@@ -91,7 +91,7 @@ test('each cluster has its own variables, and its folder may be renamed', async 
 });
 
 test('a finding that depends on an encrypted or external value is a warning', async (context) => {
-  const { edit, lint } = repositoryWorkshop(context, {
+  const { edit, lint } = createRepositoryFixture(context, {
     'cluster/all.yaml': [
       fluxFolder('a', 'a', { postBuild: from('Secret') }),
       fluxFolder('b', 'b', { postBuild: from('ConfigMap') }),
@@ -109,7 +109,7 @@ test('a finding that depends on an encrypted or external value is a warning', as
 });
 
 test('a HelmRelease is affected by its chart, its values and its source in other folders', async (context) => {
-  const workshop = repositoryWorkshop(context, {});
+  const workshop = createRepositoryFixture(context, {});
   const { url } = await chartServer(workshop, context);
   const { commit, edit, lint } = workshop;
   const repository = (address: string) => ({
@@ -157,7 +157,7 @@ test('a folder is followed through an ArtifactGenerator and an artifact of a sub
   };
   const db = fluxFolder('db', 'app', { sourceRef: { kind: 'ExternalArtifact', name: 'db' } });
   const files = { 'all.yaml': [generator, db], 'k8s/apps/db/pvc.yaml': pvc('db') };
-  const { edit, lint } = repositoryWorkshop(context, files);
+  const { edit, lint } = createRepositoryFixture(context, files);
   edit({ 'k8s/apps/db/pvc.yaml': pvc('db', '1Gi') });
   expect(await lint()).toMatchObject({
     errors: ['upgrade-rejected default/db'],
@@ -175,7 +175,7 @@ test('a post-renderer and a ResourceSet change what is deployed', async (context
       resources: [pvc('<< inputs.name | slugify >>', '<< get inputs "size" | default "1Gi" >>')],
     },
   });
-  const { edit, lint } = repositoryWorkshop(context, {
+  const { edit, lint } = createRepositoryFixture(context, {
     ...chartAt('chart'),
     'release.yaml': helmRelease('db'),
     'set.yaml': set([{ name: 'My Disk', size: '5Gi' }]),

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { withNamespaces } from '../../render/render-source.ts';
 import { objectsIn } from '../manifest-index.ts';
-import { chartAt, repositoryWorkshop } from '../repositories.fixture.ts';
+import { chartAt, createRepositoryFixture } from '../repositories.fixture.ts';
 
 const FILES = {
   ...chartAt('chart'),
@@ -41,7 +41,7 @@ other: {{ .Values | get "a.b" "none" }}
 };
 
 test('the releases of the changed environment are those that helmfile renders', async (context) => {
-  const { edit, lint, cwd, tools } = repositoryWorkshop(context, FILES, ['helmfile']);
+  const { edit, lint, cwd, tools } = createRepositoryFixture(context, FILES, ['helmfile']);
   edit({ 'deploy/prod.yaml': 'size: 8Gi' });
   const { examined, errors, revisions } = await lint();
   expect(examined).toEqual(['shop/db (prod)', 'shop/wiki (prod)']);

@@ -6,7 +6,7 @@ import {
   unreadableApplication,
   type Application,
   type FileSource,
-  type Variant,
+  type InstallationVariant,
 } from '../application.ts';
 import {
   at,
@@ -73,7 +73,7 @@ const UNSUPPORTED = [
   'dependencies',
 ];
 
-async function variantOf(file: string, reading: HelmfileReadContext): Promise<Variant> {
+async function variantOf(file: string, reading: HelmfileReadContext): Promise<InstallationVariant> {
   const name = reading.environment === 'default' ? undefined : reading.environment;
   try {
     const states = await readStates(file, reading);

@@ -5,7 +5,7 @@ import type { FileSource } from '../application.ts';
 import { objectsIn } from '../manifest-index.ts';
 import { kustomizationFileIn } from '../render/kustomization-file.ts';
 import type { Revision } from '../revision.ts';
-import { decrypted } from '../unknown-values.ts';
+import { withPlaceholdersForEncrypted } from '../unknown-values.ts';
 import { isDeclaration } from './declarations.ts';
 
 /** The kinds that show that a folder has an application which may keep data. */
@@ -35,7 +35,7 @@ export const plainFolder: FileSource = {
         .filter((one) => !isDeclaration(one));
       return {
         objects: withNamespaces(
-          objects.map((one) => decrypted(one, workspace)),
+          objects.map((one) => withPlaceholdersForEncrypted(one, workspace)),
           'default',
         ),
       };

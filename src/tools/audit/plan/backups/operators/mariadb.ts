@@ -13,7 +13,7 @@ import { labelOf } from '../../../../lint/plan/object-names.ts';
 import { conditionOf, listOf, objectsOf, timeOf } from '../../inventory.ts';
 import { lastRunOf } from '../cron-jobs.ts';
 import { intervalOf } from '../interval.ts';
-import { EvidenceByClaim, type Copy, type DoubtfulBackup } from '../source.ts';
+import { EvidenceByClaim, type BackupCopy, type DoubtfulBackup } from '../source.ts';
 import { operatorSource, type DatabaseBackup } from './operator-source.ts';
 
 const BACKUPS = ['backups.k8s.mariadb.com', 'physicalbackups.k8s.mariadb.com'];
@@ -45,7 +45,7 @@ export const mariaDb = operatorSource({
  * Reads the result of a Backup's last run from its `Complete` condition, which is also true after a
  * failed Job.
  */
-function runOf(backup: KubernetesObject): Copy | DoubtfulBackup {
+function runOf(backup: KubernetesObject): BackupCopy | DoubtfulBackup {
   const { status, reason, lastTransitionTime } = conditionOf(backup, 'Complete') ?? {};
   const atMs = timeOf(lastTransitionTime);
   if (status === 'True' && reason !== 'JobFailed' && atMs !== undefined) {

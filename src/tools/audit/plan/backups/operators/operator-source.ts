@@ -8,11 +8,11 @@ import {
 import { isAnyUnread, timeOf, type Inventory } from '../../inventory.ts';
 import { operatedKindsIn, type OperatorResource } from '../../operators.ts';
 import type { Volume } from '../../volume.ts';
-import { backupClaimObjection } from '../ordinal/targets.ts';
+import { whyBackupClaimIsUnsafe } from '../ordinal/targets.ts';
 import { evidenceOfSnapshot } from '../snapshots.ts';
-import type { BackupSource, Copy, DoubtfulBackup, BackupEvidence } from '../source.ts';
+import type { BackupSource, BackupCopy, DoubtfulBackup, BackupEvidence } from '../source.ts';
 
-export interface DatabaseBackup extends Copy {
+export interface DatabaseBackup extends BackupCopy {
   /** The name of the PVC that stores the backup. */
   readonly claim?: string | undefined;
   readonly isSnapshot?: boolean;
@@ -66,7 +66,7 @@ export function operatorSource(reader: Reader): BackupSource {
           target,
           atMs: copy.atMs,
         };
-        return backupClaimObjection(written, volume) ?? { ...copy, target };
+        return whyBackupClaimIsUnsafe(written, volume) ?? { ...copy, target };
       };
       return (volume) => {
         const databases = volume.operators.filter(({ of }) => kinds.includes(of));

@@ -9,7 +9,7 @@ const KINDS: readonly (readonly [RegExp, string])[] = [
   [/^(release|helm)$/, 'release'],
   [/^(ns|namespaces?)$/, 'namespace'],
 ];
-export const EVERYTHING = '*';
+export const SCOPE_WILDCARD = '*';
 const PROGRAM = /(^|\/)ordinal(set|\.js)?$/;
 /** Wrappers that run the program in their arguments, and pass on its exit code. */
 const LAUNCHER = /(^|\/)(node|npx|env|nice|ionice|timeout|tini|dumb-init)$/;
@@ -99,11 +99,11 @@ function callOf(pod: PodSpec, container: Container, own: string): BackupCall | u
  */
 function scopeOf(named: string | undefined, namespace: string, isOurs: boolean) {
   if (named === undefined) {
-    return isOurs ? { namespace: EVERYTHING, subject: EVERYTHING } : undefined;
+    return isOurs ? { namespace: SCOPE_WILDCARD, subject: SCOPE_WILDCARD } : undefined;
   }
   const [name = '', written = isOurs ? 'sts' : ''] = named.split('/').toReversed();
   const [type = ''] = written.split('.');
   const kind = KINDS.find(([words]) => words.test(type))?.[1] ?? (isOurs ? type : undefined);
-  if (kind === 'namespace') return { namespace: name, subject: EVERYTHING };
+  if (kind === 'namespace') return { namespace: name, subject: SCOPE_WILDCARD };
   return kind === undefined ? undefined : { namespace, subject: `${kind}/${name}` };
 }

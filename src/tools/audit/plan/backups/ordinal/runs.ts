@@ -8,7 +8,7 @@ import type { DoubtfulBackup } from '../source.ts';
 import { backupCallsOf, type BackupCall } from './calls.ts';
 import { shortClaimKey, storedClaimsOf } from '../../../../backup/plan/stored-claims.ts';
 
-export interface Run extends BackupCall {
+export interface ScheduledBackupRun extends BackupCall {
   readonly cronJob: CronJob;
   readonly outcome: Outcome;
   /** Replaces `outcome`, for a schedule that records the UIDs of the PVCs that it has stored. */
@@ -24,7 +24,7 @@ export const callsOfCronJob = (cronJob: CronJob) =>
  * Returns a CronJob's successful runs. `jobs` are its Jobs, each of which keeps the pod template
  * that it ran with.
  */
-export function runsOf(cronJob: CronJob, jobs: readonly Job[]): Run[] {
+export function runsOf(cronJob: CronJob, jobs: readonly Job[]): ScheduledBackupRun[] {
   const successes = jobs.flatMap(({ spec, status = {}, metadata }) => {
     // Only a Job that has succeeded has this time.
     const atMs = timeOf(status.completionTime);
@@ -39,7 +39,7 @@ export function runsOf(cronJob: CronJob, jobs: readonly Job[]): Run[] {
   );
   const lastMs = timeOf(cronJob.status?.lastSuccessfulTime) ?? 0;
   const hasLastJob = successes.some(({ outcome }) => outcome.atMs >= lastMs);
-  const planned = callsOfCronJob(cronJob).flatMap((call): Run[] => {
+  const planned = callsOfCronJob(cronJob).flatMap((call): ScheduledBackupRun[] => {
     const runWith = (outcome: Outcome) => ({ ...call, cronJob, outcome });
     const suspension = cronJob.spec?.suspend
       ? [{ doubt: `${labelOf(cronJob)} is suspended.` }]
@@ -51,7 +51,7 @@ export function runsOf(cronJob: CronJob, jobs: readonly Job[]): Run[] {
   return [...past, ...planned];
 }
 
-function recordedRun(cronJob: CronJob, call: BackupCall): Run {
+function recordedRun(cronJob: CronJob, call: BackupCall): ScheduledBackupRun {
   const stored = storedClaimsOf(cronJob);
   const outcome = { doubt: `No run of ${labelOf(cronJob)} has stored it.`, untried: cronJob };
   const outcomeOf = (uid: string): Outcome => {
@@ -61,7 +61,11 @@ function recordedRun(cronJob: CronJob, call: BackupCall): Run {
   return { ...call, cronJob, outcome, outcomeOf };
 }
 
-const doubtsOfNewCall = (cronJob: CronJob, call: BackupCall, past: Run[]): Run['outcome'][] =>
+const doubtsOfNewCall = (
+  cronJob: CronJob,
+  call: BackupCall,
+  past: ScheduledBackupRun[],
+): ScheduledBackupRun['outcome'][] =>
   past.some(({ namespace, subject }) => namespace === call.namespace && subject === call.subject)
     ? []
     : [
@@ -71,7 +75,7 @@ const doubtsOfNewCall = (cronJob: CronJob, call: BackupCall, past: Run[]): Run['
         },
       ];
 
-function outcomeInStatus(cronJob: CronJob): Run['outcome'] {
+function outcomeInStatus(cronJob: CronJob): ScheduledBackupRun['outcome'] {
   const atMs = timeOf(cronJob.status?.lastSuccessfulTime);
   if (atMs === undefined)
     return { doubt: `${labelOf(cronJob)} has never succeeded.`, untried: cronJob };

@@ -19,11 +19,16 @@ import {
   type BackupEvidence,
 } from '../source.ts';
 import { hasHook } from '../velero/scope.ts';
-import { EVERYTHING, type BackupCall } from './calls.ts';
-import { callsOfCronJob, runsOf, type Run } from './runs.ts';
-import { earlierMountChecker, REVISIONS, subjectsOf, type Subject } from './subjects.ts';
-import { targetObjection, targetVolumeOf, evidenceOfTargetVolume } from './targets.ts';
-import { EXCLUDE, isExcluded } from '../../../../backup/plan/excluded-claims.ts';
+import { SCOPE_WILDCARD, type BackupCall } from './calls.ts';
+import { callsOfCronJob, runsOf, type ScheduledBackupRun } from './runs.ts';
+import {
+  earlierMountChecker,
+  REVISION_RESOURCES,
+  backupSubjectsOf,
+  type BackupSubject,
+} from './subjects.ts';
+import { whyTargetIsUnsafe, targetVolumeOf, evidenceOfTargetVolume } from './targets.ts';
+import { EXCLUDE_ANNOTATION, isExcluded } from '../../../../backup/plan/excluded-claims.ts';
 
 const [CRON_JOBS, JOBS] = ['cronjobs.batch', 'jobs.batch'];
 /** The permissions that a backup needs to find PVCs and to read them through helper pods. */
@@ -41,7 +46,7 @@ export const ordinalSchedules: BackupSource = {
         JOBS,
         ...resourcesForGroups(inventory),
         ...(addressesOf(container).length > 0 ? ADDRESS_RESOURCES : []),
-        ...(subject === EVERYTHING ? [] : REVISIONS),
+        ...(subject === SCOPE_WILDCARD ? [] : REVISION_RESOURCES),
         ...(namespace === namespaceOf(cronJob) || inventory.namespace ? [] : ALL_RBAC),
       ]),
     ),
@@ -52,10 +57,16 @@ export const ordinalSchedules: BackupSource = {
       accessChecker(inventory),
       earlierMountChecker(inventory),
     ];
-    const traceOf = (run: Run, volume: Volume, { through }: Subject): BackupEvidence => {
+    const traceOf = (
+      run: ScheduledBackupRun,
+      volume: Volume,
+      { through }: BackupSubject,
+    ): BackupEvidence => {
       const { cronJob } = run;
       if (isExcluded(volume.claim))
-        return { doubt: `Its annotation ${EXCLUDE} keeps it out of ${labelOf(cronJob)}.` };
+        return {
+          doubt: `Its annotation ${EXCLUDE_ANNOTATION} keeps it out of ${labelOf(cronJob)}.`,
+        };
       if (run.excludedNamespaces.includes(namespaceOf(volume.claim)))
         return { doubt: `${labelOf(cronJob)} excludes its namespace.` };
       const outcome = run.outcomeOf?.(uidOf(volume.claim)) ?? run.outcome;
@@ -66,7 +77,7 @@ export const ordinalSchedules: BackupSource = {
       const target = claim && byKey.get(`${namespaceOf(cronJob)}/${claim.claimName}`);
       return (
         ofAccess ??
-        targetObjection({ ...run, atMs: outcome.atMs }, volume, byKey) ??
+        whyTargetIsUnsafe({ ...run, atMs: outcome.atMs }, volume, byKey) ??
         (through && doubtOfMount(through, volume, outcome.startMs)) ?? {
           ...outcome,
           cronJob,
@@ -79,8 +90,8 @@ export const ordinalSchedules: BackupSource = {
     };
     return (volume) => [
       ...(targets.has(keyOf(volume.claim)) ? [evidenceOfTargetVolume(volume, inventory)] : []),
-      ...[namespaceOf(volume.claim), EVERYTHING].flatMap((namespace) =>
-        subjectsOf(volume).flatMap((subject) =>
+      ...[namespaceOf(volume.claim), SCOPE_WILDCARD].flatMap((namespace) =>
+        backupSubjectsOf(volume).flatMap((subject) =>
           runs.of(namespace, subject.name).map((run) => traceOf(run, volume, subject)),
         ),
       ),
@@ -105,7 +116,7 @@ function schedulesIn(inventory: Inventory) {
   for (const job of objectsOf<Job>(inventory, JOBS)) {
     append(jobs, `${namespaceOf(job)}/${controllerOf(job)?.uid}`, job);
   }
-  const [runs, targets] = [new EvidenceByClaim<Run>(), new Set<string>()];
+  const [runs, targets] = [new EvidenceByClaim<ScheduledBackupRun>(), new Set<string>()];
   for (const cronJob of objectsOf<CronJob>(inventory, CRON_JOBS)) {
     const namespace = namespaceOf(cronJob);
     for (const run of runsOf(cronJob, jobs.get(`${namespace}/${uidOf(cronJob)}`) ?? [])) {
@@ -126,7 +137,10 @@ function schedulesIn(inventory: Inventory) {
  */
 function accessChecker(inventory: Inventory) {
   const known = new Map<string, ReturnType<typeof permissionsOf>>();
-  return ({ cronJob, pod, hasKubeconfig }: Run, namespace: string): DoubtfulBackup | undefined => {
+  return (
+    { cronJob, pod, hasKubeconfig }: ScheduledBackupRun,
+    namespace: string,
+  ): DoubtfulBackup | undefined => {
     const label = labelOf(cronJob);
     if (hasKubeconfig) {
       return {

@@ -15,24 +15,24 @@ import { createdMsOf, isAnyUnread, objectsOf, type Inventory } from '../../inven
 import type { Volume } from '../../volume.ts';
 import { isUnchangedSince } from '../edits.ts';
 import type { DoubtfulBackup } from '../source.ts';
-import { EVERYTHING } from './calls.ts';
+import { SCOPE_WILDCARD } from './calls.ts';
 
-export const REVISIONS = ['replicasets.apps', 'controllerrevisions.apps'];
+export const REVISION_RESOURCES = ['replicasets.apps', 'controllerrevisions.apps'];
 const VOLUMES = 'spec.template.spec.volumes';
 
-export interface Subject {
+export interface BackupSubject {
   readonly name: string;
   /** Set if the subject includes the volume only because this workload mounts it. */
   readonly through?: KubernetesObject;
 }
 
-export function subjectsOf({ claim, workloads, set }: Volume): Subject[] {
+export function backupSubjectsOf({ claim, workloads, set }: Volume): BackupSubject[] {
   const ofWorkloads = workloads.flatMap((workload) =>
     [labelOf(workload), ...operatorOf(workload), ...releasesOf(workload)].map((name) =>
       workload === set ? { name } : { name, through: workload },
     ),
   );
-  return [...[EVERYTHING, ...releasesOf(claim)].map((name) => ({ name })), ...ofWorkloads];
+  return [...[SCOPE_WILDCARD, ...releasesOf(claim)].map((name) => ({ name })), ...ofWorkloads];
 }
 
 /**
@@ -60,7 +60,7 @@ function releasesOf(object: KubernetesObject): string[] {
  */
 export function earlierMountChecker(inventory: Inventory) {
   const revisions = new Map<string, KubernetesObject[]>();
-  for (const one of objectsOf(inventory, ...REVISIONS)) {
+  for (const one of objectsOf(inventory, ...REVISION_RESOURCES)) {
     append(revisions, controllerOf(one)?.uid ?? '', one);
   }
   return (
@@ -80,7 +80,7 @@ export function earlierMountChecker(inventory: Inventory) {
     if (isMounted) return undefined;
     return {
       doubt: `${labelOf(workload)} was changed after its backup, and may not have had this PVC then.`,
-      proof: isAnyUnread(inventory, REVISIONS) ? 'unread' : 'absent',
+      proof: isAnyUnread(inventory, REVISION_RESOURCES) ? 'unread' : 'absent',
     };
   };
 }

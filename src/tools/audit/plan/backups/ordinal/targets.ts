@@ -8,7 +8,7 @@ import { isAnyUnread, type Inventory } from '../../inventory.ts';
 import { dataSinceMsOf, CLAIM_USER_RESOURCES, type Volume } from '../../volume.ts';
 import type { DoubtfulBackup, BackupEvidence } from '../source.ts';
 import { handlesBackups, type BackupCall } from './calls.ts';
-import type { Run } from './runs.ts';
+import type { ScheduledBackupRun } from './runs.ts';
 import { isRestic } from '../../../../backup/plan/restic-names.ts';
 
 const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
@@ -32,8 +32,8 @@ export function targetVolumeOf({ pod, container, target }: BackupCall): PodVolum
  * Explains why the run's target does not hold a copy that would survive the loss of `volume`.
  * `volumes` is keyed by `NAMESPACE/NAME`.
  */
-export function targetObjection(
-  run: Run & { readonly atMs: number },
+export function whyTargetIsUnsafe(
+  run: ScheduledBackupRun & { readonly atMs: number },
   volume: Volume,
   volumes: ReadonlyMap<string, Volume>,
 ): DoubtfulBackup | undefined {
@@ -53,7 +53,7 @@ export function targetObjection(
     return doubtOfDisks(`${writes} ${run.target}`, machine, volume);
   }
   const target = volumes.get(`${namespaceOf(run.cronJob)}/${name}`);
-  return backupClaimObjection({ writes, name, target, atMs: run.atMs }, volume);
+  return whyBackupClaimIsUnsafe({ writes, name, target, atMs: run.atMs }, volume);
 }
 
 interface OnClaim {
@@ -65,7 +65,7 @@ interface OnClaim {
 }
 
 /** Explains why a backup that was written to a PVC may not survive the loss of `volume`. */
-export function backupClaimObjection(
+export function whyBackupClaimIsUnsafe(
   { writes, name, target, atMs }: OnClaim,
   volume: Volume,
 ): DoubtfulBackup | undefined {

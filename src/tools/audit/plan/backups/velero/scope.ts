@@ -9,7 +9,7 @@ import {
 import { fieldOf, listAt, textsAt } from '../../../../lint/plan/effect/fields.ts';
 import type { Volume } from '../../volume.ts';
 
-export const EXCLUDE = 'velero.io/exclude-from-backup';
+export const VELERO_EXCLUDE_LABEL = 'velero.io/exclude-from-backup';
 const CLAIMS = /^(\*|persistentvolumeclaims?|pvc)$/i;
 /**
  * The resource names that make a Backup include PVCs. Pods are among them, because Velero adds the
@@ -56,7 +56,7 @@ export function selectsVolume(spec: unknown, { claim, persistent, pods }: Volume
     includesNamespace(spec, namespaceOf(claim)) &&
     (included.length === 0 || included.some((one) => BRINGS_CLAIMS.test(one))) &&
     !kinds('excluded').some((one) => CLAIMS.test(one) || VOLUMES.test(one)) &&
-    ![claim, persistent].some((one) => one?.metadata.labels?.[EXCLUDE] === 'true') &&
+    ![claim, persistent].some((one) => one?.metadata.labels?.[VELERO_EXCLUDE_LABEL] === 'true') &&
     [claim, ...pods].some((one) => hasLabelsOf(spec, one))
   );
 }

@@ -13,12 +13,12 @@ import { dataSinceMsOf, isBound, isTemporary, type Volume } from '../../volume.t
 import { toolNamespaceChecker, resourcesToLocateTool } from '../central-tool.ts';
 import { intervalOf } from '../interval.ts';
 import { ADDRESS_RESOURCES } from '../own-storage.ts';
-import { snapshotPlaceOf, evidenceOfSnapshot } from '../snapshots.ts';
+import { snapshotLocationOf, evidenceOfSnapshot } from '../snapshots.ts';
 import {
   copyEvidenceAt,
   EvidenceByClaim,
   type BackupSource,
-  type Copy,
+  type BackupCopy,
   type DoubtfulBackup,
   type BackupEvidence,
 } from '../source.ts';
@@ -38,7 +38,7 @@ interface Backup {
   readonly flaw: string | undefined;
   readonly unavailable: DoubtfulBackup | undefined;
   /** The fields that all copies of this Backup share. */
-  readonly common: Pick<Copy, 'intervalMs' | 'addresses'>;
+  readonly common: Pick<BackupCopy, 'intervalMs' | 'addresses'>;
 }
 
 export const velero: BackupSource = {
@@ -150,7 +150,7 @@ function snapshotFinder(
     (one) => countOf(one, 'Completed') > 0 && fieldOf(one.spec, 'snapshotMoveData') !== true,
   );
   const isDue = (volume: Volume, backup: Backup) =>
-    snapshotPlaceOf(volume.persistent) !== 'beside' &&
+    snapshotLocationOf(volume.persistent) !== 'beside' &&
     dataSinceMsOf(volume) <= (backup.startMs ?? 0) &&
     selectsVolume(backup.spec, volume) &&
     !isCopied(volume, backup);

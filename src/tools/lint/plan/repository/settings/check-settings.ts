@@ -1,6 +1,6 @@
 // Runs the checks of deployment settings whose effects do not show in the rendered objects.
 import { unreadValues } from '../changed-values.ts';
-import { isJudged, type Pair } from '../pairs.ts';
+import { isChangedAndRendered, type RenderedApplicationPair } from '../pairs.ts';
 import { declaredTwice, shadowedDeclaration } from './declared-twice.ts';
 import { movedClusterCheck } from './moved-cluster.ts';
 import { movedRootCheck } from './moved-root.ts';
@@ -9,8 +9,8 @@ import { unappliedProtectionCheck } from './unapplied-marks.ts';
 import { undeployedChart } from './undeployed-chart.ts';
 import { unsetVariables } from './unset-variables.ts';
 
-export function checkSettings(pairs: readonly Pair[]) {
-  const judged = pairs.filter(isJudged);
+export function checkSettings(pairs: readonly RenderedApplicationPair[]) {
+  const judged = pairs.filter(isChangedAndRendered);
   const checks = [
     movedClusterCheck(judged),
     declaredTwice(pairs),

@@ -4,21 +4,21 @@ import { nameOf } from '../../../../../core/api/meta/object.ts';
 import { applicationOf } from '../../application.ts';
 import { identityOf, labelOf, listText } from '../../object-names.ts';
 import { isDeployerResource } from '../case.ts';
-import type { Pair } from '../pairs.ts';
-import { changesOf, declarationPlace } from '../places.ts';
+import type { RenderedApplicationPair } from '../pairs.ts';
+import { changesOf, declarationLocation } from '../places.ts';
 import type { RenderedApplication } from '../rendered-application.ts';
 import { fateOnPrune, titleOf, toolNameOf } from '../tools.ts';
 import { objectsWithData, type SettingCheck } from './setting-check.ts';
 
-export function declaredTwice(pairs: readonly Pair[]): SettingCheck {
+export function declaredTwice(pairs: readonly RenderedApplicationPair[]): SettingCheck {
   const byId = new Map(pairs.map((pair) => [pair.application.id, pair]));
   return ({ old, next }) => {
     const present = byId.get(next?.twin ?? '')?.next;
     if (old || !next?.declaration || !present) return undefined;
-    const where = declarationPlace(present);
+    const where = declarationLocation(present);
     // The same manifest is no duplicate. It may be rendered twice, for example by a bootstrap and
     // by the application that takes over from it.
-    if (jsonEqual(where, declarationPlace(next))) return undefined;
+    if (jsonEqual(where, declarationLocation(next))) return undefined;
     const twice = `The repository also declares ${titleOf(next)} ${where ? `at ${where.file}:${where.line}` : 'elsewhere'}, with other content.`;
     const finding = { object: next.declaration, how: 'Give the new one a name of its own.' };
     const warning = { ...finding, rule: 'upgrade-rejected', severity: 'warning' } as const;

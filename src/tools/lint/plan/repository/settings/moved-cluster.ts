@@ -1,13 +1,13 @@
 // Finds applications with data that go to another cluster.
 import { labelOf, listText } from '../../object-names.ts';
-import type { Pair } from '../pairs.ts';
+import type { RenderedApplicationPair } from '../pairs.ts';
 import { changesOf } from '../places.ts';
 import type { RenderedApplication } from '../rendered-application.ts';
 import { objectsWithData, type SettingCheck } from './setting-check.ts';
 import { titleOf } from '../tools.ts';
 import { containsPlaceholder } from '../unknown-values.ts';
 
-export function movedClusterCheck(pairs: readonly Pair[]): SettingCheck {
+export function movedClusterCheck(pairs: readonly RenderedApplicationPair[]): SettingCheck {
   // If the cluster is part of the `id`, a moved application appears as one removal and one
   // addition.
   const removed = new Map(

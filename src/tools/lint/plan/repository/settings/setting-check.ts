@@ -4,12 +4,12 @@ import { operatedStoreOf } from '../../../../catalog/plan/operated-store.ts';
 import { applicationOf, objectsOfKind } from '../../application.ts';
 import type { Finding } from '../../finding.ts';
 import type { Edit } from '../edits.ts';
-import type { Pair } from '../pairs.ts';
+import type { RenderedApplicationPair } from '../pairs.ts';
 import type { RenderedApplication } from '../rendered-application.ts';
 
 /** Without a `place`, the finding is reported at the declaration. */
 export type SettingCheck = (
-  pair: Pair,
+  pair: RenderedApplicationPair,
 ) => (Pick<Finding, 'rule' | 'severity' | 'object' | 'message'> & Edit) | undefined;
 
 /** The workloads with PVCs, the databases of operators, and the PVCs. */

@@ -4,8 +4,8 @@ import type { KubernetesObject } from '../../../../../core/api/meta/object.ts';
 import { fieldOf } from '../../effect/fields.ts';
 import { isNeverUpdated, isSuspended } from '../../effect/flux.ts';
 import { labelOf, listText } from '../../object-names.ts';
-import type { Pair } from '../pairs.ts';
-import { declarationPlace, documentOf } from '../places.ts';
+import type { RenderedApplicationPair } from '../pairs.ts';
+import { declarationLocation, documentOf } from '../places.ts';
 import { applyingToolOf, titleOf } from '../tools.ts';
 import { newlyProtectedObjects, unprotectedText } from './newly-kept.ts';
 import type { SettingCheck } from './setting-check.ts';
@@ -23,7 +23,7 @@ export const unappliedProtectionCheck: SettingCheck = (pair) => {
       object: first,
       message: `Flux does not apply this change, because ${titleOf(suspended)} is suspended. ${unprotectedText(marked)}`,
       how: 'Remove spec.suspend in this change. Or make the same edit in the cluster with kubectl, and accept this finding.',
-      place: declarationPlace(suspended),
+      place: declarationLocation(suspended),
     };
   }
   const skipped = marked.filter((one) => isNeverUpdated(one, next.declaration));
@@ -42,7 +42,7 @@ export const unappliedProtectionCheck: SettingCheck = (pair) => {
  * Returns the declaration if it gains `deletionPolicy: Orphan` while its parent is suspended, so
  * that Flux does not apply the new policy.
  */
-function newlyOrphaning({ old, next, parent }: Pair): KubernetesObject[] {
+function newlyOrphaning({ old, next, parent }: RenderedApplicationPair): KubernetesObject[] {
   const [did, does] = [old, next].map(
     (one) => fieldOf(one?.declaration, 'spec.deletionPolicy') === 'Orphan',
   );
@@ -54,7 +54,7 @@ function newlyOrphaning({ old, next, parent }: Pair): KubernetesObject[] {
  * Returns the suspended application or parent that holds the change back. A suspended parent holds
  * back only changes to the child's declaration.
  */
-function suspendedAbove(pair: Pair): Pair | undefined {
+function suspendedAbove(pair: RenderedApplicationPair): RenderedApplicationPair | undefined {
   const { old, next, parent } = pair;
   if (isSuspended(next?.declaration)) return pair;
   const isDeclared = !jsonEqual(old?.declaration, next?.declaration);

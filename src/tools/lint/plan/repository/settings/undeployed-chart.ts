@@ -2,7 +2,7 @@
 import { jsonEqual } from '../../../../../core/api/meta/json-equal.ts';
 import { linesOf } from '../changed-lines.ts';
 import { changesKnownValues } from '../changed-values.ts';
-import type { Pair } from '../pairs.ts';
+import type { RenderedApplicationPair } from '../pairs.ts';
 import { changesOf, filesOf } from '../places.ts';
 import { titleOf } from '../tools.ts';
 import { newlyProtectedObjects, unprotectedText } from './newly-kept.ts';
@@ -36,7 +36,7 @@ export const undeployedChart: SettingCheck = (pair) => {
  * Whether the change adds a deletion protection to the chart's own files. One that comes from the
  * release's values is deployed even with the old chart.
  */
-const writesMark = (pair: Pair, chartFile: string) =>
+const writesMark = (pair: RenderedApplicationPair, chartFile: string) =>
   changesOf(pair).some(
     ({ file, text }) =>
       file.startsWith(chartFile.replace(/Chart\.yaml$/, '')) &&
