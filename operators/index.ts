@@ -25,7 +25,7 @@ export const operators = {
  * Creates an operator for `ordinal up`. Its client ignores the proxies that environment variables
  * specify.
  */
-export function createEmbeddedOperator(
+export function createInServer(
   name: keyof typeof operators,
   connection: HttpConnection,
   logger: Logger,

@@ -43,12 +43,12 @@ const onModelDisk = {
 
 const file = await bundleProgram('src/cluster/storage/testing/random-writer.ts', [onModelDisk]);
 try {
-  const { runSeed } = await import(pathToFileURL(file).href);
+  const { simulateWithSeed } = await import(pathToFileURL(file).href);
   const first = Number(positionals[0] ?? options.from);
   const count = Number(options.seeds ?? 1);
   let failed = 0;
   for (let seed = first; seed < first + count; seed++) {
-    const violation = await runSeed(seed);
+    const violation = await simulateWithSeed(seed);
     if (violation === undefined) continue;
     failed++;
     process.stdout.write(`seed ${seed} FAILED: ${violation}\n`);

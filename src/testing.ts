@@ -219,9 +219,9 @@ export async function breakObject(
   object: string,
   { namespace = 'default', ...how }: Breaking,
 ): Promise<void> {
-  const { breakTargets, targetsOf } = await import('./cluster/faults/inject-faults.ts');
+  const { injectFaults, targetsOf } = await import('./cluster/faults/inject-faults.ts');
   const wanted = selectedBreakages(how);
-  await breakTargets(client, targetsOf([object], namespace), wanted);
+  await injectFaults(client, targetsOf([object], namespace), wanted);
 }
 
 /** Removes the injected faults of one object, or all of them, as `ordinal heal` does. */
@@ -230,10 +230,11 @@ export async function heal(
   object?: string,
   { namespace = 'default' }: Pick<Breaking, 'namespace'> = {},
 ): Promise<void> {
-  const { findBroken, healTarget, targetsOf } = await import('./cluster/faults/inject-faults.ts');
+  const { findObjectsWithFaults, healTarget, targetsOf } =
+    await import('./cluster/faults/inject-faults.ts');
   const targets =
     object === undefined
-      ? (await findBroken(client)).map(({ target }) => target)
+      ? (await findObjectsWithFaults(client)).map(({ target }) => target)
       : targetsOf([object], namespace);
   for (const target of targets) await healTarget(client, target);
 }

@@ -88,7 +88,7 @@ describe('isResourcePath()', () => {
   });
 });
 
-describe('isTrue()', () => {
+describe('isQueryParameterTrue()', () => {
   it('API-501: is true for every value except false and 0', () => {
     expect(['1', 'true', 'T', '', 'yes'].map(isQueryParameterTrue)).toEqual([
       true,

@@ -203,7 +203,7 @@ export const servedKinds: readonly ServedKind[] = [
   kind(others.horizontalPodAutoscalers, horizontalPodAutoscalerRules, {
     table: policy.horizontalPodAutoscalerTable,
   }),
-  kind(others.oldAutoscalers, autoscalerV1Rules),
+  kind(others.autoscalersV1, autoscalerV1Rules),
   kind(others.ingresses, ingressRules, { table: ingress.ingressTable }),
   kind(others.ingressClasses, ingressClassRules, { table: ingress.ingressClassTable }),
   kind(others.networkPolicies, networkPolicyRules, { table: ingress.networkPolicyTable }),
@@ -225,7 +225,7 @@ export const servedKinds: readonly ServedKind[] = [
     table: driver.volumeAttributesClassTable,
     returnsDeleted: true,
   }),
-  kind(others.newEvents, eventsV1EventRules, { deletion: { collectsGarbage: false } }),
+  kind(others.eventsV1Events, eventsV1EventRules, { deletion: { collectsGarbage: false } }),
   kind(others.certificateSigningRequests, signingRequestRules, {
     table: policy.signingRequestTable,
   }),

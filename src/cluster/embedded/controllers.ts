@@ -203,7 +203,7 @@ const FACTORIES: Readonly<Record<Name, Factory>> = {
   'serviceaccount-token': createTokensController,
   'certificatesigningrequest-approving': whenNeeded(certificateSigningRequests, async () => {
     const module = await import('../controllers/certificates/approving-controller.ts');
-    return module.createApprovingController;
+    return module.createCsrApprovingController;
   }),
   'certificatesigningrequest-cleaner': createCsrCleanerController,
   'certificatesigningrequest-signing': whenNeeded(

@@ -88,8 +88,8 @@ export async function createNetworkPolicyEnforcement(
   context: ControllerContext,
 ): Promise<NetworkPolicyController | undefined> {
   if (!enforcer) return undefined;
-  const { createPolicyFeeder } = await import('../net/policy/policy-feeder.ts');
-  return createPolicyFeeder(context, { enforcer, dnsAddress: DNS_SERVICE_ADDRESS });
+  const { createNetworkPolicyController } = await import('../net/policy/policy-feeder.ts');
+  return createNetworkPolicyController(context, { enforcer, dnsAddress: DNS_SERVICE_ADDRESS });
 }
 
 /**

@@ -44,10 +44,10 @@ async function readConfiguration(
   flags: Flags,
   path: string,
 ): Promise<AdmissionSettings['podSecurity']> {
-  const { Field } = await import('../host/config/field.ts');
+  const { ConfigField } = await import('../host/config/field.ts');
   const { readPodSecurity } = await import('../host/config/read-admission.ts');
   const parse = (name: string) =>
-    Field.parse(readFlagFile(CONFIGURATION, name), { name, notes: [] });
+    ConfigField.parse(readFlagFile(CONFIGURATION, name), { name, notes: [] });
   let podSecurity: AdmissionSettings['podSecurity'];
   for (const plugin of parse(path).at('plugins').items()) {
     const name = plugin.at('name').required();

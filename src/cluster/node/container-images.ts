@@ -70,7 +70,7 @@ export interface ContainerImages {
 
 export interface ContainerImagesOptions {
   readonly service: ImageService | undefined;
-  /** See RootFacts. */
+  /** See RootChoiceInput. */
   readonly noImages: string | undefined;
   /** A missing image never falls back to the programs of the machine. */
   readonly isStrict?: boolean;

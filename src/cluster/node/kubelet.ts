@@ -295,7 +295,7 @@ function podVolumes(
   });
 }
 
-/** See RootFacts in plan/choose-root.ts. */
+/** See RootChoiceInput in plan/choose-root.ts. */
 function noImages({ runtime, imageMode }: NodeAgentOptions): string | undefined {
   if (imageMode === 'machine') return 'asked';
   if (runtime.abilities.mounts) return undefined;

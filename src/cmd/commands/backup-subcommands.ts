@@ -82,7 +82,7 @@ const SUBCOMMANDS: Readonly<Record<BackupVerb, (command: Command) => Command>> =
         'end only the holds for this namespace (default: all)',
         nonEmpty,
       )
-      .action(run(async () => (await import('../backup/prune.ts')).release)),
+      .action(run(async () => (await import('../backup/prune.ts')).releaseHeldBackup)),
   prune: (command) =>
     addDryRunOption(
       addRetentionOptions(addSelection(command, LOCATION_HELP), 'for each application'),

@@ -26,7 +26,7 @@ export function learnCommand(): Command {
   return addDashboardOptions(command).action(
     async (options: LearnOptions & DashboardServerOptions & { terminal?: true }) => {
       if (!options.terminal) {
-        await (await import('../learn/on-page.ts')).learnOnPage(options);
+        await (await import('../learn/on-page.ts')).learnInDashboard(options);
         process.exit();
       }
       const { learnInTerminal } = await import('../learn/in-terminal.ts');

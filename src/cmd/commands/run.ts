@@ -18,7 +18,7 @@ export function runCommand(): Command {
       const { runInContainer } = await import('../../cluster/host/container/run-in-container.ts');
       const words = ['run', `--namespace=${options.namespace}`, '--', ...argv];
       await runInContainer(resolveClusterLocation(options).dataDir, words);
-      const { run } = await import('../../cluster/host/network/run-in-network.ts');
-      await run({ ...options, ...resolveClusterLocation(options), argv });
+      const { runInClusterNetwork } = await import('../../cluster/host/network/run-in-network.ts');
+      await runInClusterNetwork({ ...options, ...resolveClusterLocation(options), argv });
     });
 }

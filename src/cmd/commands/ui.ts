@@ -10,8 +10,8 @@ export function uiCommand(): Command {
   if (namespace)
     namespace.description = 'show only this namespace (default: all that you may read)';
   return addDashboardOptions(command).action(async (options: UiOptions) => {
-    const { servePage } = await import('../dashboard/serve-dashboard.ts');
-    await servePage(options);
+    const { serveDashboard } = await import('../dashboard/serve-dashboard.ts');
+    await serveDashboard(options);
     process.exit();
   });
 }

@@ -17,7 +17,7 @@ import type { VolumeStore } from './volume-store.ts';
 
 /** The data source is not available. The message goes into an event of the PVC. */
 export class DataSourceError extends Error {
-  override name = 'OriginError';
+  override name = 'DataSourceError';
 }
 
 type Sources = Pick<

@@ -46,7 +46,7 @@ export function createNetworkPolicyController(
   const podInformer = informers.informer(pods);
   const namespaceInformer = informers.informer(namespaces);
   const notes = createNotes(context, enforcer);
-  /** The pod that each address was last assigned to; see policyMembers(). */
+  /** The pod that each address was last assigned to; see resolvePolicyPods(). */
   const given = new Map<string, Pod>();
   const labelsOf = (name: string) => namespaceInformer.lister.get({ name })?.metadata.labels;
   const plan = () => {

@@ -17,7 +17,7 @@ const facts = (
 });
 const command = ['node', '-e', ''];
 
-describe('chooseRoot()', () => {
+describe('chooseRootFileSystem()', () => {
   test("image: host always uses the machine's root file system", () => {
     const host = facts({ image: 'host', imagePullPolicy: 'Always' }, { isPresent: true });
     expect(chooseRootFileSystem(host)).toEqual({ from: 'machine', because: undefined });

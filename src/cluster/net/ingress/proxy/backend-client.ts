@@ -35,7 +35,7 @@ export interface BackendResponse {
 
 /** The connection failed before the request was sent, so another pod may be tried. */
 export class RequestNotSentError extends Error {
-  override name = 'NotSent';
+  override name = 'RequestNotSentError';
 }
 
 /**

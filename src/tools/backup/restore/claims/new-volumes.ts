@@ -126,7 +126,7 @@ export interface MountedClaim {
 
 /**
  * Examines the mounted volume. Returns the reason why it is safe to write, or undefined if its
- * existing data is to be kept. Throws NotEmpty if neither applies.
+ * existing data is to be kept. Throws VolumeNotEmptyError if neither applies.
  */
 export async function checkVolumeWritable(
   client: Client,
