@@ -177,7 +177,7 @@ test('a link reaches only the namespaces of its scope, and never the Secrets of 
 
   await createLink(a, b, ['shop']);
   await expect.poll(allowed).toEqual(['shop']);
-  expect(await createLink(b, a)).toEqual(['shop']);
+  expect((await createLink(b, a)).scope).toEqual(['shop']);
   await expect(createLink(a, b, ['kube-system'])).rejects.toThrow('Secrets of other links');
   await expect(createLink(a, b, ['shpo'])).rejects.toThrow('has no namespace shpo');
   expect(await allowed()).toEqual(['shop']);
