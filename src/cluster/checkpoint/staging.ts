@@ -32,8 +32,8 @@ export async function withStaging<T>(
   mkdirSync(path, { mode: 0o700 });
   writeFileSync(userFile, JSON.stringify(thisProcess()));
   try {
-    // Do not cache `createPodFileArchiver`, because the command that enters the user namespace changes when
-    // the cluster stops.
+    // Do not cache `createPodFileArchiver`, because the command that enters the user namespace
+    // changes when the cluster stops.
     return await use({ path, files: () => createPodFileArchiver(directory) });
   } finally {
     await removeTree(directory, path);

@@ -21,7 +21,10 @@ export interface ProtectionOptions<T extends KubernetesObject> {
   readonly finalizer: string;
   /** Called only for terminating objects. */
   readonly isInUse: (object: T) => boolean | Promise<boolean>;
-  /** Watches of the objects that can use a protected object. Create them with `watchReferencingObjects`. */
+  /**
+   * Watches of the objects that can use a protected object. Create them with
+   * `watchReferencingObjects`.
+   */
   readonly users: readonly Watch[];
 }
 

@@ -38,8 +38,8 @@ export function installFsShutdownProgram(directory: string): string[] {
 }
 
 /**
- * The command that shuts down the file system. `program` comes from `installFsShutdownProgram`. It locks the
- * disk image, and so waits for any snapshot in progress.
+ * The command that shuts down the file system. `program` comes from `installFsShutdownProgram`. It
+ * locks the disk image, and so waits for any snapshot in progress.
  */
 export function shutDownCommand(
   program: readonly string[],

@@ -174,19 +174,16 @@ describe('validation of new StatefulSets', () => {
     [99, []],
     ['100%', []],
     ['1%', []],
-  ])(
-    'SS-716: maxUnavailable %s is accepted only if it is positive and at most 100 percent',
-    (maxUnavailable, expected) => {
-      const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { maxUnavailable } };
-      const path = 'spec.updateStrategy.rollingUpdate.maxUnavailable';
-      expect(errorsOf({ updateStrategy }, GATE)).toEqual(
-        expected.map((message) => `${path}: ${message}`),
-      );
-    },
-  );
+  ])('SS-716: maxUnavailable %s is accepted only within its range', (maxUnavailable, expected) => {
+    const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { maxUnavailable } };
+    const path = 'spec.updateStrategy.rollingUpdate.maxUnavailable';
+    expect(errorsOf({ updateStrategy }, GATE)).toEqual(
+      expected.map((message) => `${path}: ${message}`),
+    );
+  });
 
   test.each(['x', '5', '-1%', '1.5%', '%', ''])(
-    'SS-716: the malformed maxUnavailable string %j is refused',
+    'SS-716: a maxUnavailable of %j is refused',
     (text) => {
       const rollingUpdate = { maxUnavailable: text };
       const [first] = errorsOf({ updateStrategy: { type: 'RollingUpdate', rollingUpdate } }, GATE);

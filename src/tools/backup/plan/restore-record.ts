@@ -1,5 +1,6 @@
 // The record that a restore in place leaves on the pods that keep the application down, so that
-// other commands can explain how to continue it. Earlier versions record only `FILLED_FROM_ANNOTATION`.
+// other commands can explain how to continue it. Earlier versions record only
+// `FILLED_FROM_ANNOTATION`.
 import type { Pod } from '../../../core/api/generated/types.ts';
 
 /**

@@ -15,7 +15,7 @@ import { scriptWaitingForFile } from './gate.ts';
 import { FILE_VARIABLES, type Variables } from './file-variables.ts';
 import { expiryError, HelperKeys } from './helper-keys.ts';
 import { helperVariables, proxyVariables, type HelperAccessRequest } from './helper-variables.ts';
-import { checkVersion, lastErrorsOf, RESTIC_EXIT_CODES, lineReader, messageOf } from './outcome.ts';
+import { checkVersion, lastErrorsOf, RESTIC_EXIT, lineReader, messageOf } from './outcome.ts';
 import { withLockRetries, stdoutOrThrow } from './outcome.ts';
 import type { Repositories } from './repositories.ts';
 import { isOrdinalCluster } from '../../../core/client/is-ordinal-cluster.ts';
@@ -175,12 +175,7 @@ export async function connectHelper(
   const listing = ['key', 'list', ...(writes ? [] : ['--no-lock'])];
   const probe = () => restic(listing, { seconds: PROBE_SECONDS });
   const isAnswer = ({ exitCode }: ExecOutcome) =>
-    [
-      0,
-      RESTIC_EXIT_CODES.noRepository,
-      RESTIC_EXIT_CODES.locked,
-      RESTIC_EXIT_CODES.wrongPassword,
-    ].includes(exitCode);
+    [0, RESTIC_EXIT.noRepository, RESTIC_EXIT.locked, RESTIC_EXIT.wrongPassword].includes(exitCode);
   let outcome = await probe();
   if (!isAnswer(outcome)) {
     // Checks the storage from this machine. If it is down for everybody, this call waits until it
@@ -198,12 +193,12 @@ export async function connectHelper(
     const proxied = await probe();
     if (isAnswer(proxied)) outcome = proxied;
   }
-  const isNew = outcome.exitCode === RESTIC_EXIT_CODES.noRepository;
-  if (isNew ? writes : outcome.exitCode === RESTIC_EXIT_CODES.wrongPassword) {
+  const isNew = outcome.exitCode === RESTIC_EXIT.noRepository;
+  if (isNew ? writes : outcome.exitCode === RESTIC_EXIT.wrongPassword) {
     await repositories.admit(access.owner, { isNew }).catch(withDepthAdvice(repositories.base));
     outcome = await probe();
   }
-  if (outcome.exitCode === RESTIC_EXIT_CODES.locked) {
+  if (outcome.exitCode === RESTIC_EXIT.locked) {
     outcome = await withLockRetries(restic, { ...work, waitMs: timeoutOf(work) })(listing);
     stdoutOrThrow(outcome, 'lock its repository');
   }

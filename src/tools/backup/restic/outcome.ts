@@ -4,7 +4,7 @@ import { isJsonObject } from '../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { ExecOutcome } from '../../../core/client/exec.ts';
 
-export const RESTIC_EXIT_CODES = {
+export const RESTIC_EXIT = {
   incomplete: 3,
   noRepository: 10,
   locked: 11,
@@ -71,10 +71,10 @@ export function lastErrorsOf({ exitCode, stderr }: ExecOutcome): string {
 }
 
 const ACTIONS: Readonly<Record<number, string>> = {
-  [RESTIC_EXIT_CODES.noRepository]: 'check the location',
-  [RESTIC_EXIT_CODES.locked]:
+  [RESTIC_EXIT.noRepository]: 'check the location',
+  [RESTIC_EXIT.locked]:
     'wait for the other command; the lock of one that was killed is removed after 30 minutes',
-  [RESTIC_EXIT_CODES.wrongPassword]: 'set RESTIC_PASSWORD to the password of this location',
+  [RESTIC_EXIT.wrongPassword]: 'set RESTIC_PASSWORD to the password of this location',
 };
 
 /** Returns the standard output. Throws OrdinalError `ORD_RESTIC` if restic has failed. */
@@ -116,7 +116,7 @@ export function withLockRetries(
 ): Restic {
   return async (words) => {
     const outcome = await restic(words);
-    if (outcome.exitCode !== RESTIC_EXIT_CODES.locked) return outcome;
+    if (outcome.exitCode !== RESTIC_EXIT.locked) return outcome;
     await restic(['unlock']);
     warn(`waiting up to ${humanDuration(waitMs)} for a lock on a restic repository`);
     return await restic([`--retry-lock=${Math.ceil(waitMs / 1000)}s`, ...words]);

@@ -7,13 +7,7 @@ import type { ExecOutcome } from '../../../core/client/exec.ts';
 import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { runRestic, TIMED_OUT, type LocalCall } from './local-restic.ts';
 import { volumeRepository } from './location.ts';
-import {
-  checkVersion,
-  lastErrorsOf,
-  RESTIC_EXIT_CODES,
-  stdoutOrThrow,
-  summaryOf,
-} from './outcome.ts';
+import { checkVersion, lastErrorsOf, RESTIC_EXIT, stdoutOrThrow, summaryOf } from './outcome.ts';
 
 export type LocalRestic = (
   words: readonly string[],
@@ -76,14 +70,14 @@ export class Repositories {
   async #readMasterKey(): Promise<boolean> {
     const timeoutMs = Math.min(timeoutOf(this.work), FIRST_CONTACT_MS_MAX);
     const outcome = await this.main(['cat', 'masterkey', '--no-lock'], { timeoutMs });
-    if (outcome.exitCode === RESTIC_EXIT_CODES.noRepository) return false;
+    if (outcome.exitCode === RESTIC_EXIT.noRepository) return false;
     if (outcome.exitCode === TIMED_OUT) {
       const message = `restic cannot reach ${this.base}: ${lastErrorsOf(outcome)}`;
       throw new OrdinalError('ORD_RESTIC', message, {
         action: 'check the location, and the credentials of the storage',
       });
     }
-    if (outcome.exitCode === RESTIC_EXIT_CODES.wrongPassword) {
+    if (outcome.exitCode === RESTIC_EXIT.wrongPassword) {
       const action = this.#hasNewline
         ? 'RESTIC_PASSWORD ends with a newline; remove that'
         : `set RESTIC_PASSWORD to the password of this location; if a Secret had it with a trailing newline, use RESTIC_PASSWORD=$'PASSWORD\\n'`;
@@ -149,7 +143,7 @@ export class Repositories {
     return async (words, streams) => {
       if (!this.#withOtherPassword.has(namespace)) {
         const outcome = await admin(words, streams);
-        if (outcome.exitCode !== RESTIC_EXIT_CODES.wrongPassword) return outcome;
+        if (outcome.exitCode !== RESTIC_EXIT.wrongPassword) return outcome;
         this.#withOtherPassword.add(namespace);
         this.work.warn(
           `warning: your password does not open ${address}, so restic alone could not restore these volumes; if you have changed it, run \`restic -r ${address} key passwd\` with the old password`,

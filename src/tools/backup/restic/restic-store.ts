@@ -6,12 +6,7 @@ import type { BackupLocation } from '../storage/backup-place.ts';
 import type { DescriptionSnapshots } from './descriptions.ts';
 import { leftoverSnapshotIds } from './leftovers.ts';
 import { volumeRepository } from './location.ts';
-import {
-  lastErrorsOf,
-  RESTIC_EXIT_CODES,
-  listSnapshots,
-  type ListedResticSnapshot,
-} from './outcome.ts';
+import { lastErrorsOf, RESTIC_EXIT, listSnapshots, type ListedResticSnapshot } from './outcome.ts';
 import type { Repositories } from './repositories.ts';
 
 export interface ResticStore {
@@ -49,13 +44,12 @@ export async function forgetLeftovers(store: ResticStore, tidying: LeftoverClean
   const ids = leftoverSnapshotIds(snapshots, { tag, needed, isWhole, nowMs: systemClock.now() });
   if (ids.length === 0) return;
   let outcome = await restic(['forget', ...ids]);
-  if (outcome.exitCode === RESTIC_EXIT_CODES.locked) {
+  if (outcome.exitCode === RESTIC_EXIT.locked) {
     await restic(['unlock']);
     outcome = await restic(['forget', ...ids]);
   }
   if (outcome.exitCode === 0) return;
-  const reason =
-    outcome.exitCode === RESTIC_EXIT_CODES.locked ? 'it is in use' : lastErrorsOf(outcome);
+  const reason = outcome.exitCode === RESTIC_EXIT.locked ? 'it is in use' : lastErrorsOf(outcome);
   work.warn(
     `unneeded snapshots stay in ${volumeRepository(base, namespace)} until a later backup or prune: ${reason}`,
   );

@@ -33,7 +33,7 @@ import { rewrittenSnapshotHost, tagsOf } from './leftovers.ts';
 import { volumeRepository } from './location.ts';
 import {
   lastErrorsOf,
-  RESTIC_EXIT_CODES,
+  RESTIC_EXIT,
   listSnapshots,
   withLockRetries,
   type ListedResticSnapshot,
@@ -325,7 +325,7 @@ export class ResticWriter implements VolumeWriter {
       const standIn = (await outputOf(shell, standInScript(path, excluded))).trim();
       if (standIn !== '') outcome = await runIn(standIn);
     }
-    const isIncomplete = outcome.exitCode === RESTIC_EXIT_CODES.incomplete;
+    const isIncomplete = outcome.exitCode === RESTIC_EXIT.incomplete;
     if (!isIncomplete) stdoutOrThrow(outcome, `store PVC ${keyOf(claim)}`);
     const unread = isIncomplete ? lastErrorsOf(outcome) : undefined;
     return { summary: summaryOf(outcome.stdout) ?? {}, unread };

@@ -59,7 +59,8 @@ export function pairsOf({ previous, current }: ApplicationsByRevision): Rendered
       if (isChanged && failure === undefined) return { application, old, next, isChanged };
       const same = isChanged ? old : application;
       const known = same?.failure === undefined ? same : undefined;
-      // The application counts as unchanged, but keeps its old parent, because that may have changed.
+      // The application counts as unchanged, but keeps its old parent, because that may have
+      // changed.
       const earlier = known && { ...known, parent: (old ?? known).parent };
       return { application, old: earlier, next: known, isChanged, ...(failure && { failure }) };
     },
