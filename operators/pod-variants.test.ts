@@ -17,11 +17,14 @@ const PODS = {
     ),
 };
 
-test.each(Object.entries(PODS))('a %s with assigned IDs names no user or group', (_, podsIn) => {
-  const text = JSON.stringify(podsIn(withUserIds('v4', 'assigned')));
-  expect(text).not.toMatch(/"(runAsUser|runAsGroup|fsGroup)"/);
-  expect(text).toContain('"runAsNonRoot":true');
-});
+test.each(Object.entries(PODS))(
+  'a %s pod with platform-assigned user IDs sets no runAsUser, runAsGroup or fsGroup',
+  (_, podsIn) => {
+    const text = JSON.stringify(podsIn(withUserIds('v4', 'assigned')));
+    expect(text).not.toMatch(/"(runAsUser|runAsGroup|fsGroup)"/);
+    expect(text).toContain('"runAsNonRoot":true');
+  },
+);
 
 test('--openshift switches to assigned user IDs only for sets that have not run yet', () => {
   const setIn = (variant: string) => ({
@@ -45,7 +48,7 @@ test.each([
   ['Cassandra', 'v1', 'ccece532'],
   ['Cassandra', 'v2', '47d2db38'],
 ] as const)(
-  'the pod template of a %s in the variant %s has the same hash as in its release',
+  'the pod template hash of a %s in the variant %s has not changed since that variant was released',
   (kind, variant, hash) => {
     expect(Object.values(variantAnnotations(variant, PODS[kind](variant)))).toEqual([
       variant,

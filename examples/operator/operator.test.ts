@@ -32,7 +32,7 @@ await test('creates a StatefulSet and reports its status', async (context) => {
   assert.equal(set.metadata.ownerReferences?.[0]?.kind, 'Redis');
 });
 
-await test('replicas follow the primary, and stop in order', async (context) => {
+await test('a Redis with two replicas becomes Ready, and deleting it removes all its pods', async (context) => {
   const images = process.env['IMAGES'] === 'host' ? 'host' : 'registry';
   const plane = await start(context, { nodes: 1, runtime: 'sandbox', images });
   const api = plane.client.resource(redises);

@@ -8,7 +8,7 @@ const spec = { version: '5.0.9', racks: ['a', 'b', 'c'], nodes: 3, storage: '100
 const shop = (more: object, name = 'shop') =>
   admit(cassandras, { metadata: { name }, spec: { ...spec, ...more } });
 
-test('a minimal Cassandra gives one set per rack, in one rollout group, with the official image', async () => {
+test('a minimal Cassandra produces one OrdinalSet per rack, in one rollout group, with the official image', async () => {
   const sets = forecastObjects(await shop({ nodes: 4, zones: { b: 'west' } }), undefined).sets;
   const told = sets.map(({ metadata, spec: set }) => [
     metadata.name,

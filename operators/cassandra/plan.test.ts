@@ -103,7 +103,7 @@ const empty = (node: string) => ({ pods: { [node]: {} }, reports: { [node]: 'wai
 const task = (node: string, line: string) => ({ [node]: `host ${idOf(node)}\ntask ${line}` });
 const NEWCOMER = { nodes: FOUR, members: { 'a-1': {} }, ring: { 'a-1': undefined } };
 
-test('an idle ring starts no JVM', () => {
+test('a healthy ring with no pending work plans no action and no nodetool query', () => {
   expect(planned({})).toMatchObject({
     says: undefined,
     maintenance: undefined,
@@ -153,7 +153,7 @@ describe('scaling down', () => {
     ['task', 'a-1', 'leave', 'decommission', '--force'],
   ];
 
-  test('records the leaving node in the ledger before it starts the decommission', () => {
+  test("records the leaving node in the operator's membership ledger before it starts the decommission", () => {
     expect(planned({ ...leaving, ledger: {} })).toMatchObject({
       actions: [],
       ledger: leaving.ledger,
@@ -220,7 +220,7 @@ describe('replacing a node', () => {
     expect(gone).toMatchObject({ actions: [], says: 'NodeDown: shop-a-0 is not ready' });
   });
 
-  test('a node with an empty volume starts as the replacement of its old address, even if another is down', () => {
+  test('a node with an empty volume starts as the replacement for its old address, even if another node is down', () => {
     const lost = { ...empty('a-0'), pods: { 'a-0': {}, 'b-0': {} }, ring: { 'a-0': 'DN' } };
     expect(planned(lost).actions).toEqual([['start', 'a-0', seeds('c-0'), '10.0.97.0']]);
     expect(planned(empty('a-0'))).toMatchObject({
@@ -242,7 +242,7 @@ describe('replacing a node', () => {
     expect(alone).toMatchObject({ actions: [], wait: { reason: 'DataLost', needsHelp: true } });
   });
 
-  test("spec.replace deletes the named node's PVC once, and not while another node is down", () => {
+  test("spec.replace deletes the named node's PVC once, and waits while another node is down", () => {
     const spec = { replace: [idOf('a-0')] };
     const { ledger } = planned({ spec, pods: { 'a-0': {} } });
     expect(planned({ spec, ledger }).actions).toEqual([['delete-claim', 'a-0']]);
@@ -269,7 +269,7 @@ describe('volumes with foreign data', () => {
     expect(blocked.actions).toEqual([['task', 'b-0', '1', 'cleanup']]);
   });
 
-  test('a new node may join with any host ID only after its volume was seen empty', () => {
+  test("a new node's host ID is accepted only after the operator has seen that its volume is empty", () => {
     const added = { ...NEWCOMER, members: { 'a-1': { mustBeEmpty: true } }, pods: { 'a-1': {} } };
     const foreign = planned({ ...added, reports: { 'a-1': FOREIGN } });
     expect(foreign.says).toMatch(/^ForeignVolume: .* pvc\/data-shop-a-1 pod\/shop-a-1$/);
@@ -305,7 +305,7 @@ describe('volumes with foreign data', () => {
 });
 
 describe('maintenance tasks', () => {
-  test('snapshots are taken at once on all nodes that are up, and cleared', () => {
+  test('a new snapshot is taken on all running nodes at once, and a snapshot removed from the spec is cleared', () => {
     const given = { spec: { snapshots: ['new'] }, pods: { 'c-0': {} } };
     const { ledger, chores } = planned({ ...given, ledger: { snapshots: ['old'] } });
     expect(chores).toEqual(
@@ -314,7 +314,7 @@ describe('maintenance tasks', () => {
     expect(planned({ ...given, ledger }).actions.map(([, node]) => node)).toEqual(['a-0', 'b-0']);
   });
 
-  test('repairs come on schedule, node by node; one that fails is reported and does not block the others', () => {
+  test('scheduled repairs run node by node, and a failed repair is reported without blocking the others', () => {
     const { ledger } = planned({ ledger: { repairBegunMs: NOW_MS - 7 * 86_400_000 } });
     const repair = (node: string, id: string) => [
       ['task', node, id, 'repair', '--full', '--partitioner-range'],
@@ -343,7 +343,7 @@ describe('maintenance tasks', () => {
 });
 
 test.each(['InvalidSpec', 'UpdateRefused'])(
-  'a set that is stalled by %s is reported with the cause',
+  'an OrdinalSet that is stalled with the reason %s stalls the plan, which reports the cause',
   (progress) => {
     const detail = 'spec.overrides[0]: env[0].value must be a string';
     const { says, wait, actions } = planned({ progress, detail, spec: { nodes: 4 } });

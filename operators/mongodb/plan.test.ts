@@ -117,13 +117,13 @@ function planned(situation: Situation) {
   return { ...step, text: step && `${step.reason}: ${step.message}`, blocked };
 }
 
-test('a healthy replica set needs no step, and is backed up from a secondary', () => {
+test('a healthy replica set needs no action, and a secondary is chosen as the backup source', () => {
   expect(planned({})).toEqual({ text: undefined, blocked: [] });
   expect(backupSource(factsOf({}))).toBe(1);
 });
 
 describe('scaling down', () => {
-  test('removes secondaries first, and then steps down a primary that leaves', () => {
+  test('removes secondaries first, and then steps down the primary if it is also being removed', () => {
     const spec = { members: 1 };
     const three = planned({ spec, states: { 0: 'SECONDARY', 1: 'PRIMARY', 2: 'SECONDARY' } });
     expect(three.text).toMatch(/^Changing: .*remove shop-2$/);
@@ -131,7 +131,7 @@ describe('scaling down', () => {
     expect(two.action).toMatchObject({ ordinal: 1, command: { replSetStepDown: 60 } });
   });
 
-  test('keeps the primary while the member that stays is down', () => {
+  test('does not step down or remove the primary while the only member that would remain is down', () => {
     const held = planned({
       spec: { members: 1 },
       states: { 0: DOWN, 1: 'PRIMARY', 2: 'SECONDARY' },
@@ -171,7 +171,7 @@ describe('without a primary', () => {
     });
   });
 
-  test('no repair is offered while a member sees a primary, or refuses the key', () => {
+  test('no repair is offered while a member sees a primary, or while members reject the keyfile', () => {
     const reports = new Map([[1, reportOf(factsOf({}).mongodb, 1, {})]]);
     expect(planned({ states, facts: { reports } }).reason).toBe('Electing');
     expect(planned({ states, facts: { rejectingKey: [0, 2] } }).reason).toBe('KeyfileMismatch');
@@ -187,7 +187,7 @@ describe('without a primary', () => {
     expect(report).toMatchObject({ state: 'PRIMARY', isCommitted: undefined });
   });
 
-  test('empty members are initiated only if the replica set never existed', () => {
+  test('replSetInitiate runs on empty members only if the replica set has never existed', () => {
     const empty = { 0: 'STARTUP', 1: 'STARTUP', 2: 'STARTUP' };
     expect(planned({ states: empty, status: {} }).reason).toBe('Initiating');
     expect(planned({ states: { ...empty, 2: DOWN }, status: {} }).reason).toBe('Waiting');
@@ -222,7 +222,7 @@ describe('volumes', () => {
   });
 
   test.each([[recorded(THEIRS)], [recorded(OURS)], [{}]])(
-    'a scale-up starts no member on a leftover PVC with %j',
+    'a scale-up starts no member on a leftover PVC with the annotations %j',
     (annotations) => {
       expect(planned({ ...alone, claims: { 2: annotations } })).toMatchObject({
         reason: 'ForeignVolume',
@@ -245,7 +245,7 @@ describe('volumes', () => {
     expect(undecided.blocked).toEqual([]);
   });
 
-  test('a recreated MongoDB starts on its volumes only if they hold one replica set', () => {
+  test('a recreated MongoDB starts on existing volumes only if they all belong to the same replica set', () => {
     const claims = { 0: recorded(OURS), 1: recorded(OURS), 2: {} };
     expect(planned({ ...NEW, claims }).blocked).toEqual([]);
     const mixed = planned({ ...NEW, claims: { ...claims, 2: recorded(THEIRS) } });
@@ -290,7 +290,7 @@ describe('the readiness of a restarted member', () => {
 });
 
 test.each(['InvalidSpec', 'UpdateRefused'])(
-  'a set that is stalled by %s is reported with the cause',
+  'an OrdinalSet that is stalled with the reason %s stalls the plan, which reports the cause',
   (reason) => {
     const message = 'spec.overrides[0]: env[0].value must be a string';
     const stalledAt = (observedGeneration: number) => {
@@ -311,13 +311,13 @@ test.each(['InvalidSpec', 'UpdateRefused'])(
 describe('the election term', () => {
   const withTerm = (highestTerm: number) => ({ status: { ...INITIATED, highestTerm } });
 
-  test('is recorded, and never lowered', () => {
+  test('is recorded as the highest term seen so far, and the record never decreases', () => {
     expect([{}, withTerm(1), withTerm(7)].map((one) => highestTerm(factsOf(one)))).toEqual([
       2, 2, 7,
     ]);
   });
 
-  test('is raised only if the members are behind the record', () => {
+  test('is raised on the members only if their term is lower than the recorded term', () => {
     expect(planned(withTerm(2)).text).toBeUndefined();
     expect(
       planned({ ...withTerm(7), states: { 0: 'SECONDARY', 1: 'PRIMARY' } }).action,
@@ -341,9 +341,12 @@ describe('a member that does not answer the operator', () => {
   test.each([
     ['a secondary', { 0: 'PRIMARY', 1: 'SECONDARY', 2: DOWN }],
     ['the primary', { 0: 'SECONDARY', 1: 'SECONDARY', 2: DOWN }],
-  ])('is down if it was %s and a majority agrees', (_, states) => {
-    expect(isDownForPeers(factsOf({ states }), 2)).toBe(true);
-  });
+  ])(
+    'counts as down if it was %s and a majority of the members also see it as down',
+    (_, states) => {
+      expect(isDownForPeers(factsOf({ states }), 2)).toBe(true);
+    },
+  );
 
   test.each([
     ['the others reach it', HEALTHY, [0, 1]],
@@ -356,7 +359,7 @@ describe('a member that does not answer the operator', () => {
   });
 });
 
-test('a member that has fallen off the oplog needs a resync, with the command', async () => {
+test('a member that has fallen off the oplog is reported as ResyncRequired, with the kubectl command to run', async () => {
   const at = (seconds: bigint) => ({ t: 2, ts: timestamp(seconds << 32n) });
   const primary = (async () => ({ cursor: { firstBatch: [at(100n)] } })) as RunCommand;
   const isBehind = (seconds: bigint) => hasOplogMovedPast(primary, at(seconds));

@@ -11,7 +11,7 @@ const shop = (spec: Partial<MongoDB['spec']> = {}) => mongodbs.object({ name: 's
 const containerOf = (mongodb: MongoDB, variant = LATEST_VARIANT) =>
   podTemplatesOf(mongodb, variant).template.spec?.containers[0];
 
-test('a new MongoDB has requests, a bounded cache and what the official image needs', () => {
+test('a new MongoDB pod has resource requests, a limited WiredTiger cache and the GLIBC_TUNABLES variable', () => {
   expect(containerOf(shop())).toMatchObject({
     image: 'docker.io/library/mongo:8.0',
     args: ['--wiredTigerCacheSizeGB=0.25'],
@@ -20,7 +20,7 @@ test('a new MongoDB has requests, a bounded cache and what the official image ne
   });
 });
 
-test("the user's resources replace the defaults and size the cache, unless args do", () => {
+test("the user's resources replace the defaults and set the cache size, unless args specify a cache size", () => {
   const containers = [{ name: 'mongod', resources: { limits: { memory: '9Gi' } } }];
   const template = { spec: { containers } };
   expect(containerOf(shop({ template }))).not.toHaveProperty('resources');
@@ -34,13 +34,16 @@ test.each([
   [[{ type: 'PersistentVolumeClaim' }], { hard: { 'requests.storage': '1Ti' } }, true],
   [[], { hard: { 'requests.memory': '1Gi' } }, false],
   [[], { hard: { pods: '0' }, scopes: ['NotBestEffort'] }, false],
-])('with the limits %j and the quota %j, there are default requests: %s', (limits, spec, has) => {
-  const variant = latestVariantFor(
-    [{ spec: { limits } } as LimitRange],
-    [{ spec } as ResourceQuota],
-  );
-  expect(containerOf(shop(), variant)?.resources !== undefined).toBe(has);
-});
+])(
+  'with the LimitRange limits %j and the ResourceQuota %j, the pod gets default requests: %s',
+  (limits, spec, has) => {
+    const variant = latestVariantFor(
+      [{ spec: { limits } } as LimitRange],
+      [{ spec } as ResourceQuota],
+    );
+    expect(containerOf(shop(), variant)?.resources !== undefined).toBe(has);
+  },
+);
 
 test('a MongoDB of an earlier release gets new pod defaults only with another template change', () => {
   const imageAfter = (spec: Partial<MongoDB['spec']>) =>
@@ -49,7 +52,7 @@ test('a MongoDB of an earlier release gets new pod defaults only with another te
   expect(imageAfter({ args: ['--quiet'] })).toBe('docker.io/library/mongo:8.0');
 });
 
-test('the forecast set has the annotation supported-fcvs', () => {
+test('the OrdinalSet that forecastObjects() predicts has the annotation supported-fcvs', () => {
   const annotations = forecastObjects(shop(), shop()).sets[0]?.metadata.annotations;
   expect(annotations?.['databases.ordinal.dev/supported-fcvs']).toBe('7.0,7.3,8.0');
 });
@@ -73,7 +76,7 @@ test.each([
 });
 
 test.each([[null], [{ name: 'mongod', resources: { limits: { memory: '2GB' } } }]])(
-  'the malformed container %j is passed on, so that the set reports it',
+  'the malformed container %j is passed on unchanged, so that the OrdinalSet reports the error',
   (container) => {
     const template = { spec: { containers: [container as never] } };
     expect(podTemplatesOf(shop({ template }), LATEST_VARIANT).patch).toEqual(template);

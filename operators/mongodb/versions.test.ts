@@ -14,7 +14,10 @@ test.each([
   [{ image: 'example.com:5000/mongodb:8.3.7-ubi9' }, '7.0', true],
   [{ image: 'example.com/db:5.1' }, '6.0', false],
   [{ image: 'example.com/db:5.1', version: '8.3' }, '6.0', true],
-])('%j on data with the FCV %s is refused: %s', (spec, fcv, isRefused) => {
-  const refusal = versionRefusal(mongodbs.object({ name: 'shop' }, spec), '8.0', [fcv]);
-  expect(refusal !== undefined).toBe(isRefused);
-});
+])(
+  'versionRefusal() decides whether the spec %j is refused for data with the FCV %s: %s',
+  (spec, fcv, isRefused) => {
+    const refusal = versionRefusal(mongodbs.object({ name: 'shop' }, spec), '8.0', [fcv]);
+    expect(refusal !== undefined).toBe(isRefused);
+  },
+);

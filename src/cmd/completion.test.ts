@@ -45,7 +45,7 @@ function testIn(shell: string, name: string, body: () => void): void {
   if (!isThere && process.env['NOTHING_MISSING'] !== 'true')
     process.stderr.write(`skipped: no ${shell}\n`);
   test.skipIf(!isThere && process.env['NOTHING_MISSING'] !== 'true')(
-    `completion in ${shell} handles: ${name}`,
+    `shell completion in ${shell} gives the expected suggestions for: ${name}`,
     body,
   );
 }

@@ -9,7 +9,7 @@ const claim = (name: string): PersistentVolumeClaim => ({
   spec: { resources: { requests: { storage: '1Gi' } } },
 });
 
-test('a PVC has the usage of its mount, and its pods; without a mount it has only its size', () => {
+test('df reports the usage and pods of a mounted PVC, and only the capacity of an unmounted one', () => {
   const pvcRef = { namespace: 'shop', name: 'data' };
   const inodes = { inodes: 10, inodesFree: 1 };
   const volume = [{ pvcRef, capacityBytes: 100, usedBytes: 40, availableBytes: 50, ...inodes }, {}];

@@ -114,7 +114,7 @@ describe('requests for its group version', () => {
     expect(Object.keys(asked)).not.toContain('x-remote-extra-scopes');
   });
 
-  it('are refused here when the caller has no right to them', async () => {
+  it('are rejected with 403 and not forwarded if the caller lacks the RBAC permission', async () => {
     const before = extension.asked.length;
     const { code, body } = await call(THINGS, { headers: { 'impersonate-user': 'bob' } });
     expect([code, body]).toEqual([403, expect.stringContaining('User \\"bob\\" cannot list')]);
@@ -230,7 +230,7 @@ describe('an unavailable aggregated server', () => {
   const change = (spec: object) =>
     plane.client.resource(apiServices).patch({ name: NAME }, { type: 'merge', body: { spec } });
 
-  it('is one whose certificate is not signed by the specified CA', async () => {
+  it('is reported with FailedDiscoveryCheck if its certificate is not signed by the specified CA', async () => {
     const { caBundle } = extension;
     const other = await startExtensionServer(['ext.default.svc'], '');
     await other.stop();

@@ -34,7 +34,7 @@ test('prune keeps an intact backup of each application, and a dry run deletes no
   });
 });
 
-test('`list` is a target only if it is an existing folder of backups', async () => {
+test('`backup list` treats `list` as the backup target only if it is an existing folder of backups', async () => {
   expect((await run('backup list')).code).toBe(1);
   await take('list');
   expect(await json('backup list ns/default')).toHaveProperty('name');

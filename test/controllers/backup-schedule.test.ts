@@ -120,7 +120,7 @@ test('the Jobs take the credentials of the bucket and the keys from Secrets', as
   expect((await runCronJob(namespace, 'db-backup-age')).join()).toMatch(/ complete +failed/);
 });
 
-test('the check fails while the bucket refuses deletions, unless the policy expects that', async () => {
+test('the backup age check fails while the bucket refuses deletions, unless the retention policy expects that', async () => {
   const namespace = await cluster.namespace('locked');
   const bucket = await prepare(namespace);
   bucket.refuse = ({ method }) =>
@@ -140,7 +140,7 @@ test('the check fails while the bucket refuses deletions, unless the policy expe
   expect(await run('db-backup-age')).toMatch(/^0 /);
 });
 
-test("the check counts neither another cluster's backups nor those from the future", async () => {
+test("the backup age check counts neither another cluster's backups nor those dated in the future", async () => {
   const namespace = await cluster.namespace('shared');
   const { objects } = await prepare(namespace);
   await applySchedule(namespace, '--s3-secret=s3', '--no-verify');
@@ -212,7 +212,7 @@ test('the Jobs report retained temporary volumes and snapshots, and delete them 
   expect(await cluster.get(volumeSnapshotContents, { name: 'snapshot' })).toBeUndefined();
 });
 
-test('the schedule keeps the last 48 hours, whatever else it keeps', async () => {
+test('the generated CronJobs always get --keep-within=48h in addition to the given retention options', async () => {
   const words = ['integration', 'backup', 's3://bucket/shop', 'sts/db', '--image=ordinal'];
   const { stdout } = await ordinal([...words, '--keep=3']);
   const policy = ['--keep-within=48h', '--keep=3'];

@@ -166,7 +166,7 @@ test('an error that the driver retries is printed once, and the snapshot is wait
   expect([warnings.length, await contentPolicy(content)]).toEqual([1, 'Delete']);
 });
 
-test('an error that lasts ends the backup, and its snapshot is not retained', async () => {
+test('a persistent snapshot error fails the backup, and its snapshot is not retained', async () => {
   const { taking, content } = await failingSnapshot(BUSY);
   speedUpTime(2000);
   const message = expect.stringContaining(BUSY) as string;
@@ -174,7 +174,7 @@ test('an error that lasts ends the backup, and its snapshot is not retained', as
   expect(await contentPolicy(content)).toBe('Delete');
 });
 
-test('a missing snapshot class is not waited for', async () => {
+test('a backup fails immediately with ORD_SNAPSHOT if there is no default VolumeSnapshotClass', async () => {
   const { taking, warnings } = await failingSnapshot('cannot find default snapshot class');
   speedUpTime(20);
   await expect(taking).rejects.toMatchObject({ code: 'ORD_SNAPSHOT' });

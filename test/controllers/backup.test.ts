@@ -133,7 +133,7 @@ test('cluster-scoped objects in the backup of a set are shown by the plan, and n
   }
 });
 
-test('a set that is named with the wrong kind is pointed out', async () => {
+test('backup and restore suggest oset/NAME if sts/NAME is given for an OrdinalSet', async () => {
   const namespace = await cluster.namespace('converted');
   const labels = { app: 'db' };
   const template = { metadata: { labels }, spec: { containers: [{ name: 'c', image: 'db' }] } };
@@ -146,7 +146,7 @@ test('a set that is named with the wrong kind is pointed out', async () => {
   await expect(restore(open, { from: to, set: 'sts/db' })).rejects.toMatchObject(hint);
 });
 
-test('a set that is restored without its Helm release names the release', async () => {
+test('restoring a set without its Helm release gives a warning that names the release', async () => {
   const namespace = await cluster.namespace('released');
   const labels = { app: 'db' };
   const template = { metadata: { labels }, spec: { containers: [{ name: 'c', image: 'db' }] } };
@@ -270,7 +270,7 @@ test('a dry run shows the class of a PVC even if the restore has yet to create t
   expect(objects.at(-1)?.remark).toBe('with its data, in storage class "later"');
 });
 
-test('a running Job is restored suspended, a finished one is not, and both are named', async () => {
+test('a running Job is restored as suspended, a finished Job is skipped, and warnings name both', async () => {
   const namespace = await cluster.namespace('jobs');
   const template = { spec: { restartPolicy: 'Never', containers: [{ name: 'c', image: 'i' }] } };
   for (const [name, completions] of Object.entries({ billing: 1, migrate: 0 }))
@@ -324,7 +324,7 @@ test("a backup is partial while a Deployment's PVC is being deleted", async () =
     ]);
 });
 
-test('a set with too many replicas leaves only its namespace partial', async () => {
+test('a set with too many replicas makes the backup partial only for its own namespace', async () => {
   const [namespace, labels] = [await cluster.namespace('oversized'), { app: 'db' }];
   const template = { metadata: { labels }, spec: { containers: [{ name: 'c', image: 'db' }] } };
   const spec = { replicas: 300_000, selector: { matchLabels: labels }, template };
@@ -339,7 +339,7 @@ test('a set with too many replicas leaves only its namespace partial', async () 
   );
 });
 
-test('a PVC whose manifest has a data source is named before it is restored', async () => {
+test('a restore preview warns of a PVC whose manifest has a data source', async () => {
   const applied = `'{"spec":{"dataSourceRef":{"name":"seed"}}}'`;
   const annotations = `{kubectl.kubernetes.io/last-applied-configuration: ${applied}}`;
   const from = foreignBackup([

@@ -131,7 +131,7 @@ describe('slices', () => {
     await cluster.eventually(() => addressesOf('web'), ['10.0.7.1', '10.0.7.2']);
   });
 
-  it('SS-904: publishNotReadyAddresses makes everything ready', async () => {
+  it('SS-904: with publishNotReadyAddresses, the endpoint of an unready pod is marked ready', async () => {
     const namespace = await cluster.namespace('publish');
     await makeService(namespace, { publishNotReadyAddresses: true });
     await startPod(namespace, 'a', { ip: '10.0.1.1', ready: false });
@@ -207,7 +207,7 @@ describe('the legacy object', () => {
     await cluster.gone(endpoints, name);
   });
 
-  it('objects without a Service are left alone', async () => {
+  it('is not deleted if no Service has its name', async () => {
     const namespace = await cluster.namespace('own');
     const name = { namespace, name: 'mine' };
     await cluster.create(endpoints, { metadata: name, subsets: [] });

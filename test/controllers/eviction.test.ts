@@ -30,7 +30,7 @@ async function evict(namespace: string, name: string): Promise<void> {
 }
 
 describe('a budget that allows nothing', () => {
-  it('SS-961, SS-968: stops evictions, but no update, no scale-down and no replacement', async () => {
+  it('SS-961, SS-968: blocks evictions, but not rolling updates, scale-downs or the replacement of failed pods', async () => {
     const namespace = await cluster.namespace('budget');
     const web = await createRunningSet(cluster, namespace);
     await web.run(0);
@@ -58,7 +58,7 @@ describe('a budget that allows nothing', () => {
 });
 
 describe('a pod that is evicted', () => {
-  it('SS-969: comes back under its name once it is gone', async () => {
+  it('SS-969: is recreated with the same name once it has terminated', async () => {
     const namespace = await cluster.namespace('evicted');
     const web = await createRunningSet(cluster, namespace);
     await web.run(0);

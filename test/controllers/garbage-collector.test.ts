@@ -118,7 +118,7 @@ describe('background', () => {
     );
   });
 
-  it('a cluster-wide object is never collected for an owner in a namespace', async () => {
+  it('a cluster-scoped object with a namespaced owner is not deleted when that owner is absent', async () => {
     const namespace = await cluster.namespace('wide');
     const a = await create(namespace, 'a');
     const name = `${namespace}-a`;
@@ -172,7 +172,7 @@ describe('foreground', () => {
     await cluster.gone(configMaps, { namespace, name: 'b' });
   });
 
-  it('SS-603: dependents that do not block are not waited for', async () => {
+  it("SS-603: the owner's deletion does not wait for dependents without blockOwnerDeletion", async () => {
     const namespace = await cluster.namespace('free');
     const a = await create(namespace, 'a');
     await create(namespace, 'b', {
@@ -188,7 +188,7 @@ describe('foreground', () => {
     await release(namespace, 'b');
   });
 
-  it('SS-607, SS-608: a dependent with another owner loses the reference only', async () => {
+  it("SS-607, SS-608: a dependent with a second owner is kept, and loses only the deleted owner's reference", async () => {
     const namespace = await cluster.namespace('other');
     const a = await create(namespace, 'a');
     const z = await create(namespace, 'z');

@@ -78,7 +78,7 @@ test.each([
   },
 );
 
-test('a cluster is not linked to itself, nor under a second name', async () => {
+test('linking a cluster to itself, or linking it again under another name, is refused', async () => {
   const [a, b] = await startPair(false);
   await expect(createLink(a, { ...a, name: 'again' })).rejects.toThrow('are the same cluster');
   expect(await listLinks(a.client)).toEqual([]);

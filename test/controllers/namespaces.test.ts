@@ -28,7 +28,7 @@ const endPod = (namespace: string, name: string) =>
   cluster.client.resource(pods).delete({ namespace, name }, { gracePeriodSeconds: 0 });
 
 describe('what every namespace has', () => {
-  it('the account `default` comes back when it is deleted', async () => {
+  it('the ServiceAccount `default` is recreated when it is deleted', async () => {
     const namespace = await cluster.namespace('account');
     const name = { namespace, name: 'default' };
     const uid = async () => (await cluster.get(serviceAccounts, name))?.metadata.uid;
@@ -41,7 +41,7 @@ describe('what every namespace has', () => {
     await cluster.eventually(isAnother, true);
   });
 
-  it('the certificate of the API server comes back when it is changed or deleted', async () => {
+  it('the ConfigMap kube-root-ca.crt is restored when it is changed or deleted', async () => {
     const namespace = await cluster.namespace('root');
     const name = { namespace, name: 'kube-root-ca.crt' };
     const api = cluster.client.resource(configMaps);

@@ -22,7 +22,7 @@ const template = (image: string) => ({
 });
 
 describe('a pod that terminates without end', () => {
-  it('SS-944: is not replaced; OrderedReady neither scales nor updates', async () => {
+  it('SS-944: is not replaced, and blocks scaling and updates under OrderedReady', async () => {
     const namespace = await cluster.namespace('stuck');
     const web = await createRunningSet(cluster, namespace);
     await web.run(0);
@@ -43,7 +43,7 @@ describe('a pod that terminates without end', () => {
     await cluster.eventually(async () => (await web.set()).status?.updatedReplicas, 3);
   });
 
-  it('SS-944: Parallel continues with the others', async () => {
+  it('SS-944: does not block the creation of other pods under Parallel', async () => {
     const namespace = await cluster.namespace('parallel');
     const web = await createRunningSet(cluster, namespace, { podManagementPolicy: 'Parallel' });
     await web.run(0);

@@ -237,7 +237,7 @@ describe('a controller', () => {
     await expect(start(blind)).rejects.toThrow(/lacks RBAC permissions: may\(secrets, '/);
   });
 
-  test('that fails has its error quoted by waitFor, with the waits of its sets', async () => {
+  test('that fails makes waitFor report its error, and the pods that its sets are waiting for', async () => {
     const labels = { app: 'a' };
     const template = { metadata: { labels }, spec: { containers: [{ name: 'a', image: 'a' }] } };
     const failing = operatorWith({
@@ -338,18 +338,18 @@ describe("with somebody else's ConfigMap of the same name", () => {
     return { warnings: await warningsIn(namespace), by: (await api.get(metadata)).data?.['by'] };
   };
 
-  test('`own` takes it over, and leaves a warning', async () => {
+  test('`own` takes over the ConfigMap, and records a warning event', async () => {
     const warnings = [expect.stringMatching(/^Cache TookOver: ConfigMap a already existed/)];
     expect(await warningsWith(false)).toEqual({ warnings, by: 'operator' });
   });
 
-  test('`refuseForeign` keeps it, and the refusal becomes a warning', async () => {
+  test('`refuseForeign` leaves the ConfigMap unchanged, and records a warning event', async () => {
     const warnings = [expect.stringMatching(/^Cache Failing: ConfigMap a already exists and/)];
     expect(await warningsWith(true)).toEqual({ warnings, by: 'user' });
   });
 });
 
-test('a failing reconcile leaves a warning on its object', async () => {
+test('a failing reconcile records a warning event on its object', async () => {
   const reconcile = () => Promise.reject(new Error('no luck'));
   const { namespace } = await start(operatorWith({ reconcile }));
   await create(namespace);

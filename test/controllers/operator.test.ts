@@ -67,7 +67,7 @@ test('an operator repairs the objects that its custom resource owns', async () =
   await cluster.eventually(writerOf(namespace), 'one');
 });
 
-test('an object stays until its finalizers are done, one after the other', async () => {
+test('finalizers run in order, and a deleted object stays until all of them are done', async () => {
   const namespace = await cluster.namespace('finalizers');
   const calls: string[] = [];
   let isDone = false;
@@ -127,7 +127,7 @@ test('the reconciler is called once for each change of an object', async () => {
   expect(seen).toEqual(numbers);
 });
 
-test('a request without a namespace says that it needs one', async () => {
+test('a request without a namespace fails with an error that asks for one', async () => {
   const api = cluster.client.resource(secrets);
   const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'x' } } as const;
   await expect(api.create(secret)).rejects.toThrow('set metadata.namespace');
@@ -155,7 +155,7 @@ test('a kind without a CRD gives an error that names the kind and the next step'
   await transport.close();
 });
 
-test('an operator of one namespace leaves others alone', async () => {
+test('an operator that is limited to one namespace does not reconcile objects in other namespaces', async () => {
   const [own, other] = [await cluster.namespace('own'), await cluster.namespace('other')];
   await start('one', { namespace: own });
   await cluster.create(secrets, { metadata: { namespace: other, name: 'a' } });

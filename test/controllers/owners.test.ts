@@ -166,7 +166,7 @@ test('two commands that have read an owner at the same time do not undo each oth
   expect((await ownersOf(first)).map(isSuspended)).toEqual([false]);
 });
 
-test('an owner in another namespace that lists no objects is named, but not suspended', async () => {
+test('suspending is refused for an owner in another namespace whose inventory does not list this namespace', async () => {
   await kustomization('silent', []);
   const web = await deployment('guest', 'silent');
   const suspension = { purpose: purposeIn('guest'), owners: await ownersOf(web), report };

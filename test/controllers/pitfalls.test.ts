@@ -106,7 +106,7 @@ describe('claims', () => {
     expect(await claimUid(namespace, 'data-web-0')).toBe(kept);
   });
 
-  it('SS-1008: a deleted set ends all its pods at once and leaves its claims', async () => {
+  it('SS-1008: deleting a set terminates all its pods at once and keeps its PVCs', async () => {
     const namespace = await cluster.namespace('deleted');
     const web = await createRunningSet(cluster, namespace, {
       volumeClaimTemplates: [claimTemplate(namespace)],
@@ -131,7 +131,7 @@ describe('claims', () => {
   });
 });
 
-it('SS-1006: a name of 52 characters has pods, a longer one reports why it has none', async () => {
+it('SS-1006: a set with a 52-character name gets pods, and one with a longer name reports why it has none', async () => {
   const namespace = await cluster.namespace('long');
   const fits = 'a'.repeat(52);
   const long = 'b'.repeat(60);

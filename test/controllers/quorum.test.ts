@@ -102,7 +102,7 @@ test('OS-311: updates, scaling down and evictions together leave a majority', as
   }
 });
 
-test('OS-103: with another selector members are replaced, and a majority stays', async () => {
+test('OS-103: changing the selector replaces the members while a majority stays ready', async () => {
   const namespace = await cluster.namespace('selector');
   const name = { namespace, name: 'web' };
   await createSet(namespace, { replicas: 3, minAvailable: 'Majority' });
@@ -134,7 +134,7 @@ test('OS-103: with another selector members are replaced, and a majority stays',
   }
 });
 
-test('OS-315: members get other CPU and memory while they run', async () => {
+test('OS-315: a change of CPU or memory resizes the members in place', async () => {
   const namespace = await cluster.namespace('resized');
   const name = { namespace, name: 'web' };
   const templateOf = (cpu: string) => ({

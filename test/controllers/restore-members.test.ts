@@ -132,7 +132,7 @@ test.for<[string, Pod | undefined, Pod[], string]>([
   ['started again in between', running, [running, memberPod('b', RAN)], 'has run on it'],
   ['was replaced unobserved', pending, [memberPod('b')], 'may have run on it'],
 ])(
-  'a restore judges whether the new PVC is unused for a member that %s',
+  'a restore treats a new PVC as unused only if no pod can have run on it: a member that %s',
   async ([, first, stopped, expected]) => {
     expect(await verdict({ first, stopped }, 'volume')).toContain(expected);
     expect(await verdict({ first, stopped })).toBe('unused');

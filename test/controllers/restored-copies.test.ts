@@ -105,7 +105,7 @@ test("a copy that could write to the original's files is refused while that exis
   expect(await restore(open(), options)).toMatchObject({ hasWritten: true });
 });
 
-test("a copy of an OrdinalSet whose override names the original's PVC is not treated as harmless", async () => {
+test("restoring a copy of an OrdinalSet is refused if an override mounts the original's PVC", async () => {
   const [namespace, labels] = [await cluster.namespace('override'), { app: 'db' }];
   await cluster.create(persistentVolumeClaims, claimOf(namespace, 'files'));
   const { containers } = UPLOADS;
@@ -162,7 +162,7 @@ test('the advice to lift the isolation or resume a schedule names what it would 
   expect(stdout).not.toMatch(/hunter2|without --isolated/);
 });
 
-test('a volume that the backup lacks is named only if its workload is restored', async () => {
+test('a restore does not warn of a volume that the backup lacks unless its workload is restored', async () => {
   const { metadata, original, warnings } = await shop(UPLOADS);
   const { namespace } = metadata;
   await cluster.create(deployments, {
@@ -203,7 +203,7 @@ test('an isolated restore is refused for a namespace that is in use, and for pod
 });
 
 test.for([{ newName: 'Fine_2' }, { newNamespace: 'Prod' }])(
-  'a dry run refuses %o',
+  'a dry run of a restore refuses the invalid name in %o',
   async (name) => {
     await expect(previewRestore(open(), { from: root, ...name })).rejects.toThrow(
       'not a valid name',

@@ -55,7 +55,7 @@ async function followZones(
   return informers;
 }
 
-test('OS-319, OS-320: zones are updated one by one, and each has its members all the time', async () => {
+test('OS-319, OS-320: zones are updated one at a time, and no zone drops below its number of ready replicas', async () => {
   await cluster.node('zones');
   const namespace = await cluster.namespace('zones');
   const api = cluster.client.resource(ordinalSets);

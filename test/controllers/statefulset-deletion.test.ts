@@ -132,7 +132,7 @@ describe('claims', () => {
     expect(mounts.filter(({ name }) => name === 'data')).toEqual([]);
   });
 
-  it('SS-277: the reclaim policy decides what happens to the volume', async () => {
+  it('SS-277: deleting a PVC leaves its volume Released if the reclaim policy is Retain', async () => {
     const { namespace } = await runningPair('reclaim');
     const name = { namespace, name: 'data-web-1' };
     const { ownerReferences } = (await cluster.get(persistentVolumeClaims, name))?.metadata ?? {};
@@ -157,7 +157,7 @@ describe('claims', () => {
 });
 
 describe('retention on scale-down', () => {
-  it('SS-255: the collector deletes the claim, after its pod is gone', async () => {
+  it('SS-255: the garbage collector deletes the PVC only after its pod is gone', async () => {
     const { namespace, change, podNames } = await runningPair('whenscaled', {
       whenScaled: 'Delete',
     });
@@ -207,7 +207,7 @@ describe('deletion', () => {
     await cluster.eventually(podNames, '');
   });
 
-  it('SS-610: pods that can not end stay behind, and do not come back', async () => {
+  it('SS-610: a pod with a finalizer outlives its set, and is not recreated once it is gone', async () => {
     const { namespace, podNames, pod } = await runningPair('stuck');
     await hold(namespace, 'web-0', ['example.com/hold']);
     await removeSet(namespace);
@@ -220,7 +220,7 @@ describe('deletion', () => {
     expect(await podNames()).toBe('');
   });
 
-  it('SS-273, SS-603: in foreground it waits for pods, revisions and its claims', async () => {
+  it('SS-273, SS-603: a foreground deletion of a set waits for its pods, its revisions and the PVCs it owns', async () => {
     const { namespace, podNames } = await runningPair('foreground', { whenDeleted: 'Delete' });
     const owned = async () => owners(await claim(namespace, 1));
     await cluster.eventually(owned, ['StatefulSet web']);
@@ -241,7 +241,7 @@ describe('deletion', () => {
     }, []);
   });
 
-  it('SS-273: in background the claims of the set are collected as well', async () => {
+  it('SS-273: a background deletion of a set with whenDeleted: Delete also deletes its PVCs', async () => {
     const { namespace } = await runningPair('deleted', { whenDeleted: 'Delete' });
     const owned = async () => owners(await claim(namespace, 1));
     await cluster.eventually(owned, ['StatefulSet web']);
@@ -262,7 +262,7 @@ describe('deletion', () => {
     expect(await claims(namespace)).toEqual(['data-web-0']);
   });
 
-  it('SS-275, SS-604: orphaning takes the references off, and nothing is collected', async () => {
+  it('SS-275, SS-604: an orphan deletion removes the owner references, and keeps pods, PVCs and revisions', async () => {
     const { namespace, uid } = await runningPair('orphan', { whenDeleted: 'Delete' });
     await cluster.eventually(async () => owners(await claim(namespace, 1)), ['StatefulSet web']);
     const before = [await uid(0), await uid(1)];
@@ -325,7 +325,7 @@ describe('deletion', () => {
     expect(await claims(namespace)).toContain('right');
   });
 
-  it('SS-608, SS-871: a pod and the claim that it owns do not wait for each other', async () => {
+  it('SS-608, SS-871: the foreground deletion of a pod that owns its PVC does not deadlock', async () => {
     const namespace = await cluster.namespace('owned-claim');
     const podApi = cluster.client.resource(pods);
     const name = { namespace, name: 'web-3' };

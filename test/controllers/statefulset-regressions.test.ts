@@ -16,7 +16,7 @@ const templateOf = (image: string) => ({
 });
 
 // kubernetes/kubernetes 75498
-it('SS-546: negative currentReplicas: the server refuses the status, the next sync repairs it', async () => {
+it('SS-546: a status with negative currentReplicas is rejected, and the next sync corrects it', async () => {
   const namespace = await cluster.namespace('negative');
   const web = await createRunningSet(cluster, namespace, {
     ...templateOf('app:1'),

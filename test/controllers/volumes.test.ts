@@ -89,7 +89,7 @@ describe('binding', () => {
     await cluster.eventually(boundTo, all.length);
   });
 
-  it('SS-867: a claim that names a volume gets that one or none', async () => {
+  it('SS-867: a PVC with a volumeName binds only to that volume', async () => {
     const namespace = await cluster.namespace('named');
     const storageClassName = namespace;
     const volumeName = `${namespace}-a`;
@@ -171,7 +171,7 @@ describe('binding', () => {
     );
   });
 
-  it('SS-866: a default class that comes later is given to waiting claims', async () => {
+  it('SS-866: a default StorageClass that is created later is assigned to pending PVCs', async () => {
     const namespace = await cluster.namespace('default');
     await makeClaim(namespace, 'c', {});
     await makeClaim(namespace, 'never', { storageClassName: '' });
@@ -184,7 +184,7 @@ describe('binding', () => {
     await cluster.client.resource(storageClasses).delete({ name: namespace });
   });
 
-  it('SS-868, SS-872: a bound volume stays; a claim whose volume vanished is lost', async () => {
+  it('SS-868, SS-872: a finalizer protects a bound volume, and the PVC becomes Lost if the volume is removed', async () => {
     const namespace = await cluster.namespace('lost');
     const name = `${namespace}-a`;
     await createVolume(cluster, name, { storageClassName: namespace });
@@ -218,7 +218,7 @@ describe('binding', () => {
     expect(await cluster.eventsOf(namespace, 'c')).toEqual([]);
   });
 
-  it('SS-868: a claim whose volume went to another claim is lost: ClaimMisbound', async () => {
+  it('SS-868: a PVC whose volume is bound to another PVC becomes Lost, with a ClaimMisbound event', async () => {
     const namespace = await cluster.namespace('misbound');
     const name = `${namespace}-a`;
     await createVolume(cluster, name, { storageClassName: namespace });

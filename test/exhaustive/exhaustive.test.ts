@@ -12,12 +12,15 @@ function named(name: string) {
 
 // The complete list is run by `npm run exhaustive`.
 describe('every interleaving of syncs, effects, pods, caches, crashes and users', () => {
-  it.each([...byName])('SS-301, SS-302: %s', (_name, configuration) => {
-    const { states, goals, violation } = search(configuration);
-    expect(violation).toBeUndefined();
-    expect(states).toBeGreaterThan(100);
-    expect(goals).toBeGreaterThan(0);
-  });
+  it.each([...byName])(
+    'SS-301, SS-302: violates no invariant in the configuration %s',
+    (_name, configuration) => {
+      const { states, goals, violation } = search(configuration);
+      expect(violation).toBeUndefined();
+      expect(states).toBeGreaterThan(100);
+      expect(goals).toBeGreaterThan(0);
+    },
+  );
 });
 
 describe('where a set waits for its user for ever', () => {
@@ -25,7 +28,7 @@ describe('where a set waits for its user for ever', () => {
     ['SS-492', '1.36 OrderedReady Rolling partition 0: broken template'],
     ['SS-333', '1.36 OrderedReady Rolling partition 0: pods that break'],
     ['SS-455', '1.36 gate Parallel Rolling partition 0 max 1: broken template'],
-  ])('%s: %s', (rule, name) => {
+  ])('%s: the search finds this known dead end in the configuration %s', (rule, name) => {
     const { stuck, deadEnds } = search(named(name));
     expect(stuck).toBeGreaterThan(0);
     expect([...deadEnds.keys()]).toContain(rule);

@@ -38,7 +38,7 @@ test('the installed package stays within its size limit, and can resolve no othe
   }
 });
 
-test('SQLite loads', async () => {
+test('the SQLite module loads in the installed package and runs a query', async () => {
   const query = "new (require('node-sqlite3-wasm').Database)().get('SELECT 6 * 7 AS n').n";
   expect(await run(['--print', query])).toBe('42\n');
 });

@@ -32,7 +32,7 @@ test('every error code in the table is used, and is listed once', () => {
   expect(listed.filter((name, index) => listed.indexOf(name) !== index)).toEqual([]);
 });
 
-test('programs can use the exported class with their own codes', () => {
+test('programs can subclass the exported OrdinalError with their own error codes', () => {
   class QuotaError extends OrdinalError {
     constructor() {
       super('MY_QUOTA', 'the quota is exceeded', { action: 'raise it' });

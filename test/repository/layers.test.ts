@@ -73,7 +73,7 @@ test('controllers never import each other', () => {
   expect(violations(controllers, apart)).toEqual([]);
 });
 
-test('plans import only api and pure parts of base', () => {
+test('plan modules import only other plan modules, core/api and core/base/pure', () => {
   const plans = product.filter(({ path }) => planFiles.test(path));
   const pure = (_file: string, target: string) =>
     planFiles.test(target) || isIn(target, ['core/api', 'core/base/pure']);

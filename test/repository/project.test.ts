@@ -44,7 +44,7 @@ const files = projectFiles();
 const sources = sourceFiles();
 const documents = files.filter((path) => path.endsWith('.md'));
 
-test('the libraries of the program are those allowed, each with a reason', () => {
+test('the program imports exactly the allowed libraries, and the decision record mentions each of them', () => {
   // The page and the agent of `check` have libraries of their own.
   const notProgram = /^src\/tools\/(dashboard\/page|check\/agent)\//;
   const imported = sources

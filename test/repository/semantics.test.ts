@@ -74,7 +74,7 @@ for (const { path, text } of citations.toSorted((a, b) => (a.path < b.path ? -1 
 }
 
 describe.each(documents)('$path', ({ prefix, rules }) => {
-  test('rules have ids of one kind, in order and each once', () => {
+  test('all rule IDs have the same prefix, and are unique and in ascending order', () => {
     const numbers = rules.map(({ id }) => Number(id.slice(prefix.length + 1)));
     expect(rules.length).toBeGreaterThan(10);
     expect(rules.filter(({ id }) => !id.startsWith(`${prefix}-`))).toEqual([]);
@@ -87,7 +87,7 @@ describe.each(documents)('$path', ({ prefix, rules }) => {
   });
 });
 
-test('the index of proofs is current (else: npm run proofs)', async () => {
+test('the index of the tests that cover each rule is up to date (fix: npm run proofs)', async () => {
   await expect(indexText()).toMatchFileSnapshot(at(INDEX));
 });
 

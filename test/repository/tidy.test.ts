@@ -148,7 +148,7 @@ test('no test is permanently skipped or marked with .only', () => {
   expect(linesWhere((line) => focus.test(codeOf(line)))).toEqual([]);
 });
 
-test('files are named in kebab-case, for a concept', () => {
+test('file names are in kebab-case, and none is called util, helper, common or misc', () => {
   const kebab =
     /^([a-z0-9-]+\/|\.[a-z]+\/)*[a-z0-9]+(-[a-z0-9]+)*(\.(test|fixture|config))?\.(tsx?|mjs|js)$/;
   const attic = /(^|[/-])(utils?|helpers?|common|misc)([.-/]|$)/;

@@ -127,7 +127,7 @@ test.for(RULES)(
   },
 );
 
-test('each row of the list of deletions names its reason', () => {
+test('each row in docs/reference/deletions.md gives one of the four allowed reasons for a deletion', () => {
   const page = readFileSync(new URL('../../docs/reference/deletions.md', import.meta.url), 'utf8');
   const [table = ''] = page.slice(page.indexOf('| Occasion')).split('\n\n');
   const reasons = table

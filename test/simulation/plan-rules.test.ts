@@ -175,11 +175,11 @@ test.each(
   Object.entries(broken).flatMap(([rule, cases]) =>
     cases.map(([what, snapshot, bad]) => ({ rule, what, snapshot, bad })),
   ),
-)('$rule: $what', ({ rule, snapshot, bad }) => {
+)('the invariant $rule rejects this plan: $what', ({ rule, snapshot, bad }) => {
   expect(brokenRule(snapshot, bad)?.rule).toBe(rule);
 });
 
-test('every rule has a case that breaks it', () => {
+test('every plan invariant has a test case that violates it', () => {
   expect(Object.keys(broken)).toEqual(Object.keys(planRules));
 });
 
@@ -188,6 +188,6 @@ test.each([
   ['a rollout', buildSnapshot(set, threeOld)],
   ['scale-down', buildSnapshot(set, [...three, member(3), member(4)])],
   ['Parallel', buildSnapshot(parallel, [member(1), member(5)])],
-])('a correct plan breaks no rule: %s', (_, snapshot) => {
+])('no invariant rejects this correct plan: %s', (_, snapshot) => {
   expect(brokenRule(snapshot, plan(snapshot))).toBeUndefined();
 });

@@ -39,24 +39,29 @@ await test('creates a StatefulSet for a valid object', async (context) => {
   });
 });
 
-await test('members become ready', { skip: process.platform !== 'linux' }, async (context) => {
-  // With `host`, the pods run this machine's `sh`. Without it, their image is pulled.
-  const plane = await start(context, { nodes: 1, images: 'host' });
-  await plane.client.resource(kind).create(kind.object({ name: 'a' }, { replicas: 2 }));
-  await waitFor(plane, {
-    resource: kind,
-    name: 'a',
-    until: (object) => isConditionTrue(object?.status?.conditions, 'Ready'),
-    timeoutMs: 90_000,
-  });
+await test(
+  'the custom resource becomes Ready with its pods, and is not Ready while they have an old spec',
+  { skip: process.platform !== 'linux' },
+  async (context) => {
+    // With `host`, the pods run this machine's `sh`. Without it, their image is pulled.
+    const plane = await start(context, { nodes: 1, images: 'host' });
+    await plane.client.resource(kind).create(kind.object({ name: 'a' }, { replicas: 2 }));
+    await waitFor(plane, {
+      resource: kind,
+      name: 'a',
+      until: (object) => isConditionTrue(object?.status?.conditions, 'Ready'),
+      timeoutMs: 90_000,
+    });
 
-  // A new spec is not ready while the pods still have the old one.
-  const change = { type: 'merge', body: { spec: { image: 'busybox:2' } } } as const;
-  await plane.client.resource(kind).patch({ namespace: 'default', name: 'a' }, change);
-  const changed = await waitFor(plane, {
-    resource: kind,
-    name: 'a',
-    until: (object) => findCondition(object?.status?.conditions, 'Ready')?.observedGeneration === 2,
-  });
-  assert.equal(isConditionTrue(changed?.status?.conditions, 'Ready'), false);
-});
+    // A new spec is not ready while the pods still have the old one.
+    const change = { type: 'merge', body: { spec: { image: 'busybox:2' } } } as const;
+    await plane.client.resource(kind).patch({ namespace: 'default', name: 'a' }, change);
+    const changed = await waitFor(plane, {
+      resource: kind,
+      name: 'a',
+      until: (object) =>
+        findCondition(object?.status?.conditions, 'Ready')?.observedGeneration === 2,
+    });
+    assert.equal(isConditionTrue(changed?.status?.conditions, 'Ready'), false);
+  },
+);

@@ -43,7 +43,7 @@ describe('the endpoints of the API server', () => {
     }
   });
 
-  test('are empty if pods cannot reach the server', async () => {
+  test('are deleted if the server has no address that pods can reach', async () => {
     expect(await api.fails(`GET ${SLICE}`)).toMatchObject({ code: 404 });
     await start({ host: '10.96.0.1', port: 443 });
     await start();

@@ -35,7 +35,7 @@ describe('parseRequestInfo()', () => {
     ['GET', '/api/v1/pods?watch=1', 'watch', ['', 'v1', 'pods', '', '', '']],
     ['GET', '/api/v1/pods?watch=false', 'list', ['', 'v1', 'pods', '', '', '']],
   ])(
-    'reads %s %s as %s',
+    'parses the request %s %s as the verb %s',
     (method, target, verb, [group, version, resource, namespace, name, sub]) => {
       expect(parse(method, target)).toEqual({
         verb,
@@ -58,15 +58,18 @@ describe('parseRequestInfo()', () => {
     expect(info).toMatchObject({ verb: 'watch', namespace: 'a', resource: 'configmaps' });
   });
 
-  it('API-302: other methods are refused', () => {
+  it('API-302: refuses an unsupported HTTP method, such as OPTIONS', () => {
     expect(() => parse('OPTIONS', '/api/v1/pods')).toThrow('does not allow this method');
   });
 
-  it.each(['HEAD', 'OPTIONS'])('API-708: %s goes through a proxy', (method) => {
-    expect(parse(method, '/api/v1/namespaces/a/pods/p/proxy/x')?.verb).toBe('get');
-  });
+  it.each(['HEAD', 'OPTIONS'])(
+    'API-708: the method %s is accepted on a proxy path, with the verb get',
+    (method) => {
+      expect(parse(method, '/api/v1/namespaces/a/pods/p/proxy/x')?.verb).toBe('get');
+    },
+  );
 
-  it('API-319: a broken escape is a bad request', () => {
+  it('API-319: a path with invalid percent-encoding is a bad request', () => {
     expect(() => parse('GET', '/api/v1/namespaces/%zz')).toThrow('invalid URL escape');
   });
 });

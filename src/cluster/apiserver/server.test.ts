@@ -247,7 +247,7 @@ describe('replies', () => {
     });
   });
 
-  it('API-105: returns PartialObjectMetadata on request, and 406 if it is requested for a list', async () => {
+  it('API-105: returns PartialObjectMetadata on request, but 406 if that kind is requested for a list', async () => {
     const partial = { accept: 'application/json;as=PartialObjectMetadata;v=v1;g=meta.k8s.io' };
     const object = json(await call(`${CONFIG_MAPS}/cm`, { headers: partial }));
     expect(object['kind']).toBe('PartialObjectMetadata');
@@ -259,7 +259,7 @@ describe('replies', () => {
     );
   });
 
-  it('API-324: refuses an unsupported media type and an unsupported form with different 406 messages', async () => {
+  it('API-324: refuses an unsupported media type and an unsupported "as" parameter with different 406 messages', async () => {
     const html = await call(`${CONFIG_MAPS}/cm`, { headers: { accept: 'text/html' } });
     expect([html.code, json(html)['message']]).toEqual([
       406,
@@ -289,7 +289,7 @@ describe('replies', () => {
     expect(plain.headers['content-type']).toBe('application/json');
   });
 
-  it('API-108: compresses large bodies for those who accept gzip', async () => {
+  it('API-108: compresses large response bodies for clients that accept gzip', async () => {
     const gzip = { 'accept-encoding': 'gzip' };
     const large = await call(`${CONFIG_MAPS}?size=200000`, { headers: gzip });
     expect(large.headers['content-encoding']).toBe('gzip');
@@ -348,7 +348,7 @@ describe('streams', () => {
     expect(event.object['kind']).toBe('PartialObjectMetadata');
   });
 
-  it('API-720: sends logs as they come', async () => {
+  it('API-720: streams log output as soon as it is written', async () => {
     const reply = call('/api/v1/namespaces/ns/pods/p/log', { headers: { accept: 'text/plain' } });
     log.write('one\n');
     log.end('two\n');
@@ -390,7 +390,7 @@ describe('HTTP/2', () => {
 });
 
 describe('API-220: health endpoints', () => {
-  it('lists checks when asked, and counts requests', async () => {
+  it('/readyz?verbose lists the checks, and /metrics counts the requests', async () => {
     const verbose = await call('/readyz?verbose');
     expect(verbose.text).toBe('[+]ping ok\nreadyz check passed\n');
     expect((await call('/readyz/ping')).text).toBe('ok');

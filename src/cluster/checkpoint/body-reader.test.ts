@@ -19,7 +19,7 @@ async function bytesOf(body: BodyReader, part: ByteRange): Promise<Buffer> {
   return Buffer.concat(copies);
 }
 
-test('returns the parts, and the CRC also covers what is between and after them', async () => {
+test('BodyReader returns the requested byte ranges, and its CRC also covers the bytes between and after them', async () => {
   const parts = [
     { offset: 5, bytes: 10 },
     { offset: 15, bytes: MIB - 15 },
@@ -34,7 +34,7 @@ test('returns the parts, and the CRC also covers what is between and after them'
   });
 });
 
-test('fails for a truncated file, and for parts that are read out of order', async () => {
+test('BodyReader fails for a truncated file, and for byte ranges that are read out of order', async () => {
   await BodyReader.with(path, content.length + 1, async (body) => {
     await expect(body.crc()).rejects.toThrow('ends too early');
   });

@@ -36,7 +36,7 @@ const unpack = (path: string, part: ByteRange, folder: string) =>
   BodyReader.with(path, fs.statSync(path).size, (body) => unpackDisks(body, part, folder));
 
 describe.skipIf(!hasGnuTar)('unpackDisks', () => {
-  test('unpacks the leading disks with their holes, and leaves the rest to tar', async () => {
+  test('unpacks the disk images at the start of the archive as sparse files, and leaves the other entries to tar', async () => {
     const { from, to, path, part } = archiveOf(['a.disk', 'b.disk', 'other', 'c.disk']);
     const rest = await unpack(path, part, to);
     expect(fs.readdirSync(to)).toEqual(['a.disk', 'b.disk']);

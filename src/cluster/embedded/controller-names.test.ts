@@ -16,7 +16,7 @@ test("the names of Kubernetes' controllers are accepted, and an unknown name is 
   expect(() => select('*,-statefulsets')).toThrow('there is no controller named "statefulsets"');
 });
 
-test('a cluster without nodes runs the controllers for nodes only if they are named', () => {
+test('in a cluster without nodes, "*" omits the node-related controllers, which run only if listed by name', () => {
   const [present, without] = [select('*'), select('*', false)];
   const forNodes = [...present].filter((name) => !without.has(name));
   expect(forNodes.length).toBeGreaterThan(0);

@@ -80,7 +80,7 @@ test('a DNS query that arrives during the start waits for the Services', async (
 });
 
 test.each([0, 1])(
-  'the bundled CRDs exist when the start returns, with a store that had %i keys',
+  'the bundled CRDs exist when startup completes, if the store had %i keys before',
   async (keys) => {
     const store = createMemoryStore();
     await store.start();

@@ -13,7 +13,7 @@ const pod: Pod = {
 };
 
 it.each(['connection', 'controller'] as const)(
-  'OS-307: a hook does not succeed if the %s is aborted while it runs, even with exit code 0',
+  'OS-307: a hook fails if the signal of the %s is aborted while it runs, even with exit code 0',
   async (ending) => {
     const ends = { connection: new AbortController(), controller: new AbortController() };
     const exec = () => {

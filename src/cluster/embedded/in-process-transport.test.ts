@@ -29,7 +29,7 @@ function serveWatch(answered = () => {}) {
   return { transport, state };
 }
 
-test('a watch that is aborted before it is open does not continue', async () => {
+test('a watch that is aborted while it is being opened rejects and is closed', async () => {
   const stopping = new AbortController();
   const { transport, state } = serveWatch(() => stopping.abort(new Error('enough')));
   const watching = transport.watch({ ...request, signal: stopping.signal }, handler);

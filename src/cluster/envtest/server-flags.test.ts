@@ -57,7 +57,7 @@ test('without flags, all requests are authorized and anonymous authentication is
   expect(apiServer.serving.certificate).toBe(readFileSync(join(folder, 'apiserver.crt'), 'utf8'));
 });
 
-test('feature gates are those of the emulated version', async () => {
+test('a feature gate is accepted only if the emulated Kubernetes version has it', async () => {
   const gate = '--feature-gates=StatefulSetRecreateStrategy=true';
   expect((await read(gate)).featureGates).toEqual({});
   expect(await read(gate, '--emulated-version=1.37')).toMatchObject({
@@ -97,7 +97,7 @@ test.each([
   '--runtime-config=apps/v1=false',
   '--service-cluster-ip-range=fd00::/108',
   `--service-account-key-file=${fileWith('other.crt', other.certificate)}`,
-])('%s gets a warning that names it', async (flag) => {
+])('the unsupported flag %s is ignored with a warning that names it', async (flag) => {
   expect((await read(flag)).warnings).toEqual([expect.stringContaining(`${flag} is ignored: `)]);
 });
 

@@ -42,7 +42,10 @@ describe('API-720: the container whose log is read', () => {
       'previous terminated container "c" in pod "x" not found',
     ],
     ['unknown', undefined, false, 'container "c" in pod "x" is not available'],
-  ])('%s is a 400', (_what, status, previous, message) => {
-    expect(() => idOf(status, previous)).toThrow(expect.objectContaining({ message, code: 400 }));
-  });
+  ])(
+    'a log request is refused with 400 for the container state: %s',
+    (_what, status, previous, message) => {
+      expect(() => idOf(status, previous)).toThrow(expect.objectContaining({ message, code: 400 }));
+    },
+  );
 });

@@ -82,7 +82,7 @@ test('under memory pressure, pods are evicted one at a time with a pause in betw
   expect(await pass(15)).toEqual(['Attempting to reclaim memory', 'evict b']);
 });
 
-test('if no eviction would relieve the pressure, pods are measured only once a minute', async () => {
+test('if no eviction would relieve the pressure, pod usage is measured only once a minute', async () => {
   disk = { ...SHORT, freeBytes: 0, totalBytes: 1e12 };
   usedMiB = 10;
   expect(await pass(60)).toEqual(['images']);

@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { configMaps, pods } from '../../core/api/resources.ts';
 import { AgentHarness, isPodConditionTrue, testPod } from './testing/agent-harness.ts';
 
-test('the ConfigMap volume of an idle pod keeps following its ConfigMap', async () => {
+test('the ConfigMap volume of an idle pod is updated when the ConfigMap changes', async () => {
   const harness = new AgentHarness();
   onTestFinished(() => harness.close());
   await harness.startAgent();

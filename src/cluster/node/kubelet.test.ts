@@ -127,7 +127,7 @@ describe('pod life', () => {
     expect(reasons()).toEqual(expect.arrayContaining(['ImageNotUsed', 'Created', 'Started']));
   });
 
-  test('deleting stops with grace, writes the final status and removes the object', async () => {
+  test('deleting a pod stops it with its grace period, writes the final status and removes the object', async () => {
     await start();
     await create(testPod('web-0'));
     await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
@@ -201,7 +201,7 @@ describe('pod life', () => {
     await until('event', () => reasons().includes('BackOff'));
   });
 
-  test('restartPolicy Never: the pod ends for good and keeps its containers', async () => {
+  test('with restartPolicy Never, a pod ends as Succeeded or Failed, and its exited containers are kept', async () => {
     await start({ onStart: ({ name }) => (name === 'bad' ? 2 : 0) });
     await create(testPod('good', { restartPolicy: 'Never', containers: [testContainer('ok')] }));
     await create(testPod('worse', { restartPolicy: 'Never', containers: [testContainer('bad')] }));
@@ -344,7 +344,7 @@ describe('probes and hooks', () => {
     expect(status('web-0')?.restartCount).toBe(0);
   });
 
-  test('preStop runs before SIGTERM and uses up grace; its failure is reported', async () => {
+  test('preStop runs before SIGTERM and counts against the grace period, and its failure is reported', async () => {
     const order: string[] = [];
     await start({
       onExec: (_config, argv) => {
@@ -406,7 +406,7 @@ describe('volumes', () => {
     await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
   });
 
-  test('a pod over its deadline fails', async () => {
+  test('a pod that exceeds activeDeadlineSeconds fails', async () => {
     await start();
     await create(testPod('web-0', { activeDeadlineSeconds: 5 }));
     await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
@@ -420,7 +420,7 @@ describe('writing statuses', () => {
   const statusWrites = () =>
     harness.api.requests.filter(({ path }) => path.endsWith('/pods/web-0/status')).length;
 
-  test('a pod that starts and stops quickly causes one status write for each', async () => {
+  test('a pod that starts and stops quickly causes one status write for the start and one for the stop', async () => {
     await start();
     await create(testPod('web-0'));
     await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
@@ -471,7 +471,7 @@ describe('writing statuses', () => {
 });
 
 describe('third-party conditions', () => {
-  test('readiness gates decide on Ready; Ready set False by others is restored', async () => {
+  test('readiness gates determine the Ready condition, and the kubelet restores Ready if a client sets it to False', async () => {
     await start();
     const set = async (type: string, value: string) => {
       const pod = harness.pod('web-0') ?? testPod('none');

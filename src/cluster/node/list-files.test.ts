@@ -8,7 +8,7 @@ describe.skipIf(process.platform !== 'linux')('the files of a directory', () => 
   const root = mkdtempSync(join(tmpdir(), 'ordinal-list-'));
   afterAll(() => rmSync(root, { recursive: true, force: true }));
 
-  test('links and what other mounts hide are left out', async () => {
+  test('omit symlinks, and files that are hidden by other mounts', async () => {
     const top = join(root, 'plain');
     for (const name of ['kept', 'covered']) {
       mkdirSync(join(top, name), { recursive: true });

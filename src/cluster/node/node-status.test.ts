@@ -50,6 +50,9 @@ test("the kubelet's start fails with the reason if its Node is rejected for a mi
 test.each([
   ['rejected while its webhook starts', DENIED, 50],
   ['cut off for a long time', new Error('connection refused'), 120],
-])('a node that is %s registers once the error has ended', async (_, error, seconds) => {
-  expect(await startWith(error, seconds)).toEqual({ failure: undefined, nodes: 1 });
-});
+])(
+  'a node whose registration is %s registers once the error has ended',
+  async (_, error, seconds) => {
+    expect(await startWith(error, seconds)).toEqual({ failure: undefined, nodes: 1 });
+  },
+);

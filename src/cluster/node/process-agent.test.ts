@@ -114,7 +114,7 @@ async function logOf(pod: string, options: Partial<LogOptions> = {}): Promise<st
   return Buffer.concat(chunks).toString();
 }
 
-test('environment, volumes and exec probe reach a real process', async () => {
+test('a real process gets its environment variables and volumes, and its exec probe runs', async () => {
   const metadata = { name: 'settings', namespace: 'default' };
   const data = { colour: 'blue' };
   await client.resource(configMaps).create({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data });

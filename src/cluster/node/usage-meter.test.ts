@@ -48,7 +48,7 @@ describe('usage of containers', () => {
     expect(await figures()).toMatchObject({ windowMs: 25_000 });
   });
 
-  test('processor time never falls when a process ends', async () => {
+  test('the cumulative CPU time never decreases when a process exits', async () => {
     const told = [];
     for (const seconds of [5, 2, 3]) {
       clock.advance(1000);

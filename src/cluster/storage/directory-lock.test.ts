@@ -45,7 +45,7 @@ test('a lock is held until it is released', () => {
   lockDirectory(directory).release();
 });
 
-test('the lock in a copy of a directory that is in use is free', () => {
+test('a copy of a locked directory is not locked', () => {
   const lock = lockDirectory(directory);
   const copy = mkdtempSync(join(tmpdir(), 'ordinal-lock-copy-'));
   try {
@@ -98,7 +98,7 @@ test('temporary lock.claim files that a killed process left are removed', () => 
   expect(readdirSync(directory)).toEqual(['lock.1']);
 });
 
-test('release() of a directory that is gone is fine', () => {
+test('release() does not throw if the directory has been deleted', () => {
   const lock = lockDirectory(directory);
   rmSync(directory, { recursive: true });
   lock.release();
@@ -116,7 +116,7 @@ test('exactly one of several concurrent processes gets a new or a stale lock', a
   }
 });
 
-test('processes that take and release in turns never hold the lock together', async () => {
+test('processes that repeatedly take and release the lock never hold it at the same time', async () => {
   const program = await bundleChild('lock-contender');
   const contenders = Array.from({ length: 4 }, () => startContender(program));
   for (const { child } of contenders) child.stdin.write('repeat\n');

@@ -210,7 +210,7 @@ test.each([
   ['an update that is the first to find the disk full is accepted', 'linux', '518621742'],
   ['a frame before an empty segment is flushed at the next start', 'darwin', '518622355'],
   ['a kill while the first frame of a segment is erased does no damage', 'darwin', '3678'],
-])('simulated disk faults: %s', async (_title, system, seed) => {
+])('the store passes the disk fault simulation: %s', async (_title, system, seed) => {
   expect(await simulate(seed, '--system', system)).toBe(`1 seeds from ${seed}: 0 failed\n`);
 });
 
@@ -236,7 +236,7 @@ test('a directory that can not be opened is refused', async () => {
   await expect(started()).rejects.toMatchObject({ code: 'ORD_STORE_OPEN' });
 });
 
-test('a start that failed can be tried again', async () => {
+test('start() succeeds on a retry after the corrupt log file is removed', async () => {
   const file = join(directory, 'log.1');
   writeFileSync(file, 'garbage');
   const store = createDiskStore({ directory });

@@ -56,7 +56,7 @@ describe('KeyIndex', () => {
     fc.assert(property, { numRuns: 200 });
   });
 
-  test('splits and drops its chunks as 20,000 keys come and go', () => {
+  test('stays correct while 20,000 keys are added and removed, which splits and drops its chunks', () => {
     const keys = manyKeys(20_000);
     const index = new KeyIndex<Entry>();
     for (const [value, key] of keys.entries()) index.set({ key, value });

@@ -87,7 +87,7 @@ describe('data of format 1', () => {
     });
   });
 
-  test('that is broken is refused, and left as it is', async () => {
+  test('is refused and left unchanged if it is corrupt', async () => {
     const whole = readLegacyStore(file);
     let refused = 0;
     for (let start = 0; start < data.length; start += 4096) {

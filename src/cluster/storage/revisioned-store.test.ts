@@ -84,7 +84,7 @@ describe('group commit', () => {
     expect(store.get('/1')?.value.toString()).toBe('b');
   });
 
-  test('nothing is published before the engine says it is durable', async () => {
+  test('a write is invisible to reads and watches until the storage engine reports it durable', async () => {
     const { store, nextOrder } = await open();
     const sink = recordingSink();
     store.watch('', 0, sink);
@@ -124,7 +124,7 @@ describe('an engine that refuses', () => {
     store.check();
   });
 
-  test('may take later writes, which get new revisions', async () => {
+  test('can accept later writes, which do not reuse the revision of the refused write', async () => {
     const { store, nextOrder } = await open();
     const sink = recordingSink();
     store.watch('', 0, sink);
@@ -138,7 +138,7 @@ describe('an engine that refuses', () => {
     expect(store.list('', { revision: 1 }).entries).toEqual([]);
   });
 
-  test('does not lose its history to a compaction that failed', async () => {
+  test('keeps its history if a compaction fails', async () => {
     const { store, nextOrder } = await open(1);
     for (const value of ['1', '2']) {
       const writing = store.put('/a', textEncoder(value));
@@ -152,7 +152,7 @@ describe('an engine that refuses', () => {
     expect(store.list('', { revision: 1 }).entries[0]?.value.toString()).toBe('1');
   });
 
-  test('does not keep stop() from ending', async () => {
+  test('does not make stop() hang', async () => {
     const { store, nextOrder } = await open();
     const lost = expect(store.put('/a', textEncoder('1'))).rejects.toMatchObject(refused);
     const stopping = store.stop();
@@ -219,7 +219,7 @@ describe('check()', () => {
   const entry = { key: '/a', value: Buffer.from('1'), revision: 1, createRevision: 1 };
   const record = { type: 'put' as const, entry };
 
-  test('passes when memory and disk are alike', async () => {
+  test('passes when the state in memory matches the state on disk', async () => {
     (await openWith(() => ({ head, records: [record] }))).check();
   });
 

@@ -14,7 +14,7 @@ function follow(isTTY: boolean, columns = 80) {
   return { written, update, line };
 }
 
-test('a terminal has one line, which is rewritten and gone at the end', () => {
+test('on a terminal, the progress line is rewritten in place and cleared at the end', () => {
   const { written, update, line } = follow(true);
   update(200, 1_000_000);
   update(210, 1_100_000); // too soon to be read
@@ -29,12 +29,12 @@ test('a terminal has one line, which is rewritten and gone at the end', () => {
   ]);
 });
 
-test('a line that is too long for the terminal is cut: it could not be rewritten', () => {
+test('a progress line that is wider than the terminal is truncated, so that it can be rewritten', () => {
   const { written } = follow(true, 10);
   expect(written).toEqual(['\r\u001B[Kapp:1: co']);
 });
 
-test('a log has a first line at once, and then a line every ten seconds', () => {
+test('without a terminal, progress is printed at once and then every ten seconds', () => {
   const { written, update, line } = follow(false);
   update(200, 1_000_000);
   update(10_000, 1_500_000);

@@ -24,7 +24,7 @@ describe('ordinalset/api', () => {
     expect(missing.map(({ kind }) => kind)).toEqual([]);
   });
 
-  it('defines custom resources', () => {
+  it('defineResource() defines a custom resource, and refuses an invalid plural name', () => {
     const names = { group: 'example.com', version: 'v1', kind: 'Cache', plural: 'caches' };
     const caches = api.defineResource(names);
     expect(caches).toMatchObject({ resource: 'caches', singular: 'cache', namespaced: true });
@@ -42,7 +42,7 @@ describe('ordinalset/api', () => {
     expect(api.isControlledBy(child([]), { ...owner, metadata: {} })).toBe(false);
   });
 
-  it('adds and removes finalizers in copies', () => {
+  it('addFinalizer() and removeFinalizer() return a changed copy, and leave the original unchanged', () => {
     const held = api.addFinalizer(Object.freeze(owner), 'example.com/a');
     expect(held.metadata).toEqual({ ...owner.metadata, finalizers: ['example.com/a'] });
     expect(api.containsFinalizer(held, 'example.com/a')).toBe(true);
@@ -60,7 +60,7 @@ describe('ordinalset/api', () => {
     [{ matchLabels: { app: 'web' } }, true],
     [{ matchExpressions: [{ key: 'tier', operator: 'Exists' }] }, true],
     [{ matchExpressions: [{ key: 'tier', operator: 'NotIn', values: ['a'] }] }, false],
-  ])('the selector %j selects: %s', (selector, expected) => {
+  ])('matchesSelector() with the selector %j returns %s', (selector, expected) => {
     expect(api.matchesSelector(selector, { app: 'web', tier: 'a' })).toBe(expected);
   });
 

@@ -85,16 +85,20 @@ describe('the rules of kinds', () => {
     }
   });
 
-  test.each(names)('%s: an empty object never throws, and selectable fields are text', (name) => {
-    const rules = rulesOf(name);
-    const { object } = create(name, {});
-    const old = decoded(name, {});
-    rules.applyDefaults(old, ruleContext());
-    for (const update of ['prepareForUpdate', 'prepareForStatusUpdate'] as const) {
-      rules[update](object, old, ruleContext());
-    }
-    expect(rules.validateUpdate(object, old, ruleContext()).length).toBeGreaterThan(0);
-    expect(rules.validateStatusUpdate(object, old, ruleContext()).length).toBeGreaterThan(0);
-    for (const get of Object.values(rules.fieldSelectors)) expect(get(object)).toBeTypeOf('string');
-  });
+  test.each(names)(
+    'the rules of %s do not throw for an empty object, and return its selectable fields as strings',
+    (name) => {
+      const rules = rulesOf(name);
+      const { object } = create(name, {});
+      const old = decoded(name, {});
+      rules.applyDefaults(old, ruleContext());
+      for (const update of ['prepareForUpdate', 'prepareForStatusUpdate'] as const) {
+        rules[update](object, old, ruleContext());
+      }
+      expect(rules.validateUpdate(object, old, ruleContext()).length).toBeGreaterThan(0);
+      expect(rules.validateStatusUpdate(object, old, ruleContext()).length).toBeGreaterThan(0);
+      for (const get of Object.values(rules.fieldSelectors))
+        expect(get(object)).toBeTypeOf('string');
+    },
+  );
 });

@@ -29,7 +29,7 @@ test.each([{}, { toFake: ['Date', 'setTimeout'] as const }])(
   },
 );
 
-test('listeners are notified of a jump, but not of time that passes', () => {
+test('listeners are notified when the clock jumps, but not when time passes normally', () => {
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
   const offset = vi.spyOn(Date, 'now');
   const realMs = Date.now();

@@ -7,6 +7,6 @@ test.each([
   ['\u001B]0;title\u0007\u001B[2J', '\\x1b]0;title\\x07\\x1b[2J'],
   ['one\ntwo\tthree\rfour', 'one two three\\x0dfour'],
   ['\u009B2J\u202Etxt', '\\x9b2J\\u202etxt'],
-])('%j is shown as %j', (text, shown) => {
+])('terminalLine() sanitizes %j to %j', (text, shown) => {
   expect(terminalLine(text)).toBe(shown);
 });

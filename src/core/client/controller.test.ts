@@ -75,7 +75,7 @@ test('stop() ends a start that still waits for its informers', async () => {
   await started;
 });
 
-test('SS-806: workers run different keys at once, one key never twice', async () => {
+test('SS-806: workers reconcile different keys concurrently, but never the same key', async () => {
   const open = new Map<string, () => void>();
   const calls: string[] = [];
   create({
@@ -129,7 +129,7 @@ test('SS-837: failures are retried with back-off, success resets it', async () =
   expect(times.length).toBe(7);
 });
 
-test('TerminalError: no retry before the next event', async () => {
+test('a key that fails with TerminalError is not retried until its next event', async () => {
   let calls = 0;
   create({
     reconcile: () => {
@@ -146,7 +146,7 @@ test('TerminalError: no retry before the next event', async () => {
   expect(calls).toBe(2);
 });
 
-test('TransientError: retried with back-off, without a warning', async () => {
+test('a key that fails with TransientError is retried with back-off, without a warning', async () => {
   let calls = 0;
   const warnings: string[] = [];
   const logger: Logger = {
@@ -172,7 +172,7 @@ test('TransientError: retried with back-off, without a warning', async () => {
   expect(warnings).toEqual([]);
 });
 
-test('requeueAfterMs calls again without an event', async () => {
+test('a result with requeueAfterMs reconciles the key again after that delay, without an event', async () => {
   let calls = 0;
   create({ reconcile: async () => (++calls < 3 ? { requeueAfterMs: 1000 } : undefined) });
   await controller?.start();
@@ -194,7 +194,7 @@ test('enqueueAfter() reconciles the key after the delay', async () => {
   expect(calls).toEqual(['a']);
 });
 
-test('stop aborts the signal, waits for the running call, starts no other', async () => {
+test('stop() aborts the signal, waits for the running reconcile, and starts no new one', async () => {
   const calls: string[] = [];
   const warnings: string[] = [];
   const logger: Logger = {
@@ -224,7 +224,7 @@ test('stop aborts the signal, waits for the running call, starts no other', asyn
   expect(warnings).toEqual([]);
 });
 
-test('calls are counted by their results', async () => {
+test('reconciles are counted by their result', async () => {
   const metrics = new MetricRegistry();
   const results: Record<string, () => ReconcileResult | void> = {
     good: () => {},

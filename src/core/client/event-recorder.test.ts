@@ -89,7 +89,7 @@ test('events about cluster-scoped objects go to the default namespace', async ()
 });
 
 describe('correlation', () => {
-  test('equal events are counted up in one object', async () => {
+  test('a repeated event increments the count of the existing Event object', async () => {
     record('pod web-0');
     await settle();
     clock.advance(5000);
@@ -118,7 +118,7 @@ describe('correlation', () => {
     expect(stored().map(summary)).toEqual(['Created a x2']);
   });
 
-  test('from the tenth similar event within ten minutes on they are combined', async () => {
+  test('similar events are combined from the tenth one within ten minutes', async () => {
     for (let i = 0; i < 12; i++) record(`pod ${i}`);
     record('other', 'Deleted');
     await settle();
@@ -132,7 +132,7 @@ describe('correlation', () => {
     expect(stored().map(summary)).toContain('Created pod 12 x1');
   });
 
-  test('one object gets a burst of 25, then one event in five minutes', async () => {
+  test('events about one object are limited to a burst of 25, and then to one every five minutes', async () => {
     for (let i = 0; i < 30; i++) record('x', `Reason${i}`);
     const other = { ...set, metadata: { ...set.metadata, name: 'db', uid: 'u-2' } };
     recorder.event(other, 'Normal', { reason: 'Fine', message: 'x' });
@@ -232,7 +232,7 @@ describe('faults', () => {
     expect(stored().length).toBe(1000);
   });
 
-  test('stop writes what is queued, one try each, and then takes no more', async () => {
+  test('stop() tries once to write each queued event, and then accepts no more events', async () => {
     record('a');
     record('b');
     await recorder.stop();

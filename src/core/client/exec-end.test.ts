@@ -81,7 +81,7 @@ test('a container without a shell still gets all of its input', async () => {
   expect(await run('distroless', ['cat'], pieces())).toEqual([0, 'one two', '']);
 });
 
-test("a refusal has the server's reason", async () => {
+test('a refused exec request fails with the reason from the server', async () => {
   await expect(run('two-containers', ['true'])).rejects.toThrow(
     'a container name must be specified (HTTP 400)',
   );

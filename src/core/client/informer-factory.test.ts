@@ -41,7 +41,7 @@ test('the factory starts and stops all informers, also those created after its s
   expect(clock.nextDueMs()).toBeUndefined();
 });
 
-test('selections reach the server', async () => {
+test('an informer sends its namespace and field selector to the API server', async () => {
   const { factory, api } = setUp();
   const informer = factory.informer(pods, { namespace: 'a', fieldSelector: 'spec.nodeName=n' });
   await factory.start();

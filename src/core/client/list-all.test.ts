@@ -27,7 +27,7 @@ function pagedClient({ expired }: { expired: boolean }) {
   return { resources: client.resource(pods), requests };
 }
 
-test('API-515: follows continue; only the first page names a resourceVersion', async () => {
+test('API-515: listAll() follows continue tokens, and sends a resourceVersion only for the first page', async () => {
   const { resources, requests } = pagedClient({ expired: false });
   const { items, resourceVersion } = await listAll(resources, { resourceVersion: '0' });
   expect(items).toEqual([
@@ -41,7 +41,7 @@ test('API-515: follows continue; only the first page names a resourceVersion', a
   ]);
 });
 
-test('API-515: expired pages are replaced by one whole list', async () => {
+test('API-515: listAll() falls back to one unpaginated list if the continue token has expired', async () => {
   const { resources } = pagedClient({ expired: true });
   const { items, resourceVersion } = await listAll(resources, { namespace: 'a' });
   expect(items.map(({ metadata }) => metadata.name)).toEqual(['all']);

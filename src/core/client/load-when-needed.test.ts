@@ -16,7 +16,7 @@ const podOf = (name: string): Pod => ({
   metadata: { namespace: 'shop', name },
 });
 
-test('a controller is loaded with the first object that concerns it, once', async () => {
+test('a lazy controller is loaded once, when the first object that concerns it appears', async () => {
   const clock = new ManualClock();
   const random = seededRandom(1);
   const client = createClient(createFakeApi({ clock, random }).transport);

@@ -40,7 +40,7 @@ beforeEach(() => {
   log = [];
 });
 
-test('starts background, informers, controllers and stops them in reverse', async () => {
+test('the manager starts background tasks, informers and controllers in that order, and stops them in reverse', async () => {
   const { informers } = setUp();
   const traced = {
     ...informers,

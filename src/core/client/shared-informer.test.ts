@@ -80,7 +80,7 @@ afterEach(async () => {
 describe.each([{ watchList: true }, { watchList: false }])('with %o', (options) => {
   beforeEach(() => setUp(options));
 
-  test('API-506: initial objects, then changes, in order', async () => {
+  test('API-506: the informer delivers the initial objects and then the changes, in order', async () => {
     await create('a');
     await create('b');
     await start();
@@ -93,7 +93,7 @@ describe.each([{ watchList: true }, { watchList: false }])('with %o', (options) 
     expect(informer.resourceVersion).toBe('5');
   });
 
-  test('after a reset it resumes from where it was, without a list', async () => {
+  test('after a connection reset, the informer resumes its watch without listing again', async () => {
     await create('a');
     await start();
     const before = api.requests.length;
@@ -307,7 +307,7 @@ test('each event resets the idle timeout of the watch', async () => {
   expect(api.requests.length).toBe(before);
 });
 
-test('duplicates are delivered once', async () => {
+test('a duplicate watch event is delivered to handlers only once', async () => {
   const object = await create('a');
   await start();
   api.sendToWatches({ type: 'ADDED', object });
@@ -336,7 +336,7 @@ test.each([
   expect(seen).toEqual(['+a', '-a', '+b']);
 });
 
-test('back-off grows from 50 ms over 0.8 s to 30 s; two good minutes reset it', async () => {
+test('the back-off grows from 50 ms to 0.8 s and up to 30 s, and is reset after two minutes without a failure', async () => {
   await start();
   const times: number[] = [];
   api.beforeRequest = () => {
@@ -374,7 +374,7 @@ test('back-off grows from 50 ms over 0.8 s to 30 s; two good minutes reset it', 
   expect(api.watchCount).toBe(1);
 });
 
-test('a watch that ends in good order is resumed at once, unless it was very short', async () => {
+test('a watch that ends without an error is resumed at once, unless it was very short', async () => {
   await start();
   clock.advance(5_000);
   api.endWatches();
@@ -440,7 +440,7 @@ test('a late handler gets the cached objects, a throwing one is isolated, and on
   expect(seen).toEqual(['+a', '+b', '+c']);
 });
 
-test('a handler sees the change in the lister', async () => {
+test('the lister already reflects a change when the event handler runs', async () => {
   await start();
   const sizes: number[] = [];
   informer.addEventHandler({

@@ -26,7 +26,7 @@ test('polling ends with the first result that meets the condition', async () => 
   expect(result).toEqual({ last: 300, timedOut: false });
 });
 
-test('polling looks once more after the deadline, and returns what it saw', async () => {
+test('poll() checks once more after the deadline, and returns the last result as timed out', async () => {
   const clock = hastyClock();
   const polling = { clock, timeoutMs: 250, intervalMs: 100 };
   const result = await poll(

@@ -57,7 +57,7 @@ test('a watch ends as silent when the limit has passed since its last event', as
   expect(stopped).toBe(1);
 });
 
-test('a wait that the server asks for does not count as silence', async () => {
+test('a delay that the server requests does not count toward the idle timeout of the watch', async () => {
   const end = run();
   handler.wait?.(30_000);
   clock.advance(30_500);

@@ -25,7 +25,7 @@ describe('keys', () => {
     expect(await drain()).toEqual(['b', 'a', 'c']);
   });
 
-  test('SS-806, SS-836: a key added while processed comes once more, after done', async () => {
+  test('SS-806, SS-836: a key that is added while being processed is delivered once more, after done()', async () => {
     queue.add('a');
     await queue.take();
     queue.add('a');
@@ -37,7 +37,7 @@ describe('keys', () => {
     expect(queue.length).toBe(0);
   });
 
-  test('fairness: a key that is always dirty goes to the end of the line', async () => {
+  test('a key that is constantly re-added goes to the back of the queue, so other keys are not starved', async () => {
     const order: (string | undefined)[] = [];
     for (const key of ['hot', 'a', 'b']) queue.add(key);
     for (let round = 0; round < 5; round++) {

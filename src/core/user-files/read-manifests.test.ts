@@ -42,7 +42,7 @@ test.each([
   ['a: [', 'x: yaml'],
   ['just text', 'x: a document is not an object'],
   ['{apiVersion: v1, kind: Secret}', 'x: a Secret has no name'],
-])('%j is refused', (text, message) => {
+])('the invalid manifest %j is refused with the expected message', (text, message) => {
   expect(() => objectsOf(text, 'x')).toThrow(message);
 });
 
@@ -67,6 +67,6 @@ test.each([
   expect(() => objectsOf(text, 'x')).toThrow(expect.objectContaining({ action }));
 });
 
-test('lines are counted from the start of the file', () => {
+test('a YAML error in a later document has its line number counted from the start of the file', () => {
   expect(() => objectsOf(`${manifest('a')}---\na: b: c`, 'x')).toThrow('line 5');
 });

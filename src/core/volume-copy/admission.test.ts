@@ -30,7 +30,7 @@ const admit = (more: Partial<HelperAdmissionRequest>) =>
     ...more,
   });
 
-test('a helper requests more CPU only if its anti-affinity is refused otherwise', async () => {
+test('a helper pod requests more CPU only if admission would otherwise refuse its anti-affinity', async () => {
   expect([await admit({}), await admit({ blocks: [{}] })].map(cpuOf)).toEqual(['10m', '500m']);
 });
 

@@ -43,17 +43,20 @@ describe.skipIf(process.platform !== 'linux').each(['sh', ...(hasBusyBox ? ['bus
       ["touch '\n'", /^$/],
       ['touch $(seq 2000)', /^\d+(, \d+){4}$/],
       ['rmdir ../volume', /cannot be read/],
-    ])('reports whether a file system is empty after %j', async (script, found) => {
-      sh(`mkdir volume; cd volume; ${script}`);
-      expect(await look()).toMatch(found);
-    });
+    ])(
+      'a file system is reported as empty, or with its entries or read error, after the script %j',
+      async (script, found) => {
+        sh(`mkdir volume; cd volume; ${script}`);
+        expect(await look()).toMatch(found);
+      },
+    );
 
     it.each([
       [8, undefined, 'empty'],
       [8, 5_000_000, 'data on its device'],
       [65, 65 * 2 ** 20 - 1, 'data on its device'],
     ])(
-      'reports whether a device of %i MiB with a byte at %s is empty',
+      'a device of %i MiB counts as empty only if all its bytes are zero (non-zero byte at: %s)',
       async (mebibytes, at, found) => {
         sh(`truncate -s ${mebibytes}M volume`);
         if (at) sh(`printf x | dd of=volume bs=1 seek=${at} conv=notrunc`);

@@ -207,7 +207,7 @@ describe.skipIf(noGnuPrograms)('archives', () => {
     expect(events).toEqual(['data', 'input closed']);
   });
 
-  it('a stream that loses its end fails, although every program succeeded', async () => {
+  it('reading or writing an archive fails if the stream is truncated, even if every program succeeded', async () => {
     const lossy = localShell({ alter: (piece) => piece.subarray(0, -1) });
     await expect(read(lossy)).rejects.toThrow('the stream was cut off');
     // tar does not miss the padding at the end of an archive.
@@ -295,20 +295,20 @@ describe.skipIf(noGnuPrograms || process.getuid?.() !== 0)("as the member's user
     expect(warnings).toEqual([]);
   });
 
-  it('a device node that it cannot create is left out and named', async () => {
+  it('a device node that the user cannot create is skipped and reported', async () => {
     prepare('mknod from/null c 1 3; ln from/null from/twin');
     await write(member, await read(member));
     expect(warnings).toEqual([expect.stringMatching(/device nodes were not restored: \.\/null/)]);
   });
 
-  it('a file that it cannot read is named', async () => {
+  it('a file that the user cannot read is reported by name', async () => {
     prepare('echo x >from/secret; chmod 600 from/secret');
     await expect(read(member)).rejects.toThrow('./secret: Cannot open: Permission denied');
     const { exitCode, stdout } = await inVolumes(COPY_PREFLIGHT_SCRIPT);
     expect([exitCode, stdout.toString()]).toEqual([1, 'user 1000 cannot read secret\n']);
   });
 
-  it('a file whose owner it cannot set is restored and named', async () => {
+  it('a file whose owner the user cannot set is restored and reported by name', async () => {
     prepare('echo x >from/of-root');
     await write(member, await read(member));
     expect(statSync(at('to/of-root')).uid).toBe(1000);
@@ -331,17 +331,17 @@ describe.skipIf(noGnuPrograms || process.getuid?.() !== 0)("as the member's user
     ]);
   });
 
-  it('a volume that it cannot write is refused before anything is deleted', async () => {
+  it('a volume that the user cannot write is refused before anything is deleted', async () => {
     prepare('chmod 755 to');
     await expect(checkWritable(member, toVolume())).rejects.toThrow('cannot write to PVC data');
   });
 
-  it('a directory that it cannot empty is named before anything is deleted', async () => {
+  it('a directory that the user cannot empty is reported before anything is deleted', async () => {
     prepare('mkdir -m 755 to/of-root; echo x >to/of-root/file');
     await expect(checkWritable(member, toVolume())).rejects.toThrow('./of-root');
   });
 
-  it('a migration copies the volume, also at the second attempt', async () => {
+  it('the migration script copies the volume, even if an earlier attempt left files in the target', async () => {
     prepare('echo x >from/of-root');
     expect(await inVolumes(COPY_PREFLIGHT_SCRIPT)).toMatchObject({ exitCode: 0 });
     await inVolumes(copyScript(writableTestPath('/new')));

@@ -24,7 +24,7 @@ function setUp() {
   };
 }
 
-test('an old snapshot is deleted only when its successor is ready, and a requested one never', async () => {
+test('a scheduled snapshot is deleted only once the next one is ready, and a manually requested one is kept', async () => {
   const { keep, clock, names, finishAll } = setUp();
   const schedule = '@hourly';
   await keep({ request: 'manual' });

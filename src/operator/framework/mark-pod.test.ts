@@ -19,7 +19,7 @@ test('labels and readiness gates are written only where they differ', async () =
   expect(writes()).toBe(3);
 });
 
-test('a pod that is gone is no error', async () => {
+test('marking a pod that has been deleted does not throw', async () => {
   const gone = {
     apiVersion: 'v1',
     kind: 'Pod',

@@ -25,7 +25,7 @@ test('a pod that runs again or is being deleted has no problem', () => {
   ).toBeUndefined();
 });
 
-test('an exception is quoted, and not what is logged during the shutdown', () => {
+test('the problem of a crashed pod quotes its exception, not errors that it logged during shutdown', () => {
   const log = [
     'java.lang.RuntimeException: Unable to gossip with any peers',
     '\tat org.apache.cassandra.gms.Gossiper.doShadowRound(Gossiper.java:2085)',

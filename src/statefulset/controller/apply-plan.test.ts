@@ -47,7 +47,7 @@ const stale = (writes: WriteLog<TrackedCache>, version: string) =>
     budgets: version,
   });
 
-it('SS-801: the next sync waits until the cache knows of a deletion', async () => {
+it('SS-801: after a pod is deleted, the pod cache counts as stale until it has observed the deletion', async () => {
   await kit.create({ replicas: 1 });
   const pod = await kit.client.resource(pods).get({ namespace, name: 'web-0' });
   const before = pod.metadata.resourceVersion ?? '';

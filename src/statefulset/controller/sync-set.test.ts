@@ -16,7 +16,7 @@ describe('a set that was recreated while the cache has the old one', () => {
     await sets.create({ ...buildSet({ replicas: 1 }), metadata: { namespace, name: 'web' } });
   };
 
-  it('SS-801: is left alone until the cache has heard of it', async () => {
+  it('SS-801: gets no writes until the cache has observed the new set', async () => {
     kit.refuse(/^POST pods/, () => statusError('InternalError', 'boom'));
     const refuse = kit.api.beforeRequest;
     let replaced = false;

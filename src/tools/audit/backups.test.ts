@@ -112,7 +112,7 @@ test.each([
   ]);
 });
 
-test('the newest backup counts, and must be within the limit', () => {
+test('backup-too-old is reported only if the newest backup of any tool exceeds the maximum age', () => {
   const old = k8up('/data/data-db-0', hoursAgo(27));
   expect(audit([...DATABASE, old]).findings).toMatchObject([{ rule: 'backup-too-old' }]);
   expect(audit([...DATABASE, old, longhorn(time)]).findings).toEqual([]);
@@ -122,7 +122,7 @@ test.each([
   ['plugin', []],
   ['volumeSnapshot', ['no-backup']],
 ])(
-  'whether a CloudNativePG backup with the method %s covers a newer instance depends on that method',
+  "a CloudNativePG backup with the method %s covers a newer instance's PVC, unless it is a volume snapshot",
   (method, rules) => {
     const labels = { 'cnpg.io/cluster': 'pg' };
     const { findings } = audit([
@@ -139,7 +139,7 @@ test.each([
   },
 );
 
-test('a tool that cannot be read makes the backup unknown', () => {
+test('the backup verdict is unknown if the objects of a backup tool cannot be read', () => {
   const { volumes, findings, backupTools } = audit(DATABASE, { unread: ['backups.velero.io'] });
   expect(volumes[0]!.backup).toBe('unknown');
   expect(findings).toMatchObject([{ rule: 'no-backup', severity: 'warning' }]);

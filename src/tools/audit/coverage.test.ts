@@ -85,13 +85,13 @@ describe("Velero's snapshots", () => {
 
   const web = server('shop/web', 'web', { driver: EBS, replicas: 2 });
 
-  test('confirm no volume if there are fewer snapshots than volumes', () => {
+  test('confirm the backup of no volume if there are fewer snapshots than volumes', () => {
     expect(verdict('data-web-0', [web, veleroBackup({}, snapshots(1))])).toMatch(UNCONFIRMED);
     const earlier = veleroBackup({}, snapshots(2), 20);
     expect(verdict('data-web-0', [web, veleroBackup({}, snapshots(1)), earlier])).toMatch(FOUND);
   });
 
-  test('cannot be restored without their location', () => {
+  test('do not count as a backup if their location is unavailable', () => {
     const objects = [web, veleroBackup({}, snapshots(2)), location('Unavailable')];
     expect(verdict('data-web-0', objects)).toMatch(/^not-found error.*unavailable/);
   });
@@ -101,15 +101,18 @@ test.each([
   [EBS, true, FOUND],
   [EBS, false, GAP],
   [CEPH, true, GAP],
-])('judges a VolumeSnapshot of %s with readyToUse %s', (driver, readyToUse, expected) => {
-  const snapshot = objectAt('shop/s', 'snapshot.storage.k8s.io/v1 VolumeSnapshot', {
-    spec: { source: { persistentVolumeClaimName: 'data-web-0' } },
-    status: { readyToUse, creationTime: hoursAgo(3) },
-  });
-  expect(verdict('data-web-0', [server('shop/web', 'web', { driver }), snapshot])).toMatch(
-    expected,
-  );
-});
+])(
+  'a VolumeSnapshot of the driver %s with readyToUse %s gets the expected backup verdict',
+  (driver, readyToUse, expected) => {
+    const snapshot = objectAt('shop/s', 'snapshot.storage.k8s.io/v1 VolumeSnapshot', {
+      spec: { source: { persistentVolumeClaimName: 'data-web-0' } },
+      status: { readyToUse, creationTime: hoursAgo(3) },
+    });
+    expect(verdict('data-web-0', [server('shop/web', 'web', { driver }), snapshot])).toMatch(
+      expected,
+    );
+  },
+);
 
 describe('a server that stores backups', () => {
   const paths = [{ backend: { service: { name: 'minio' } } }];
@@ -152,7 +155,7 @@ describe('a server that stores backups', () => {
   });
 });
 
-test("a copy of a running database's files needs a hook", () => {
+test("Velero's file copy of a running database counts as a backup only with a pre-backup hook", () => {
   const copied = (spec: object, annotations = {}) =>
     verdict('data-db-0', [
       server('shop/db', 'postgres:17', { annotations }),
@@ -178,7 +181,7 @@ test.each([
   ).toMatch(expected);
 });
 
-test("Longhorn's backups need their target, and may be as old as their job allows", () => {
+test('a Longhorn backup counts only if its target is available, and its RecurringJob sets its maximum age', () => {
   const inLonghorn = (name: string, kind: string, fields: object) =>
     objectAt(`longhorn-system/${name}`, `longhorn.io/v1beta2 ${kind}`, fields);
   const labels = { 'recurring-job-group.longhorn.io/default': 'enabled' };
@@ -405,7 +408,7 @@ describe('a CronJob', () => {
     expect(verdict('data-db-0', [...databases, job])).toMatch(expected);
   });
 
-  test('has a volume for its dumps, which needs no backup unless it has other data', () => {
+  test('needs no backup of the PVC that holds its dumps, unless an application also uses that PVC', () => {
     const job = (claim: string) => cronJob('shop/j', 'pg_dump -h db', { claim });
     expect(verdict('dumps', [volume('shop/dumps'), job('dumps')])).toBe('not-needed');
     expect(verdict('data-web-0', [server('shop/web', 'web'), job('data-web-0')])).toMatch(GAP);
@@ -424,7 +427,7 @@ describe('the permitted age', () => {
     ['@every 6h', 6],
     ['0 0 30 2 *', undefined],
     ['nightly', undefined],
-  ])('the longest pause of %s is %s hours', (schedule, hours) => {
+  ])('the longest interval between runs of the schedule %s is %s hours', (schedule, hours) => {
     expect(intervalOf(schedule)).toBe(hours && hours * HOUR_MS);
   });
 

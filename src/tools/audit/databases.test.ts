@@ -26,7 +26,7 @@ describe.each([
     return audit([workload(kind, spec), pod, claim('db-0-v', ownedBy('Pod', 'db-0'))]);
   };
 
-  test('does not look safe with the files of a database', () => {
+  test('gets the finding data-not-on-pvc if it holds the files of a database', () => {
     expect(auditOf('postgres:17', PGDATA).volumes).toMatchObject([
       { backup: 'not-found', findings: ['data-not-on-pvc'], deletedBy: ['deleting pod/db-0'] },
     ]);
@@ -66,7 +66,7 @@ describe('a hostPath', () => {
     ['DaemonSet', 'fluent/fluent-bit:3', '/data'],
     ['DaemonSet', 'hashicorp/consul:1.20', '/consul/data'],
     ['Deployment', 'redis:7', '/data'],
-  ])('is no risk in a %s of %s at %s', (kind, image, path) => {
+  ])('gets no finding in a %s that runs %s and mounts it at %s', (kind, image, path) => {
     expect(auditOf(kind, image, path)).toMatchObject({ findings: [], volumes: [] });
   });
 
@@ -112,14 +112,17 @@ describe('an inline NFS volume', () => {
       workload('Deployment', podOf(image, PGDATA, { nfs: { server: 'nas', path: '/x', ...nfs } })),
     ]);
 
-  test.each(['postgres:17', 'app:1'])('of %s has a row and a warning', (image) => {
-    expect(auditOf(image)).toMatchObject({
-      findings: [{ rule: 'no-backup', severity: 'warning' }],
-      volumes: [{ object: 'nas:/x', status: 'nfs', backup: 'unknown', findings: ['no-backup'] }],
-    });
-  });
+  test.each(['postgres:17', 'app:1'])(
+    'that %s uses is listed with a no-backup warning',
+    (image) => {
+      expect(auditOf(image)).toMatchObject({
+        findings: [{ rule: 'no-backup', severity: 'warning' }],
+        volumes: [{ object: 'nas:/x', status: 'nfs', backup: 'unknown', findings: ['no-backup'] }],
+      });
+    },
+  );
 
-  test('is no risk if it is only read', () => {
+  test('gets no finding if it is only read', () => {
     expect(auditOf('app:1', { readOnly: true })).toMatchObject({ findings: [], volumes: [] });
   });
 });
@@ -176,7 +179,7 @@ describe('Redis with a PVC', () => {
     [{ args: ['--appendonly', 'yes'] }, 'appendonly no\nsave ""', false],
     [{ args: ['/secret/redis.conf', '--save', ''] }, '', false],
   ])(
-    'with the container %j and the config file %j, whether it is reported as not persisting data: %s',
+    'with the container %j and the config file %j, is reported as not persisting its data: %s',
     (container, file, expected) => {
       expect(isReported(container, file)).toBe(expected);
     },
@@ -199,15 +202,18 @@ describe('a database in a namespace', () => {
     ]);
   }
 
-  test.each(['true', 'temporary'])('with the scratch label %s is accepted, and shown', (label) => {
-    const report = auditOf(label);
-    expect(report).toMatchObject({
-      findings: [],
-      accepted: [{ rule: 'no-backup', reason: expect.stringContaining('ordinal.dev/scratch') }],
-      volumes: [{ object: 'pvc/data-db-0', backup: 'not-found' }],
-    });
-    expect(viewOf(report).summary).toContain('besides 1 accepted');
-  });
+  test.each(['true', 'temporary'])(
+    'with the scratch label %s has its no-backup finding accepted, and is still listed',
+    (label) => {
+      const report = auditOf(label);
+      expect(report).toMatchObject({
+        findings: [],
+        accepted: [{ rule: 'no-backup', reason: expect.stringContaining('ordinal.dev/scratch') }],
+        volumes: [{ object: 'pvc/data-db-0', backup: 'not-found' }],
+      });
+      expect(viewOf(report).summary).toContain('besides 1 accepted');
+    },
+  );
 
   test.each([
     [undefined, {}],

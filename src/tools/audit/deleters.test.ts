@@ -78,7 +78,7 @@ test.each([
   expect(audit(objects).volumes[0]!.deletedBy.join(', ')).toBe(expected);
 });
 
-test('the advice against helm uninstall names the object that the chart has', () => {
+test("the fix for pvc-deleted-on-uninstall names the chart's own object, such as a CloudNativePG Cluster", () => {
   const { findings } = audit(cloudNativePg('shop/pg', { metadata: OF_HELM }));
   expect(findings.find(({ rule }) => rule === 'pvc-deleted-on-uninstall')?.fix).toMatch(
     /^Give cluster\/pg the annotation/,

@@ -134,14 +134,14 @@ const CLUSTERS = [
 describe.each(CLUSTERS)('$name', ({ report, errors, claims, gaps, others }) => {
   const { table, groups } = viewOf(report, LIMITS);
 
-  test('has an error for each real gap, with a database first', () => {
+  test('audit reports an error for each volume that really lacks a backup, with a database first', () => {
     expect(report.volumes).toHaveLength(claims);
     expect(errors.toSorted()).toEqual([...gaps, ...others].toSorted());
     expect(errors[0]).toBe(gaps[0]);
     expect(report.findings.filter(({ rule }) => rule === 'data-not-on-pvc')).toEqual([]);
   });
 
-  test('has each real gap on the first screen, in a row that differs from the harmless ones', () => {
+  test('each volume that really lacks a backup is on the first screen, in a row that differs from harmless ones', () => {
     const alarming = table
       .slice(0, SCREEN)
       .filter((cells) => /^(none found|unusable)$/.test(cells[5]!))
@@ -158,7 +158,7 @@ describe.each(CLUSTERS)('$name', ({ report, errors, claims, gaps, others }) => {
   });
 });
 
-test('at least four of five errors are real gaps', () => {
+test('at least four of five errors in the sample clusters are for volumes that really lack a backup', () => {
   const errors = CLUSTERS.flatMap((one) => one.errors);
   const real = CLUSTERS.flatMap((one) => one.errors.filter((key) => one.gaps.includes(key)));
   expect(real.length / errors.length).toBeGreaterThanOrEqual(4 / 5);

@@ -100,7 +100,7 @@ test('a PVC is unused after a scale-down, but not in a stopped set or if pods ar
   expect(found([left], { unread: ['pods'] })).toEqual([]);
 });
 
-test('a Released volume has a row, and can be bound again', () => {
+test('a Released volume is listed with volume-released, and the advice is to run ordinal reassign', () => {
   const { findings, volumes } = audit([buildPersistentVolume('old', RETAIN, 'Released')]);
   expect(findings[0]!.steps[0]!.commands).toEqual(['ordinal reassign pv/pv-old --to old -n shop']);
   expect(volumes).toMatchObject([{ object: 'pv/pv-old', findings: ['volume-released'] }]);
@@ -117,19 +117,22 @@ test.each([
     { capacityBytes: 1e12, usedBytes: 9e11, availableBytes: 1e11 },
     ['warning It shares a file system with other data, and 90% of the bytes there are used.'],
   ],
-])('audit judges how full a volume with %j is', (usage, expected) => {
-  const findings = found(DATABASE, { usage: { 'shop/data-db-0': usage } });
-  expect(findings.map(({ severity, message }) => `${severity} ${message}`)).toEqual(expected);
-});
+])(
+  'a volume with the usage %j gets the expected findings about how full it is',
+  (usage, expected) => {
+    const findings = found(DATABASE, { usage: { 'shop/data-db-0': usage } });
+    expect(findings.map(({ severity, message }) => `${severity} ${message}`)).toEqual(expected);
+  },
+);
 
-test('members on one node are a risk, and members on two are none', () => {
+test('members-on-one-node is reported if all members share a node, but not if they run on two', () => {
   expect(found([set({ replicas: 2 }), member(0, 'a'), member(1, 'a')])).toMatchObject([
     { rule: 'members-on-one-node', object: 'statefulset/db' },
   ]);
   expect(found([set({ replicas: 3 }), member(0, 'a'), member(1, 'a'), member(2, 'b')])).toEqual([]);
 });
 
-test('with too few nodes, the advice leaves no member Pending', () => {
+test('the advice for members on one node is to add nodes if there are too few, and otherwise podAntiAffinity', () => {
   const members = [set({ replicas: 2 }), member(0, 'a'), member(1, 'a'), object('v1 Node', 'a')];
   expect(found(members)[0]?.fix).toContain('Add nodes');
   expect(found([...members, object('v1 Node', 'b')])[0]?.fix).toContain('podAntiAffinity');
@@ -169,7 +172,7 @@ test('an audit that could not read a resource is incomplete, and exits with 2', 
   expect(JSON.parse(auditSarif(report)).runs[0].invocations[0].executionSuccessful).toBe(false);
 });
 
-test('repeated findings are grouped, and many sound volumes fit on a screen', () => {
+test('repeated findings are grouped, and a long list of healthy volumes is cut to fit a screen', () => {
   const objects = [
     set({ replicas: 100 }),
     ...Array.from({ length: 100 }, (_, n) => claim(`data-db-${n}`)),

@@ -184,7 +184,7 @@ describe('a schedule that writes to a PVC', () => {
     },
   );
 
-  test('does not exempt it if its other users cannot be read', () => {
+  test('does not exempt that PVC from backups if the workloads that might use it cannot be read', () => {
     expect(backupVerdictOf(all, ['deployments.apps'], 'backups')).toMatch(/^unknown warning/);
   });
 });
@@ -304,7 +304,7 @@ describe('backups on a PVC beside the data', () => {
   });
 });
 
-test('a suspended schedule is a warning while its backup is recent, unless another one runs', () => {
+test('a suspended backup CronJob with a recent backup gets a warning, unless another CronJob covers the PVC', () => {
   const spec = { jobTemplate: { spec: { template: template(OF_DB) } }, suspend: true };
   const objects = [...DATABASE, { ...toBucket, spec }];
   expect(advice(objects)).toEqual([

@@ -94,7 +94,7 @@ test.each([
   );
 });
 
-test("an exclusion from Velero does not excuse the operator's broken backup", () => {
+test("a PVC that is excluded from Velero still gets an error if its operator's backup is broken", () => {
   const objects = cloudNativePg('shop/db', { archiving: 'False' }).map((one) => ({
     ...one,
     metadata: { ...one.metadata, labels: { ...one.metadata.labels, ...EXCLUDED } },

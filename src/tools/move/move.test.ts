@@ -85,7 +85,7 @@ test.each<[string, Partial<MoveRecord>]>([
   },
 );
 
-test('a command that is suspended while its move is reversed does not begin again', async () => {
+test('a suspended move command fails instead of restarting a move that another command has reversed', async () => {
   const { error } = await suspendedMove({}, (site, home) =>
     changeSet(site, home, {
       annotations: { [MOVE_ANNOTATION]: null, [MOVE_OWNER_ANNOTATION]: null },

@@ -250,7 +250,7 @@ describe.skipIf(refusal)('real Cassandra', () => {
     await change({ nodes: 3 });
   });
 
-  test('a dead seed is replaced by its host ID, at a new address', async () => {
+  test('a dead seed that spec.replace lists by host ID is replaced by a node with a new address', async () => {
     const dead = (await read()).status?.hostIDs?.['shop-a-0'];
     const address = await server.field('pod shop-a-0', '{.status.podIP}');
     await command('break', 'pod/shop-a-0', '--freeze');
@@ -265,7 +265,7 @@ describe.skipIf(refusal)('real Cassandra', () => {
   });
 
   test.skipIf(isShort)(
-    'a broken configuration stops at one node, and a new version fixes it',
+    'the rollout of a broken configuration stops at the first node, and a corrected spec completes it',
     async () => {
       const others = () => Promise.all(['pod shop-b-0', 'pod shop-c-0'].map(uidOf));
       const before = await others();
@@ -288,7 +288,7 @@ describe.skipIf(refusal)('real Cassandra', () => {
     },
   );
 
-  test.skipIf(isShort)('it takes snapshots, and repairs on a schedule', async () => {
+  test.skipIf(isShort)('the operator takes snapshots, and runs repairs on a schedule', async () => {
     await change({ snapshots: ['monday'], repairSchedule: '@every 1s' });
     await untilSays(/Working/);
     await change({ repairSchedule: '' });

@@ -41,11 +41,14 @@ afterAll(async () => {
 
 test('the simulated MongoDB answers as the real server does', () => checkAnswers(world));
 
-test.each(Object.entries(cases))('%s', async (_, run) => {
-  const db = new Database(world, await newNamespace(world));
-  await run(db, world);
-  await db.client.resource(mongodbs).deleteCollection({ namespace: db.namespace });
-});
+test.each(Object.entries(cases))(
+  'the operator passes this case against the simulated MongoDB: %s',
+  async (_, run) => {
+    const db = new Database(world, await newNamespace(world));
+    await run(db, world);
+    await db.client.resource(mongodbs).deleteCollection({ namespace: db.namespace });
+  },
+);
 
 test('snapshots follow their schedule, and only old scheduled snapshots are deleted', async () => {
   const [namespace, { client }] = [await newNamespace(world), world.plane];

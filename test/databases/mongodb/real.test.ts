@@ -172,8 +172,9 @@ async function spreadOverZones(db: Database): Promise<void> {
 
 describe.runIf(process.env['CASES'] === 'all')('with real members', () => {
   test.each(others)('%s', (_, run) => runCase(run));
-  test('members spread over zones', () => runCase(spreadOverZones));
-  test('the metrics follow a MongoDB until it is deleted', () => runCase(exportMetrics));
+  test('the members are scheduled across zones', () => runCase(spreadOverZones));
+  test('the operator exports metrics for a MongoDB until it is deleted', () =>
+    runCase(exportMetrics));
 
   test.each([
     ['restores in place bring back its identity', recoverMongodb],

@@ -124,7 +124,9 @@ test.for([
   await remove();
 });
 
-test('the example with Patroni is refused, and moves with --at-once', async ({ skip }) => {
+test('moving the Patroni example member by member is refused, and it succeeds with --at-once', async ({
+  skip,
+}) => {
   if (!existsSync('/usr/bin/patroni')) skip('there is no Patroni');
   const example = readFileSync(
     new URL('../../../examples/postgresql.yaml', import.meta.url),

@@ -94,7 +94,7 @@ test('API-1401, API-1402: creates, reads, replaces, patches, lists and deletes',
   });
 });
 
-test('API-1401: applies, by the generic client that reads plain discovery', async () => {
+test('API-1401: server-side apply works through KubernetesObjectApi, which uses unaggregated discovery', async () => {
   const client = KubernetesObjectApi.makeApiClient(config);
   const object: KubernetesObject & { spec: object } = {
     apiVersion: 'apps/v1',

@@ -180,7 +180,7 @@ describeWithKubectl('bad input to the API', () => {
     expect(stderr).toContain('strict decoding error: unknown field "spec.replica"');
   });
 
-  test('API-720: a pod on a node that does not exist has no log', async () => {
+  test('API-720: the log of a pod on a node that does not exist returns 404', async () => {
     const containers = [{ name: 'c', image: 'app:1' }];
     const pod = { metadata: { name: 'lost' }, spec: { nodeName: 'gone', containers } };
     const pods = '/api/v1/namespaces/default/pods';

@@ -68,7 +68,7 @@ describeWithKubectl('credentials', () => {
     expect((await as(credentials, 'get', 'pods')).stderr).toContain('User "jane" cannot list');
   });
 
-  test('API-117: the policy decides what is in the audit log', async () => {
+  test('API-117: the audit log records requests at the level that the audit policy specifies', async () => {
     const events = () =>
       readFileSync(auditLog, 'utf8')
         .split('\n')
@@ -81,7 +81,7 @@ describeWithKubectl('credentials', () => {
     });
   });
 
-  test('API-1102: a Secret holds a token of its account', async () => {
+  test('API-1102: a ServiceAccount token Secret gets a token that works until the Secret is deleted', async () => {
     await server.kubectl('create', 'serviceaccount', 'robot');
     await server.apply({
       apiVersion: 'v1',

@@ -146,7 +146,7 @@ describeWithKubectl('custom resources', () => {
     );
   });
 
-  test('API-701: wait sees the status', async () => {
+  test('API-701: kubectl wait sees a condition that is set through the status subresource', async () => {
     const status = { status: { conditions: [{ type: 'Ready', status: 'True' }] } };
     const body = JSON.stringify(status);
     await server.kubectl(
@@ -162,7 +162,7 @@ describeWithKubectl('custom resources', () => {
     expect(wait).toContain('condition met');
   });
 
-  test('SS-601: the garbage collector knows custom owners', async () => {
+  test('SS-601: deleting a custom resource garbage-collects the objects that it owns', async () => {
     const uid = await server.field('crew one', '{.metadata.uid}');
     const owner = { apiVersion: 'sea.example.com/v1', kind: 'Crew', name: 'one', uid };
     await server.apply({

@@ -183,7 +183,7 @@ test('ORDINAL_CONTROLLERS adds garbage collection', async () => {
 });
 
 describeUnless(noPods, 'ORDINAL_NODES', () => {
-  test('runs pods, and leaves nothing behind', async () => {
+  test('makes kube-apiserver run pods, and no temporary files remain after it stops', async () => {
     const { call, folder, startApiServer } = await startEtcd(assets);
     const TMPDIR = join(folder, 'tmp');
     mkdirSync(TMPDIR);

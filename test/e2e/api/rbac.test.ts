@@ -75,7 +75,7 @@ describeWithKubectl('kubectl and RBAC', () => {
     expect(list.stdout).toMatch(/^pods +\[\] +\[\] +\[get list watch\]$/m);
   });
 
-  test('API-1102: the keys of tokens are published to service accounts', async () => {
+  test('API-1102: a ServiceAccount can read the OpenID configuration and the token signing keys', async () => {
     const token = (await server.kubectl('create', 'token', 'robot')).trim();
     const read = async (path: string) => {
       const { code, stdout, stderr } = await withToken(token, 'get', '--raw', path);

@@ -87,7 +87,7 @@ describe('API-1401: the JavaScript client', () => {
     rmSync(copies, { recursive: true, force: true });
   });
 
-  test('sends every type of patch, and gets the refusals of each', async () => {
+  test('applies every patch type, and receives the error for each rejected patch', async () => {
     const target = { name: 'settings', namespace };
     await core.createNamespacedConfigMap({
       namespace,

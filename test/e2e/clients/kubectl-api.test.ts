@@ -58,7 +58,7 @@ describeWithKubectl('kubectl against the API', () => {
     }
   });
 
-  test('API-1205: create, apply and replace, from YAML and JSON, client-side', async () => {
+  test('API-1205: create, client-side apply and replace work with YAML and JSON files', async () => {
     const yaml = file(
       'one.yaml',
       'apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: one\ndata: {k: v1}\n',
@@ -194,7 +194,7 @@ describeWithKubectl('kubectl against the API', () => {
     expect(diff.stdout).toContain('+  a: b');
   });
 
-  test('namespaces: objects of one are not seen in another', async () => {
+  test('an object is not found in another namespace, but is listed with -A', async () => {
     await server.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'apart' } });
     await server.apply(configMap('here', {}), '-n', 'apart');
     expect((await server.run(['get', 'cm', 'here'])).code).toBe(1);
@@ -203,7 +203,7 @@ describeWithKubectl('kubectl against the API', () => {
     expect((await server.run(['get', 'namespace', 'apart'])).code).toBe(1);
   });
 
-  test('a set without nodes: its pods wait; a foreground deletion waits for them', async () => {
+  test("without nodes, a set's pod stays Pending, and a foreground deletion of the set completes", async () => {
     await server.apply({
       apiVersion: 'apps/v1',
       kind: 'StatefulSet',

@@ -318,7 +318,7 @@ describeWithPods('kubectl and running containers', () => {
     expect(peak() - before).toBeLessThan(size);
   });
 
-  test('API-720, API-721: logs of a previous container, and of several containers at once', async () => {
+  test('API-720, API-721: logs prints the log of a previous container, and of several pods at once', async () => {
     const failing = 'echo "run of $HOSTNAME"; sleep 0.1; exit 1';
     const labels = { restarts: 'yes' };
     for (const name of ['fails-0', 'fails-1']) {

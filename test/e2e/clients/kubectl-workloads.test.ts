@@ -58,7 +58,7 @@ describeWithPods('kubectl and workloads', () => {
     expect(await server.kubectl('exec', 'web-0', '--', 'sh', '-c', 'echo $COLOR')).toBe('blue\n');
   });
 
-  test('SS-746: rollout history, undo and restart; a StatefulSet cannot be paused', async () => {
+  test('SS-746: rollout history, undo and restart work, and rollout pause is refused for a StatefulSet', async () => {
     const history = await server.kubectl('rollout', 'history', 'sts/web');
     expect(history).toMatch(/REVISION +CHANGE-CAUSE\n1 .*\n2 .*\n3 .*\n4 /);
     const first = await server.kubectl('rollout', 'history', 'sts/web', '--revision=1');
@@ -73,7 +73,7 @@ describeWithPods('kubectl and workloads', () => {
     expect(await refused('rollout', 'pause', 'sts/web')).toContain('pausing is not supported');
   });
 
-  test('API-702: scale, with and without a precondition', async () => {
+  test('API-702: scale changes the replicas, and is refused if --current-replicas does not match', async () => {
     const wrong = ['scale', 'sts/web', '--current-replicas=5', '--replicas=1'];
     expect(await refused(...wrong)).toContain('Expected replicas to be 5, was 2');
     expect(await server.kubectl('scale', 'sts/web', '--current-replicas=2', '--replicas=1')).toBe(

@@ -171,7 +171,7 @@ describeUnless(
 );
 
 test.skipIf(process.platform === 'win32')(
-  'a test starts from a checkpoint of format 1',
+  'startControlPlane() can start from a checkpoint in format 1',
   async () => {
     const from = join(folder, 'format-1.checkpoint');
     writeFileSync(

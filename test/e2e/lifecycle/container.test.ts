@@ -52,22 +52,26 @@ describeUnless(noEngine, 'a cluster in a container', () => {
     await untilPrints('ordinal logs | grep -c "is ready"', `${starts}`);
   }
 
-  test('kubectl, run and backup work from outside', { timeout: SLOW_MS }, async () => {
-    const up = `ordinal up --in podman --base-image ${BASE_IMAGE} --mount 'my project' --detach`;
-    const ready = JSON.parse(await engine.sh(`${up} --output json`)) as { container: string };
-    expect(ready).toMatchObject({ runtime: 'sandbox', engine: 'podman', context: 'ordinal' });
-    expect(ready).not.toHaveProperty('pid');
-    ({ container } = ready);
-    await engine.sh(`ordinal example web | kubectl apply -f -
+  test(
+    'kubectl, `ordinal run` and `ordinal backup` work from the host',
+    { timeout: SLOW_MS },
+    async () => {
+      const up = `ordinal up --in podman --base-image ${BASE_IMAGE} --mount 'my project' --detach`;
+      const ready = JSON.parse(await engine.sh(`${up} --output json`)) as { container: string };
+      expect(ready).toMatchObject({ runtime: 'sandbox', engine: 'podman', context: 'ordinal' });
+      expect(ready).not.toHaveProperty('pid');
+      ({ container } = ready);
+      await engine.sh(`ordinal example web | kubectl apply -f -
       ordinal example project | sed "s|/my/project|$PWD/my project|" | kubectl apply -f -
       kubectl rollout status statefulset/web
       kubectl exec web-1 -- sh -c 'hostname >/usr/share/nginx/html/index.html'`);
-    expect(await engine.sh('ordinal run -- getent hosts web-1.nginx')).toMatch(/^10\.244\./);
-    expect(await engine.sh('ordinal backup web.tar sts/web')).toMatch(/objects and [1-9]/);
-    expect(await engine.sh('curl -s -X POST http://127.0.0.1:6443/kubeconfig')).toMatch(
-      /does not serve its kubeconfig/,
-    );
-  });
+      expect(await engine.sh('ordinal run -- getent hosts web-1.nginx')).toMatch(/^10\.244\./);
+      expect(await engine.sh('ordinal backup web.tar sts/web')).toMatch(/objects and [1-9]/);
+      expect(await engine.sh('curl -s -X POST http://127.0.0.1:6443/kubeconfig')).toMatch(
+        /does not serve its kubeconfig/,
+      );
+    },
+  );
 
   test('a node port and an Ingress serve a mounted folder, including later changes to its files', async () => {
     await untilPrints(nodePort, 'one');
@@ -111,7 +115,7 @@ describeUnless(noEngine, 'a cluster in a container', () => {
     await untilPrints(create, 'denied the request: not here');
   });
 
-  test('other options are refused while it runs', async () => {
+  test('`up` with different options is refused while the cluster runs', async () => {
     const { stderr } = await engine.run('ordinal up --nodes 2 --no-mount');
     expect(stderr).toMatch(/with --nodes 1, --mount '.*my project'.*\[ORD_RUNNING\]/);
   });
@@ -190,7 +194,7 @@ describeUnless(noEngine, 'a cluster in a container', () => {
     expect(await asService(options, commands)).toMatch(/ordinal-0[^]*runtime +sandbox/);
   });
 
-  test('the example for GitLab works unprivileged, under a name that the certificate lacks', async () => {
+  test("the GitLab example works unprivileged, through a host name that is not in the server's certificate", async () => {
     const { services, script } = example('gitlab.yml').test;
     engine.machine.hosts(`127.0.0.1 localhost ${services[0].alias}\n`);
     expect(await asService('--publish 127.0.0.1:6443:6443', script)).toContain('ordinal-0');

@@ -112,7 +112,7 @@ describeWithPods('ingress', () => {
         );
       });
 
-      test('a Gateway answers at its own address and at the common one', async () => {
+      test('a Gateway answers both at its own address and at the shared ingress port', async () => {
         await server.apply(GATEWAY);
         const own = await server.untilField('gateway front', '{.status.addresses[0].value}', {
           is: /^127/,

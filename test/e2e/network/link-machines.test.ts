@@ -76,7 +76,7 @@ describeUnless(noPods ?? noMounts, 'a link between two machines', () => {
     });
   });
 
-  test('a link carries both directions through one port, also after the near server was killed', async () => {
+  test('traffic flows both ways through one port, also after the local server was killed and restarted', async () => {
     expect((await linkOf(near)).stdout).toMatch(/^far +up +192\.0\.2\.20:7443 +- /m);
     await near.kill();
     await near.start();

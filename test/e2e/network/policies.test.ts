@@ -120,7 +120,7 @@ describeUnless(noPods ?? noNft, 'NetworkPolicies', () => {
     });
     afterAll(() => pods.stop());
 
-    test('admit by pod and port, also through a Service', async () => {
+    test('allow only the selected pods and ports, also through a Service', async () => {
       const ports = [{ port: 'sql' }, { protocol: 'UDP', port: 8000, endPort: 8080 }];
       const ingress = [{ from: [{ podSelector: named('web') }], ports }];
       await server.apply(policy('web-to-db', { podSelector: named('db'), ingress }));
@@ -131,7 +131,7 @@ describeUnless(noPods ?? noNft, 'NetworkPolicies', () => {
       expect(await server.field('netpol/wall', NOTE)).toBe('');
     });
 
-    test('let pods with hostNetwork pass, from every node', async () => {
+    test('do not block pods with hostNetwork, even on another node', async () => {
       await pods.run('agent', { nodeName: 'ordinal-1', hostNetwork: true });
       await untilOnly('agent', [`${db}:8081`, `${virtual}:81`], []);
     });

@@ -68,7 +68,7 @@ describeWithPods('things broken on purpose', () => {
     expect(await startedAt()).toBe(id);
   });
 
-  test('a node that is turned off loses its pods, and starts them again', async () => {
+  test('a node that is turned off stays off across a server restart, and restarts its pods once healed', async () => {
     const id = await startedAt();
     await run('break', 'node/ordinal-1', '--stop');
     await server.down();
@@ -119,7 +119,7 @@ describeWithPods('things broken on purpose', () => {
     },
   );
 
-  test('a node that is off stays away when it is deleted, until the cluster starts again', async () => {
+  test('a turned-off node that is deleted does not register again until the cluster restarts', async () => {
     await run('break', 'node/ordinal-1', '--stop');
     await server.kubectl('delete', 'node', 'ordinal-1');
     // The controller of faults has seen the deletion when it has handled a later request.

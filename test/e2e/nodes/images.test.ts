@@ -215,7 +215,7 @@ describeUnless(noPods ?? refusal, 'pods of images', () => {
     }
   });
 
-  test('a container starts again when its registry is gone', async () => {
+  test('a container with imagePullPolicy Always restarts even if its registry is unreachable', async () => {
     const other = await startRegistryServer();
     const name = await images.push('tell', other, 'away:1');
     await run('away', container(name, { imagePullPolicy: 'Always' }));

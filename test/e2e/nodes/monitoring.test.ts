@@ -105,7 +105,7 @@ describeUnless(noPods, 'what monitoring looks for', () => {
       expect(await scrape(`${at}/metrics`, { from: 'agent-1' })).toContain('node="ordinal-1"');
     });
 
-    test('/var/log has the logs of the node, as long as their pods are there', async () => {
+    test("a node's /var/log has the container logs of its pods, until those pods are deleted", async () => {
       const volumes = [{ name: 'log', hostPath: { path: '/var/log' } }];
       const volumeMounts = [{ name: 'log', mountPath: '/var/log', readOnly: true }];
       const containers = [{ ...shell('exec sleep infinity'), volumeMounts }];
@@ -123,7 +123,7 @@ describeUnless(noPods, 'what monitoring looks for', () => {
       await until('its logs are gone', async () => !(await list()).includes('short_'));
     });
 
-    test('pods with hostNetwork have the ports of their own node', async () => {
+    test('pods with hostNetwork listen on the address of their own node, and Services reach them there', async () => {
       const web = await server.field('pod/web', '{.status.podIP}');
       expect(await pods.exec([process.execPath, '--eval', CONNECT, FIRST, SECOND], 'web')).toBe(
         `ordinal-0 ${web}\nordinal-1 ${web}\n`,

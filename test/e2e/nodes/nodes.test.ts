@@ -97,10 +97,13 @@ describeWithPods('a node that the next server does not start', () => {
   );
 });
 
-test.each(['0s', 'soon', '-1s'])('a period of "%s" is refused', async (period) => {
-  const directory = join(tmpdir(), 'ordinal-e2e-never');
-  const flags = [`--data-dir=${directory}`, `--node-monitor-period=${period}`];
-  const result = await ordinal(['up', ...flags]);
-  expect(result).toMatchObject({ code: 1 });
-  expect(result.stderr).toMatch(/--node-monitor-period.* must be a duration such as 15s/);
-});
+test.each(['0s', 'soon', '-1s'])(
+  '--node-monitor-period="%s" is refused as an invalid duration',
+  async (period) => {
+    const directory = join(tmpdir(), 'ordinal-e2e-never');
+    const flags = [`--data-dir=${directory}`, `--node-monitor-period=${period}`];
+    const result = await ordinal(['up', ...flags]);
+    expect(result).toMatchObject({ code: 1 });
+    expect(result.stderr).toMatch(/--node-monitor-period.* must be a duration such as 15s/);
+  },
+);

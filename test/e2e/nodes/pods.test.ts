@@ -58,7 +58,7 @@ describeWithPods('pods', () => {
     await server.dispose();
   });
 
-  test('a container has the standard streams and no descriptor of the server', async () => {
+  test('a container inherits the standard streams, but no other file descriptor of the server', async () => {
     await server.apply(pod('apart', shell(WAIT_FOR_TERM)));
     await ready('apart');
     const listed = await inPod('apart', 'ls -l /proc/1/fd /proc/$$/fd; true');
@@ -112,7 +112,7 @@ describeWithPods('pods', () => {
     ).toBe('Completed Completed');
   });
 
-  test('a failing init container holds the pod back', async () => {
+  test("a failing init container keeps the pod's containers from starting", async () => {
     await server.apply(
       pod('held', shell('true'), { initContainers: [{ ...shell('exit 3'), name: 'check' }] }),
     );
@@ -123,7 +123,7 @@ describeWithPods('pods', () => {
     await server.kubectl('delete', 'pod', 'held', '--wait=false');
   });
 
-  test('a container that ends again and again is backed off: CrashLoopBackOff', async () => {
+  test('a container that keeps exiting goes into CrashLoopBackOff', async () => {
     await server.apply(pod('crashing', shell('echo once; exit 4')));
     await until('CrashLoopBackOff shows', async () =>
       / 0\/1 +CrashLoopBackOff +[1-9]/.test(await server.kubectl('get', 'pod', 'crashing')),
@@ -135,7 +135,7 @@ describeWithPods('pods', () => {
     await server.kubectl('delete', 'pod', 'crashing', '--wait=false');
   });
 
-  test('restartPolicy Never and OnFailure: the pod ends with its containers', async () => {
+  test('a pod becomes Succeeded (OnFailure, exit 0) or Failed (Never, exit 5) when its container exits', async () => {
     await server.apply(pod('done', shell('exit 0'), { restartPolicy: 'OnFailure' }));
     await server.apply(pod('failed', shell('exit 5'), { restartPolicy: 'Never' }));
     await server.untilField('pod done', '{.status.phase}', { is: 'Succeeded' });
@@ -165,7 +165,7 @@ describeWithPods('pods', () => {
     expect(await server.kubectl('logs', 'all', '-c', 'main')).toBe('init\ninit\n');
   });
 
-  test('liveness: a sick container is killed and started again', async () => {
+  test('a container that fails its liveness probe is killed and restarted', async () => {
     await server.apply(
       pod(
         'sick',
@@ -405,7 +405,7 @@ describeWithPods('pods', () => {
     await ready('late');
   });
 
-  test('two containers share the address; exec and logs choose one', async () => {
+  test('the containers of a pod share its IP address, and exec and logs select a container with -c', async () => {
     await server.apply(
       pod(
         'pair',

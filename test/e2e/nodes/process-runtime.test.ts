@@ -90,7 +90,7 @@ describeWithKubectl('several clusters of plain processes', () => {
     for (const server of servers) await expectOwnPod(server);
   });
 
-  test('pods keep their network reserved while the server is down', async () => {
+  test('another cluster cannot take the network of pods that keep running while their server is down', async () => {
     const [first, second] = servers;
     const before = await nodeAddress(first);
     await Promise.all([first.kill(), second.kill()]);

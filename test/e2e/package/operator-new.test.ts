@@ -54,7 +54,7 @@ test.each([
   [['9lives'], '"9lives" is not a valid name for a kind'],
   [['cache', '--group', 'shop'], 'shop is not a valid API group'],
   [['cache'], 'is not empty'],
-])('refuses %j', async (args, words) => {
+])('`operator new` refuses the arguments %j with a message', async (args, words) => {
   const result = await ordinal(['operator', 'new', ...args, '--dir', project]);
   expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining(words) as string });
 });

@@ -111,7 +111,7 @@ describe('ordinalset/api', () => {
     expect(page.answer).toEqual(['caches', 1.5, false, true]);
   });
 
-  test('has types that need none of Node.js', async () => {
+  test('has types that compile without the type definitions of Node.js', async () => {
     const cwd = join(folder, 'browser');
     mkdirSync(cwd);
     writeFileSync(
@@ -224,7 +224,7 @@ describeUnless(redis.code === 0 ? noPods : 'there is no redis-server', 'with nod
     await run(cwd, [process.execPath, '--test', 'dist/'], { IMAGES: 'host' });
   });
 
-  test('a program that has nothing else to do continues after stop()', async () => {
+  test('Node.js does not exit early while a program with no other pending work awaits stop()', async () => {
     const program = `
       import { startControlPlane } from 'ordinalset/testing';
       const plane = await startControlPlane({ nodes: 1, images: 'host' });

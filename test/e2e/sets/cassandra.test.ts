@@ -154,7 +154,7 @@ describeWithPods('a Cassandra, with the permissions that `ordinal install` gives
     });
   });
 
-  test('a seed whose PVC and pod are deleted by hand replaces its own host ID', async () => {
+  test('a seed whose PVC and pod are deleted by hand rejoins as a replacement for its old host ID', async () => {
     const dead = await hostId('shop-a-0');
     await server.kubectl('delete', 'pvc/data-shop-a-0', '--wait=false');
     await server.kubectl('delete', 'pod/shop-a-0', '--wait=false');
@@ -213,7 +213,7 @@ describeWithPods('a Cassandra, with the permissions that `ordinal install` gives
     expect(calls()).toEqual([]);
   });
 
-  test('a broken configuration is reported by `why`, and corrected without waiting for the node', async () => {
+  test('a broken configuration is reported by `why`, and its fix rolls out although the node is failing', async () => {
     const untouched = await server.field('pod shop-b-0', '{.metadata.uid}');
     await change({ config: { broken: 1 } });
     await untilSays('NodeFails .*shop-a-0 exited with code 3: .*remove \\[broken\\]');

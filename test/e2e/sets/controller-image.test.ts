@@ -20,7 +20,7 @@ test.each([
   [['--platform', 'windows/amd64'], /linux\/amd64, linux\/arm64/],
   [['--tag', 'Upper:1'], /ORD_IMAGE_NAME/],
   [['--tag', `a@sha256:${'0'.repeat(64)}`], /contains a digest/],
-])('%j is refused', async (args, message) => {
+])('`ordinal image controller` refuses the arguments %j with a message', async (args, message) => {
   const command = [...ordinalWords, 'image', 'controller', ...args];
   const { code, stderr } = await runCommand(command, { env: { PATH: '' } });
   expect(stderr).toMatch(message);
@@ -33,7 +33,7 @@ describeUnless(noEngine, 'with a container engine', () => {
   beforeAll(() => engine.start());
   afterAll(() => engine.stop());
 
-  test('macOS builds an image that runs, and leaves no container', async () => {
+  test('a build as on macOS produces an image that runs, and leaves no container behind', async () => {
     await engine.sh(`${build} --base-image ${BASE_IMAGE}`, ON_MACOS);
     expect(await engine.sh('podman ps --all --quiet')).toBe('');
     const run = 'podman run --rm --read-only --network none localhost/controller:1 --version';

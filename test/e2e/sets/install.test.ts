@@ -218,7 +218,7 @@ describeWithPods('ordinal install', () => {
       expect(Object.keys(pod?.affinity ?? {})).toEqual(['nodeAffinity', 'podAntiAffinity']);
     });
 
-    test('is installed and changed, and leaves the sets when it is removed', async () => {
+    test('can be installed and upgraded, and uninstalling it keeps the OrdinalSets', async () => {
       await helm('install', 'ordinal', chart, '--create-namespace', '--wait');
       await createSet('charted');
       await server.untilField('ordinalset charted', '{.status.readyReplicas}', { is: '2' });

@@ -51,7 +51,7 @@ describeWithPods('a set over two clusters', () => {
   });
   afterAll(() => Promise.all([one.dispose(), two.dispose()]));
 
-  test('OS-708, OS-712: members join, find each other and are updated as one', async () => {
+  test("OS-708, OS-712: members in both clusters resolve each other's names, and one update reaches them all", async () => {
     await one.apply(listOf(SERVICE, dividedSet({ hooks })));
     await two.untilField(SET, '{.status.members} {.status.readyReplicas}', {
       is: '0-2 3',
@@ -109,7 +109,7 @@ describeWithKubectl('a set over two clusters with `ordinal controller`', () => {
     onTestFinished(async () => void (child.kill(), await ended));
   }
 
-  test('the permissions of `install` and `link` are enough', async () => {
+  test('the controllers can run the set with only the permissions that `install` and `link` grant', async () => {
     const install = ['install', '--image', 'none', '--replicas', '0', '-n', 'kube-system'];
     const { stdout: manifests } = await ordinal(install);
     await Promise.all([one, two].map(async (server) => (await server.start()).apply(manifests)));

@@ -128,7 +128,7 @@ describeWithPods('the StatefulSet of the documentation', () => {
     expect(await resolver().resolve4('web-1.nginx.default.svc.cluster.local')).toEqual([address]);
   });
 
-  test('scale down from the highest ordinal, claims are kept; up again with the same data', async () => {
+  test('a scale-down starts at the highest ordinal and keeps the PVCs, and a scale-up reuses their data', async () => {
     await inPod('web-2', `echo two >${PAGE}/index.html`);
     expect(await server.kubectl('scale', 'statefulset', 'web', '--replicas=1')).toBe(
       'statefulset.apps/web scaled\n',

@@ -47,7 +47,7 @@ spec:
 `;
 
 test.skipIf(kubectlPath === undefined)(
-  'kubectl and apply take turns on an object, and each removes what the other had set',
+  'kubectl apply and ordinal apply each remove the fields that the other had applied',
   async () => {
     const kubectl = (stdin: string) =>
       runCommand([kubectlPath ?? '', 'apply', '-f', '-'], { env, stdin });
@@ -64,7 +64,7 @@ test.skipIf(kubectlPath === undefined)(
   },
 );
 
-test('a new strategy removes the defaults of the earlier one', async () => {
+test('switching a Deployment to Recreate removes the defaulted rollingUpdate fields', async () => {
   await apply(workload('Deployment', 'api', ''));
   await apply(workload('Deployment', 'api', 'strategy: {type: Recreate}'));
   const { spec } = await plane.client.resource(deployments).get(named('api'));
@@ -138,7 +138,7 @@ test('a scale-down that deletes PVCs needs --allow-data-loss', async () => {
   expect(await replicas()).toBe(2);
 });
 
-test('a volume at another mount path needs --allow-data-loss', async () => {
+test('changing the mount path of a PVC is refused without --allow-data-loss', async () => {
   const set = (path: string) =>
     workload(
       'StatefulSet',

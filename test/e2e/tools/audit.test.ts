@@ -155,7 +155,7 @@ test('findings about a new copy in a scratch namespace are accepted automaticall
   }
 });
 
-test('the objects of an operator are read once a PVC names them', async () => {
+test("audit reads an operator's custom resources only if a PVC refers to them", async () => {
   const schema = {
     openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true },
   };

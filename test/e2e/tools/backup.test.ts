@@ -95,7 +95,7 @@ describeWithPods('backups', () => {
     await server.dispose();
   });
 
-  test('a set comes back in another namespace as it was at one moment', async () => {
+  test('a set is restored into another namespace, with all its volumes from the same point in time', async () => {
     await inMembers(
       'touch /tmp/fast; until [ $(wc -l </data/first) -gt 5000 ]; do sleep 0.05; done',
     );
@@ -242,7 +242,7 @@ describeWithPods('backups', () => {
     expect(await uidOf('web-0')).toBe(before[0]);
   }, 240_000); // A backup and three restores run beside members that write all the time.
 
-  test('a member that is scaled away gets its data back too', async () => {
+  test('a scaled-down member can be restored, and has the restored data after a scale-up', async () => {
     await inPod('web-1', 'echo new >/data/later');
     await server.kubectl('scale', 'sts/web', '--replicas=1');
     await server.kubectl('wait', '--for=delete', 'pod/web-1', '--timeout=20s');
@@ -252,7 +252,7 @@ describeWithPods('backups', () => {
     expect(await inPod('web-1', 'ls /data')).toBe('first\nodd\nsecond');
   });
 
-  test.runIf(volumeSizes)('a raw volume comes back byte by byte', async () => {
+  test.runIf(volumeSizes)('a raw block volume is restored byte for byte', async () => {
     const device = shell(WAIT_FOR_TERM, {
       volumeDevices: [{ name: 'disk', devicePath: '/dev/xvda' }],
     });

@@ -46,11 +46,14 @@ test.each([
   [['-f', '.', '--write', 'true'], '--write and --read must be given together'],
   [['-f', '.', '--html', 'no/report.html'], 'cannot write the report to no/report.html'],
   [['--config', 'db.json'], 'db.json: unknown option "apiVersion"'],
-])('%j exits with 2', async (words, message) => {
-  const { code, stderr } = await ordinal(['check', ...words], input);
-  expect(stderr).toContain(message);
-  expect(code).toBe(2);
-});
+])(
+  'check with the invalid arguments %j prints the cause and exits with 2',
+  async (words, message) => {
+    const { code, stderr } = await ordinal(['check', ...words], input);
+    expect(stderr).toContain(message);
+    expect(code).toBe(2);
+  },
+);
 
 describeWithPods('ordinal check', () => {
   test('reports the failing scenarios and passes the others, with options from a file', async () => {
@@ -187,7 +190,7 @@ describeUnless(noPods ?? (hasHelm ? undefined : 'helm is not installed'), 'a hoo
   const words = ['check', '--chart', '.', '--only', 'crash'];
   const container = { name: 'seed', image: 'host', command: ['sh', '-c', 'echo no table; exit 3'] };
 
-  test('that fails is explained by its log', async () => {
+  test('that fails makes check print its log and exit with 2', async () => {
     const { code, stderr } = await ordinal(
       words,
       chartWithHook('hook', { containers: [container] }),
@@ -196,7 +199,7 @@ describeUnless(noPods ?? (hasHelm ? undefined : 'helm is not installed'), 'a hoo
     expect(code).toBe(2);
   });
 
-  test('that never ends is given up after --timeout', async () => {
+  test('that never finishes makes check print its log and exit with 2 after --timeout', async () => {
     const waiting = { ...container, command: ['sh', '-c', 'echo no database; sleep 9999'] };
     const { code, stderr } = await ordinal(
       [...words, '--timeout', '15s'],

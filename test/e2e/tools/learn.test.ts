@@ -47,13 +47,13 @@ for (const { runtime, refusal, stdin } of RUNS) {
   describeUnless(refusal, `the lesson with the ${runtime} runtime`, () => {
     const text = () => results.get(runtime)?.stdout.replace(/\s+/g, ' ');
 
-    test('runs to its end, and leaves nothing', async () => {
+    test('runs to completion, and leaves nothing behind', async () => {
       const { code, stderr, stdout = '' } = results.get(runtime) ?? {};
       expect({ code, stderr }, stdout).toEqual({ code: 0, stderr: '' });
       await expectNothingLeft(stdout);
     }, 90_000);
 
-    test.each(claims)('%s', (claim) => {
+    test.each(claims)('confirms this statement in its output: %s', (claim) => {
       expect(text()).toContain(`✓ ${claim}`);
     });
 

@@ -33,7 +33,7 @@ test('an application that was not examined fails, unless the options file accept
   expect((await lint()).stderr).toContain('must be given on the command line');
 });
 
-test('-k inflates charts, -f points to -k, and a variable does not stop the rules', async (context) => {
+test('lint -k inflates Helm charts, -f on a kustomization suggests -k, and variables do not hide errors', async (context) => {
   const version = (folder: string, size: string, storageClassName: string) => ({
     ...chartAt(`${folder}/charts/db`),
     [`${folder}/kustomization.yaml`]: { helmCharts: [{ name: 'db', valuesInline: { size } }] },
@@ -74,7 +74,7 @@ test('a subfolder uses the options file at the root, unless it has its own', asy
 /** What a user copies from a report. */
 const printedEntries = (report: string) => /^accept:\n(  - .*\n)+/m.exec(report)?.[0] ?? '';
 
-test('a pasted entry accepts its finding and no other, and is reported once it is unused', async (context) => {
+test('a printed accept entry, once pasted, accepts only its own finding, and is reported when unused', async (context) => {
   const { cwd, edit, commit } = createRepositoryFixture(context, {
     'odd: {name}/flux.yaml': fluxFolder('wiki', './wiki'),
     'other/flux.yaml': fluxFolder('wiki', './other-wiki'),
@@ -92,7 +92,7 @@ test('a pasted entry accepts its finding and no other, and is reported once it i
   expect(stdout).toMatch(/match nothing.*\n.*persistentvolumeclaim\/123/);
 });
 
-test('a pasted entry accepts only this change of an application that cannot be rendered', async (context) => {
+test('a pasted accept entry for an application that cannot be rendered accepts only the current change', async (context) => {
   const named = (releaseName: string) => ({ 'db.yaml': helmRelease('db', { releaseName }) });
   const { cwd, edit, commit } = createRepositoryFixture(context, named('a'), []);
   const lint = () => ordinal(['lint', '--since', 'HEAD', '--offline'], { cwd });
@@ -104,7 +104,7 @@ test('a pasted entry accepts only this change of an application that cannot be r
   expect(await lint()).toMatchObject({ code: 2, stdout: expect.stringContaining('match nothing') });
 });
 
-test('a pasted entry accepts a finding about manifests', async (context) => {
+test('a printed accept entry, once pasted, accepts a finding about plain manifests', async (context) => {
   const files = { 'old.yaml': pvc('db'), 'new.yaml': pvc('db', '1Gi') };
   const { cwd, edit } = createRepositoryFixture(context, files, []);
   const lint = () => ordinal(['lint', '-f', 'new.yaml', '--previous', 'old.yaml'], { cwd });

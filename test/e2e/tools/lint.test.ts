@@ -79,7 +79,7 @@ test('lint fails a chart whose new version switches persistence off by default',
   expect((await run('plan', '--release', 'db', '--chart', old)).code).toBe(0);
 });
 
-test('a PVC with the time in its name is deleted by each upgrade', async (context) => {
+test('lint reports that each upgrade deletes a PVC with a timestamp in its name', async (context) => {
   const { chart, tools, root } = createChartFixture(context);
   const template = `
 apiVersion: v1

@@ -42,7 +42,7 @@ describeWithPods('the main paths', () => {
     expect(await inPod('cat /data/rows')).toBe('row\n');
   });
 
-  test('check fails a set that has to be killed at each restart', async () => {
+  test('check fails with sigterm-ignored for a set whose pods do not stop on SIGTERM', async () => {
     const file = join(root, 'db.json');
     writeFileSync(file, JSON.stringify(setOf(`date >/data/rows; ${IDLE}`)));
     const words = ['check', '-f', file, '--only', 'restart', '--output', 'json'];

@@ -119,7 +119,7 @@ describe.skipIf(kubectlPath === undefined)('after kubectl apply', () => {
     expect(code).toBe(1);
   });
 
-  test('plan works for a read-only user with our own defaults, and shows no secret', async () => {
+  test('plan works for a read-only user without server validation, and prints no Secret value', async () => {
     const apiGroup = 'rbac.authorization.k8s.io';
     await plane.client.resource(clusterRoles).create({
       apiVersion: `${apiGroup}/v1`,

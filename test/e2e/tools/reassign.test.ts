@@ -82,7 +82,7 @@ test('reassign changes nothing if the new name is taken or invalid, or the PVC i
   expect((await volumeNamed('used')).spec?.persistentVolumeReclaimPolicy).toBe('Delete');
 });
 
-test('a retained volume outlives its new PVC, and can be given back', async () => {
+test('a volume reassigned with retain survives the deletion of its new PVC, and can be reassigned back', async () => {
   await createBound('first');
   const options = { client: plane.client, clock: systemClock, timeoutMs: 60_000, onStep() {} };
   await reassignVolume({ namespace, from: 'first', to: 'second', retain: true }, options);
@@ -122,7 +122,7 @@ const createClaim = (name: string, volumeName: string) =>
     },
   });
 
-test('a Released volume gets its PVC back, also after kills, but never replaces a later one', async () => {
+test('reassign recreates the PVC of a Released volume, also after kills, but never replaces a newer PVC', async () => {
   await release('lost');
   await createClaim('lost', 'another');
   await expect(bindAgain('lost')).rejects.toThrow('PVC lost already exists');

@@ -245,7 +245,7 @@ describeUnless(noBrowser ?? noKubectl, 'the page', () => {
     ]);
   });
 
-  test('another context is shown and acted on; a broken one says why', async () => {
+  test('the user can switch to another context and act on it, and a broken context shows its error', async () => {
     const file = changedKubeconfig('contexts', {});
     const config = parse(readFileSync(file, 'utf8'));
     const [{ name, context }] = config.contexts;

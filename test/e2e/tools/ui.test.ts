@@ -106,7 +106,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     await at.sees('Nothing is pending');
   };
 
-  test('a manifest in UTF-16 with CRLF is planned, changes nothing, and is applied', async () => {
+  test('a manifest in UTF-16 with CRLF can be previewed without changing the cluster, and then applied', async () => {
     await at.go('plan');
     const buffer = Buffer.from(`\uFEFF${manifest('blue').replaceAll('\n', '\r\n')}`, 'utf16le');
     await at.page.getByLabel('Open files').setInputFiles({ name: 'db.yaml', mimeType: '', buffer });
@@ -119,7 +119,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     await at.sees('db default · StatefulSet · 2 of 2 ready');
   });
 
-  test('a file that is dropped on the page is planned', async () => {
+  test('dropping a manifest file on the plan page shows its forecast', async () => {
     await at.go('plan');
     const text = JSON.stringify(manifest('blue').replace('replicas: 2', 'replicas: 3'));
     const dataTransfer = await at.page.evaluateHandle(`(() => {
@@ -214,7 +214,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     expect(await server.field('sts/db', '{.metadata.labels.tier}')).toBe('gold');
   });
 
-  test('an update is a timeline with the diff beside it, and can be undone', async () => {
+  test('a rollout is shown as a timeline with the template diff, and can be undone', async () => {
     await at.page.getByRole('link', { name: 'Rollout' }).click();
     await server.apply(manifest('green'));
     await settled();
@@ -238,7 +238,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     await settled();
   });
 
-  test('a member is replaced, broken and healed; its volume grows and gets a snapshot', async () => {
+  test('the dashboard replaces, breaks and heals a member, and expands and snapshots its volume', async () => {
     const before = await uidOf('pod/db-0');
     await at.mailbox('db-0').getByRole('button').click();
     await at.act(at.button('Replace'), /delete pod\/db-0 -n default/);
@@ -272,7 +272,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     await at.mailbox('db-0').getByRole('button').click();
   });
 
-  test('a member gets empty volumes; its node is cut off and healed', async () => {
+  test("the dashboard replaces a member's volumes with empty ones, and partitions and heals its node", async () => {
     const before = await uidOf('pvc/data-db-0');
     await at.act(at.button('Replace with empty volumes'), /delete pvc\/data-db-0/, {
       confirm: 'db-0',
@@ -284,7 +284,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     await settled();
   });
 
-  test('a user who may not ask the nodes gets metrics from the metrics API', async () => {
+  test('a user without access to the node proxy gets metrics from the metrics API', async () => {
     await server.kubectl('create', 'clusterrolebinding', 'ann', '--clusterrole=view', '--user=ann');
     const config = JSON.parse(await server.kubectl('config', 'view', '--raw', '-o', 'json'));
     config.users[0].user.as = 'ann';
@@ -298,7 +298,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     await there.page.close();
   });
 
-  test('a Deployment is restarted and undone, and so is an OrdinalSet', async () => {
+  test('the dashboard restarts and rolls back both a Deployment and an OrdinalSet', async () => {
     const set = manifest('red')
       .replace('apps/v1', 'apps.ordinal.dev/v1alpha1')
       .replace('StatefulSet', 'OrdinalSet');
@@ -318,7 +318,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     await at.go('StatefulSet/default/db');
   });
 
-  test('a set is backed up and restored beside itself, with its data', async () => {
+  test('the dashboard backs up a set, and restores it as a copy with its data', async () => {
     await at.act(at.button('Back up'), / backup backups\/ statefulset\/db -n default/);
     await at.act(
       at.button('Restore as a copy'),
@@ -328,7 +328,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     expect(await server.kubectl('exec', 'db-copy-1', '--', 'cat', '/data/note')).toBe('kept\n');
   });
 
-  test('a member that is scaled away leaves its volume behind until that is deleted', async () => {
+  test('the volume of a scaled-down member is shown as left behind until it is deleted', async () => {
     await at.act(at.button('Scale'), /scale statefulset\/db -n default --replicas=1$/, {
       Replicas: '1',
     });

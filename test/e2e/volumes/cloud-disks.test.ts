@@ -80,7 +80,7 @@ describeWithPods('a cloud disk', () => {
     expect(await sh('a', 'stat -c "%u %a" /data /data/lost+found')).toBe('0 755\n0 700\n');
   });
 
-  test('the classes of other local clusters are writable for any user, unlike ours', async () => {
+  test("volumes of the classes that other local clusters use are writable by any user, unlike Ordinal's own", async () => {
     const classes = ['local', 'standard', 'local-path', 'k3d'];
     await server.apply({
       apiVersion: 'storage.k8s.io/v1',
@@ -179,7 +179,7 @@ describeWithPods('a cloud disk', () => {
     );
   });
 
-  test('SS-948: stays on a node that is cut off, until that is declared out of service', async () => {
+  test('SS-948: stays attached to a partitioned node until that node gets the out-of-service taint', async () => {
     await run('break', 'node/ordinal-1', '--cut');
     await server.kubectl('delete', 'pod', 'b', '--force');
     await server.apply(writer('c', 'ordinal-0'));

@@ -101,7 +101,7 @@ describeWithPods('a storage driver', () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  test('a pod has its volume once it is attached, and the next pod has the same', async () => {
+  test('a pod starts once its CSI volume is attached, and the next pod sees the same data', async () => {
     for (const object of [VOLUME, CLAIM, user]) await server.apply(object);
     await attach();
     await ready('user');

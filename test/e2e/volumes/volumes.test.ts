@@ -42,14 +42,17 @@ describeWithPods('volumes', () => {
     await server.dispose();
   });
 
-  test.runIf(volumeSizes)('df shows the size of the claim, and no pod writes more', async () => {
-    await server.apply(claim('sized', '40Mi'));
-    await start('writer', 'sized');
-    expect(await sizeIn('writer')).toBe('40M');
-    const write = 'echo kept >/data/file; head -c 50M /dev/zero >/data/big; rm /data/big';
-    expect(await inPod('writer', `(${write}) 2>&1`)).toContain('No space left on device');
-    expect((await server.kubectl('get', 'pvc', 'sized')).split('\n')[1]).toContain(' 40Mi ');
-  });
+  test.runIf(volumeSizes)(
+    'df shows the size of the PVC, and writing more fails with "No space left on device"',
+    async () => {
+      await server.apply(claim('sized', '40Mi'));
+      await start('writer', 'sized');
+      expect(await sizeIn('writer')).toBe('40M');
+      const write = 'echo kept >/data/file; head -c 50M /dev/zero >/data/big; rm /data/big';
+      expect(await inPod('writer', `(${write}) 2>&1`)).toContain('No space left on device');
+      expect((await server.kubectl('get', 'pvc', 'sized')).split('\n')[1]).toContain(' 40Mi ');
+    },
+  );
 
   test.runIf(volumeSizes)(
     'SS-874: a volume is expanded and keeps its data, even if the server is killed meanwhile',

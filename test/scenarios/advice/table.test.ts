@@ -54,7 +54,7 @@ function reasonsIn(file: string): string[] {
   return heads.flatMap((head) => head.match(/(?<=(?<!=== )')[A-Z]\w+(?=')/g) ?? []);
 }
 
-test('each kind of advice has a row in the table', () => {
+test('each kind of advice has a row in the table of advice scenarios', () => {
   const covered = problems.flatMap(({ reasons }) => reasons);
   const known = new Set([...covered, ...ONLY_WAITS, ...ONLY_SHOW, ...OF_OTHER_COMMANDS]);
   const all = FILES.flatMap(reasonsIn);

@@ -24,11 +24,13 @@ const OUTAGE = { outage: { of: 'apiserver', step: UNPACKS, durationMs: 120_000 }
 const actions = [] as const;
 
 describe.skipIf(!hasGnuTar)('random stories', () => {
-  test.each([1, 2, 3])('seed %i: a restored cluster differs only as reported', (seed) =>
-    passes(runBackup(seed)),
+  test.each([1, 2, 3])(
+    'seed %i: a restored cluster differs from the original only in ways that were reported',
+    (seed) => passes(runBackup(seed)),
   );
-  test.each([1, 2, 3])('seed %i: the data comes back beside a GitOps tool', (seed) =>
-    passes(runOwned(seed)),
+  test.each([1, 2, 3])(
+    'seed %i: a restore brings the data back while a GitOps tool manages the objects',
+    (seed) => passes(runOwned(seed)),
   );
   test('a verification reports the true result, and a restore can be undone', () =>
     passes(runCrashing(1)));
@@ -103,7 +105,7 @@ describe.skipIf(!hasGnuTar)('scripted stories', () => {
       'a restore is undone after a kill and an outage during its unpacking',
       { isBad: false, verifications: [], restores: [killed(UNPACKS), OUTAGE] },
     ],
-  ])('%s', ([, story]) => passes(runCrashing(1, story)));
+  ])('no invariant is violated: %s', ([, story]) => passes(runCrashing(1, story)));
 
   test.for([undefined, killed(/^after .*"schedulingGates":\[\]/).interruption])(
     'no volume is reclaimed if the backup was not allowed to list PersistentVolumes (%#)',

@@ -156,7 +156,7 @@ test('OS-703, OS-711: a lost cluster is reported, keeps its members and blocks t
   );
 });
 
-test('a cluster that keeps every request waiting holds up no other set', async () => {
+test('a linked cluster whose requests hang does not block the sync of other sets', async () => {
   await startSet();
   sites.at('a').cuts.set('b', 'holds');
   await sites.pass(4000);
@@ -403,7 +403,7 @@ test.for([
   expect(sites.running).toEqual(['b/db-0', 'b/db-1', 'b/db-2']);
 });
 
-test('OS-714: the names of remote members follow their pods, outlast a silence and end with a fence', async () => {
+test('OS-714: DNS records of remote members follow their pods, survive an outage, and are removed by fencing', async () => {
   await start();
   const spec = { clusterIP: 'None', selector: { app: 'db' } };
   const service = { apiVersion: 'v1', kind: 'Service', metadata: SET, spec };

@@ -78,6 +78,6 @@ test.each(
       [100, 'larger-volumes'],
     ),
   }),
-)('%s', async (_title, scenario) => {
+)('the simulation violates no invariant: %s', async (_title, scenario) => {
   expect((await run(scenario)).violation).toBeUndefined();
 });

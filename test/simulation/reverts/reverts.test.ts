@@ -39,7 +39,7 @@ test('OS-308: a scale-down that hooks.leave refuses can be taken back', async ()
   ]);
 });
 
-test('the simulation notices a controller that forgets a leaving member with its pod', async () => {
+test('the simulation detects a controller that forgets that a member is leaving once its pod is gone', async () => {
   const { violation } = await run(takenBackScaleDown(), { bug: 'forgets-leaving' });
   expect(violation?.invariant).toBe('noUnaskedRejoin');
 });

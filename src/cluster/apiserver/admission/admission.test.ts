@@ -87,7 +87,7 @@ describe('service accounts', () => {
     );
   });
 
-  it('waits briefly for the account default of a new namespace', async () => {
+  it('a pod in a new namespace waits briefly for the default ServiceAccount, and is refused if none appears', async () => {
     const body = { metadata: { name: 'p' }, spec: { containers: [container] } };
     const createIn = async (name: string) => {
       await api.ok('POST /api/v1/namespaces', { metadata: { name } });
@@ -121,7 +121,7 @@ describe('pods', () => {
     ]);
   });
 
-  it('get priority 0; classes that do not exist are refused', async () => {
+  it('get priority 0 by default, and are refused if their PriorityClass or RuntimeClass does not exist', async () => {
     const { spec } = await pod({});
     expect(spec).toMatchObject({ priority: 0, preemptionPolicy: 'PreemptLowerPriority' });
     expect((await refused({ priorityClassName: 'ghost' })).message).toBe(
@@ -160,7 +160,7 @@ describe('secrets of service accounts', () => {
     await pod({ serviceAccountName: 'strict', containers: [envFrom('own')] });
   });
 
-  it('API-1108: mirror pods have neither account nor secrets', async () => {
+  it('API-1108: a mirror pod is refused if it references a ServiceAccount or a Secret', async () => {
     const mirror = (spec: object) =>
       api.fails(`POST ${PODS}`, {
         metadata: { name: 'm', annotations: { 'kubernetes.io/config.mirror': 'x' } },
@@ -206,7 +206,7 @@ describe('storage', () => {
     expect(volume.metadata.finalizers).toEqual(['kubernetes.io/pv-protection']);
   });
 
-  it('SS-874: a bound claim grows only if its class allows it', async () => {
+  it('SS-874: a bound PVC can be expanded only if its StorageClass allows volume expansion', async () => {
     await storageClass('fixed');
     await storageClass('elastic', { allowVolumeExpansion: true });
     const grow = { spec: { resources: { requests: { storage: '2Gi' } } } };

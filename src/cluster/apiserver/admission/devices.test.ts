@@ -55,7 +55,7 @@ describe('permissions on devices', () => {
     return { metadata: { name }, spec: { devices: { requests: [{ name: 'gpu', exactly }] } } };
   };
 
-  it('devices for administration need a label on the namespace', async () => {
+  it('a ResourceClaim with adminAccess is refused unless its namespace has the admin-access label', async () => {
     const label = 'resource.kubernetes.io/admin-access';
     expect(await causes(`POST ${CLAIMS}`, claim('admin', true))).toEqual([
       `Forbidden: admin access to devices requires the \`${label}: true\` label on the containing ` +

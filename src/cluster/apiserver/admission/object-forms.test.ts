@@ -141,7 +141,7 @@ test('API-932: a failed conversion rejects the request, whatever the failure pol
   expect([(await create(13)).code, hooks.asked]).toEqual([500, []]);
 });
 
-test('API-932: a webhook for the scale of one version applies to the other', async () => {
+test('API-932: a webhook for the scale subresource of one version is also called for the other version', async () => {
   const { api, hooks, addHook, create } = await setUp({ admit: () => ({ allowed: false }) });
   await create(1);
   await addHook('validating', { rules: [{ ...RULE, resources: ['widgets/scale'] }] });

@@ -69,7 +69,7 @@ describe('resource quotas', () => {
     });
   });
 
-  it('API-931: a quota whose use is not known yet refuses; one without status does not', async () => {
+  it('API-931: a quota with no status.used yet refuses pods, but a quota with no status at all is ignored', async () => {
     await api.ok(`POST ${CORE}/resourcequotas`, {
       metadata: { name: 'q' },
       spec: { hard: { pods: '0' } },
@@ -108,7 +108,7 @@ describe('resource quotas', () => {
     expect(refused.message).toContain('exceeded quota: q, requested: requests.storage=1536Mi');
   });
 
-  it('API-920: a dry run is checked and not charged', async () => {
+  it('API-920: a dry run is checked against the quota, but does not increase its usage', async () => {
     await quota({ configmaps: '1' });
     await api.ok(`POST ${CORE}/configmaps?dryRun=All`, { metadata: { name: 'm' } });
     expect(await used()).toEqual({ configmaps: '0' });

@@ -106,7 +106,7 @@ describe('roles', () => {
     );
   });
 
-  it('API-1105: are covered by a wildcard of the author, but by resourceNames only for those names', async () => {
+  it("API-1105: may have only rules that their author's own wildcards and resourceNames cover", async () => {
     await give(
       writesRbac,
       { ...secrets, resourceNames: ['s'] },
@@ -156,7 +156,7 @@ describe('bindings', () => {
     }
   });
 
-  it('API-1105: to a role that is missing are 404', async () => {
+  it('API-1105: are refused with 404 if they refer to a missing role', async () => {
     await give(writesRbac);
     const reply = await asJane(`POST ${IN_DEFAULT}/rolebindings`, binding('ClusterRole', 'none'));
     expect(reply.code).toBe(404);

@@ -75,7 +75,7 @@ describe('an audit policy', () => {
       { rules: [{ level: 'None', nonResourceURLs: ['/x'], namespaces: ['n'] }] },
       'rules[0] cannot apply to both resources and non-resource URLs',
     ],
-  ])('API-117: %j is refused', (value, why) => {
+  ])('API-117: the invalid policy %j is refused with the reason', (value, why) => {
     const isRules = value !== null && 'rules' in value;
     const named = isRules ? { apiVersion: 'audit.k8s.io/v1', kind: 'Policy' } : {};
     expect(() => readAuditPolicy(value && { ...named, ...value })).toThrow(why);

@@ -176,7 +176,7 @@ describe('the default policy', () => {
     expect(api.store.revision).toBe(revision);
   });
 
-  it('API-1105: a start restores what is missing and keeps what was added', async () => {
+  it('API-1105: a server start restores missing default rules and subjects, and keeps those that users added', async () => {
     await bootstrap();
     const path = `${RBAC}/clusterroles/system:discovery`;
     const extra = { nonResourceURLs: ['/extra'], verbs: ['get'] };

@@ -41,7 +41,7 @@ beforeAll(async () => {
 describe.each(builtinResources.filter(({ resource }) => !FOR_ALL.includes(resource)))(
   'API-1105: $group/$resource',
   (resource) => {
-    it('is closed to users without permissions', async () => {
+    it('is forbidden for a user without permissions', async () => {
       for (const line of requestsOf(resource)) {
         const { code, body } = await api.call<Status>(line, { user: nobody, body: {} });
         expect({ line, code, reason: body.reason }).toEqual({
@@ -55,7 +55,7 @@ describe.each(builtinResources.filter(({ resource }) => !FOR_ALL.includes(resour
   },
 );
 
-it('API-1105: unknown groups, resources and subresources are as closed as known ones', async () => {
+it('API-1105: a user without permissions gets 403 also for unknown groups, resources and subresources', async () => {
   for (const path of ['/apis/none/v1/things', '/api/v1/things/x', '/api/v1/nodes/x/none/deep']) {
     const { code } = await api.call(`GET ${path}`, { user: nobody });
     expect({ path, code }).toEqual({ path, code: 403 });

@@ -133,7 +133,7 @@ describe('a kubelet', () => {
     expect(await asAgent(`GET ${DEFAULT}/secrets/used`)).toEqual([403, unrelated]);
   });
 
-  it('API-1105: reads the secrets of volumes, also in the namespace of their driver', async () => {
+  it("API-1105: reads the CSI Secrets of its pods' volumes, even if they are in another namespace", async () => {
     const csi = (volumeHandle: string) => ({
       driver: 'disk',
       volumeHandle,

@@ -220,7 +220,7 @@ describe('custom objects', () => {
     expect((await api.fails(`GET ${WIDGETS}/none/scale`)).code).toBe(404);
   });
 
-  test('API-1009: PUT needs a resourceVersion; strategic patches are not for custom resources', async () => {
+  test('API-1009: a PUT without a resourceVersion is 422, and a strategic merge patch is 415', async () => {
     await createWidgetCrd(api, {});
     await api.ok(`POST ${WIDGETS}`, widget('a'));
     expect((await api.fails(`PUT ${WIDGETS}/a`, widget('a'))).code).toBe(422);
@@ -249,7 +249,7 @@ describe('custom objects', () => {
     expect(body.spec).toEqual({ parts: [{ name: 'x' }, { name: 'z' }] });
   });
 
-  test('API-518: selectable fields select in lists and watches', async () => {
+  test('API-518: the selectableFields of a CRD work as field selectors in lists and watches', async () => {
     const selectableFields = [{ jsonPath: '.spec.color' }];
     await createWidgetCrd(api, { color: { type: 'string' } }, { selectableFields });
     const watch = await api.watch(`${WIDGETS}?watch=true&fieldSelector=spec.color%3Dred`);

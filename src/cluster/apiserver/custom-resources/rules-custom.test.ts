@@ -106,7 +106,7 @@ describe('API-1001: definitions', () => {
     ['another name', [crdVersion(spec)], { group: 'other.example.com' }],
     ['another scope', [crdVersion(spec)], { scope: 'Everywhere' }],
     ['unknown fields everywhere', [crdVersion(spec)], { preserveUnknownFields: true }],
-  ])('%s is 422', async (_, versions, more) => {
+  ])('a CRD with %s is refused with 422', async (_, versions, more) => {
     expect(await api.fails(`POST ${DEFINITIONS}`, widgets(versions, more))).toMatchObject({
       code: 422,
       reason: 'Invalid',
@@ -235,7 +235,7 @@ test('API-1011: OpenAPI describes metadata, and requires kind and apiVersion of 
   expect(own?.properties.spec.properties.pod).toMatchObject({ required: ['kind', 'apiVersion'] });
 });
 
-test('API-236: OpenAPI v2 gives no type to nullable, open and int-or-string fields', async () => {
+test('API-236: OpenAPI v2 omits the type of nullable, preserve-unknown-fields and int-or-string fields', async () => {
   const either = {
     'x-kubernetes-int-or-string': true,
     anyOf: [{ type: 'integer' }, { type: 'string' }],

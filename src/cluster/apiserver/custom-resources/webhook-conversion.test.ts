@@ -112,7 +112,7 @@ test('API-1008: reading an object in its storage version does not call the conve
   expect(asked).toBe(0);
 });
 
-test('API-1008: watches show the version they asked for, in order', async () => {
+test('API-1008: a watch receives its events in order, converted to the version that it requested', async () => {
   await api.ok(`POST ${WIDGETS}`, widget('a', { size: 1 }));
   const watch = await api.watch(`${V2}?watch=true`);
   await api.ok(`PATCH ${WIDGETS}/a`, { spec: { size: 2 } });

@@ -39,7 +39,7 @@ async function parents(): Promise<string[]> {
 }
 
 describe('flow control', () => {
-  it('API-314: each default FlowSchema and priority level is valid, and each schema names a level', async () => {
+  it('API-314: the default FlowSchemas and priority levels are valid, and each FlowSchema refers to an existing level', async () => {
     const context = ruleContext();
     const levels = await api.ok<{ items: PriorityLevelConfiguration[] } & FlowSchema>(
       `GET ${resourcePath(priorityLevels)}`,
@@ -58,7 +58,7 @@ describe('flow control', () => {
     }
   });
 
-  it('a changed default is restored at the next start, unless a user has taken it over', async () => {
+  it('a changed default priority level is restored at the next start, unless its autoupdate-spec annotation is false', async () => {
     const shares = async (name: string) => {
       const { spec } = await api.ok<PriorityLevelConfiguration>(`GET ${levelPath(name)}`);
       return spec?.limited?.nominalConcurrencyShares;

@@ -95,7 +95,7 @@ describe('aggregated discovery', () => {
 });
 
 describe('plain discovery', () => {
-  test('API-205: versions of the same stored objects have the same hash', () => {
+  test('API-205: API versions that share the same stored objects have the same storageVersionHash', () => {
     const hash = (path: string, wanted: string) =>
       entries(path).find(({ name }) => name === wanted)?.storageVersionHash;
     expect(hash('/api/v1', 'pods')).toBe('xPOwRZ+Yhw8=');
@@ -107,7 +107,7 @@ describe('plain discovery', () => {
     expect(hash('/apis/authorization.k8s.io/v1', 'subjectaccessreviews')).toBeUndefined();
   });
 
-  test('API-205: /api, /apis and their group versions lead to every resource', () => {
+  test('API-205: every built-in resource is listed under a group version of /api or /apis', () => {
     expect(read('/api').value).toEqual({
       kind: 'APIVersions',
       versions: ['v1'],

@@ -90,13 +90,13 @@ describe('apply', () => {
     expect(again.body).toEqual(first.body);
   });
 
-  test('API-644: a field may be named "constructor"', async () => {
+  test('API-644: accepts a ConfigMap key named "constructor"', async () => {
     await apply(`${MAPS}/cm`, configMap({ a: '1' }));
     const { body } = await apply<ConfigMap>(`${MAPS}/cm`, configMap({ a: '1', constructor: 'x' }));
     expect(body.data).toEqual({ a: '1', constructor: 'x' });
   });
 
-  test('API-313: a conflict names field, manager and version; force takes the field', async () => {
+  test('API-313: a conflict error names the field, its manager and the version, and force takes ownership', async () => {
     await api.ok(`POST ${MAPS}?fieldManager=poster`, configMap({ a: '1', b: '1' }));
     await apply(`${MAPS}/cm`, configMap({ c: '1' }), 'fieldManager=m1');
     const { code, body } = await apply<Status>(
@@ -224,7 +224,7 @@ describe('field ownership', () => {
     }
   });
 
-  test('API-648: a status is owned through its subresource only', async () => {
+  test('API-648: an apply to the status subresource changes and owns only status fields', async () => {
     await apply(`${SETS}/web`, statefulSet());
     const body = { ...statefulSet({ replicas: 7 }), status: { replicas: 2 } };
     const reply = await apply<StatefulSet>(`${SETS}/web/status`, body, 'fieldManager=ctl');

@@ -72,7 +72,7 @@ describe('POST', () => {
     expect(second.metadata.name).not.toBe(first.metadata.name);
   });
 
-  it('API-311: an existing name is 409', async () => {
+  it('API-311: a name that already exists is refused with 409 AlreadyExists', async () => {
     await create('cm');
     const status = await api.fails(`POST ${CMS}`, { metadata: { name: 'cm' } });
     expect(status).toMatchObject({
@@ -229,7 +229,7 @@ describe('PUT', () => {
     });
   });
 
-  it('API-304: leases need a resourceVersion', async () => {
+  it('API-304: a Lease without a resourceVersion is refused with 422', async () => {
     const path = '/apis/coordination.k8s.io/v1/namespaces/default/leases';
     await api.ok(`POST ${path}`, { metadata: { name: 'lease' } });
     const status = await api.fails(`PUT ${path}/lease`, { metadata: { name: 'lease' } });
@@ -339,7 +339,7 @@ describe('PATCH', () => {
     );
   });
 
-  it('API-103: bodies of other types are 415', async () => {
+  it('API-103: a request body with an unsupported Content-Type is refused with 415', async () => {
     const options = { body: {}, contentType: 'text/plain' };
     const refused = await api.call(`POST ${CMS}`, options);
     expect(refused).toMatchObject({ code: 415 });

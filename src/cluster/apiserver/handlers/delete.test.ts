@@ -71,10 +71,13 @@ describe('replies', () => {
     ['/api/v1/namespaces/default/resourcequotas', 'ResourceQuota', {}],
     ['/apis/storage.k8s.io/v1/csidrivers', 'CSIDriver', { spec: {} }],
     ['/apis/scheduling.k8s.io/v1/priorityclasses', 'Status', { value: 1 }],
-  ])('API-905: a deletion below %s answers with a %s', async (path, kind, content) => {
-    await api.ok(`POST ${path}`, { metadata: { name: 'x' }, ...content });
-    expect((await api.ok(`DELETE ${path}/x`)).kind).toBe(kind);
-  });
+  ])(
+    'API-905: deleting an object under %s returns a response of the kind %s',
+    async (path, kind, content) => {
+      await api.ok(`POST ${path}`, { metadata: { name: 'x' }, ...content });
+      expect((await api.ok(`DELETE ${path}/x`)).kind).toBe(kind);
+    },
+  );
 
   it('API-905: a delete with orphanDependents: false is 202 while a finalizer remains', async () => {
     await set('web', ['example.com/x']);
@@ -127,7 +130,7 @@ describe('options', () => {
       'propagationPolicy: Invalid value: "Background": orphanDependents and ' +
         'deletionPropagation cannot be both set',
     ],
-  ])('API-901: %j is 422', async (options, text) => {
+  ])('API-901: the DeleteOptions %j are refused as invalid (422)', async (options, text) => {
     await api.ok(`POST ${CMS}`, { metadata: { name: 'cm' } });
     expect((await api.fails(`DELETE ${CMS}/cm`, options)).message).toBe(
       `DeleteOptions.meta.k8s.io "" is invalid: ${text}`,
@@ -141,14 +144,14 @@ describe('options', () => {
     ],
     [{ dryRun: 'All' }, 'string into Go struct field DeleteOptions.dryRun of type []string'],
     [[], 'array into Go value of type struct { APIVersion string'],
-  ])('API-901: options %j are 400', async (body, text) => {
+  ])('API-901: the malformed DeleteOptions %j are refused with 400', async (body, text) => {
     await set('web');
     const { code, message } = await api.fails(`DELETE ${SETS}/web`, body);
     expect(code).toBe(400);
     expect(message).toContain(`json: cannot unmarshal ${text}`);
   });
 
-  it('API-903: preconditions in the query are checked too, with another message for namespaces', async () => {
+  it('API-903: uid and resourceVersion preconditions are also checked when they are query parameters', async () => {
     const { metadata } = await set('web');
     expect((await api.fails(`DELETE ${SETS}/web?uid=other`)).code).toBe(409);
     expect((await api.fails(`DELETE ${SETS}/web?resourceVersion=1`)).code).toBe(409);
@@ -207,7 +210,7 @@ describe('the grace period of pods', () => {
     ['unscheduled', {}, {}],
     ['forced', { nodeName: 'n1' }, { gracePeriodSeconds: 0 }],
   ])(
-    'SS-614: is 0 if the delete is of the kind "%s", and watchers see MODIFIED, then DELETED',
+    'SS-614: is 0 for a deletion of the type "%s", and watchers see MODIFIED, then DELETED',
     async (_, spec, options) => {
       await pod('p', spec);
       const watch = await api.watch(`${PODS}?watch=true&resourceVersion=${api.store.revision}`);
@@ -218,7 +221,7 @@ describe('the grace period of pods', () => {
     },
   );
 
-  it('API-907: the removal can be delayed, so that controllers see the marked pod', async () => {
+  it('API-907: with removalDelayMs, a deleted pod stays visible as terminating before it is removed', async () => {
     await api.store.stop();
     api = await createTestApi({ removalDelayMs: 10 });
     await pod('p', {});
@@ -241,7 +244,7 @@ describe('the grace period of pods', () => {
     expect(answered).toBeLessThanOrEqual(published);
   });
 
-  it('API-907: a second delete removes a pod whose first delete failed after marking it', async () => {
+  it('API-907: a second delete removes a pod whose first delete failed after setting deletionTimestamp', async () => {
     await pod('p');
     vi.spyOn(api.store, 'delete').mockRejectedValueOnce(new Error('the disk is gone'));
     await expect(
@@ -267,7 +270,7 @@ describe('finalizers and propagation', () => {
   const finalizersOf = (object: { metadata: { finalizers?: string[] | undefined } }) =>
     object.metadata.finalizers;
 
-  it('API-908: an object with a finalizer is MODIFIED first, and DELETED shows its last state', async () => {
+  it('API-908: deleting an object with a finalizer sends MODIFIED, and later DELETED with its last stored state', async () => {
     await api.ok(`POST ${CMS}`, { metadata: { name: 'cm', finalizers: ['example.com/x'] } });
     const watch = await api.watch(`${CMS}?watch=true&resourceVersion=${api.store.revision}`);
     const held = await api.ok<ConfigMap>(`DELETE ${CMS}/cm`);
@@ -308,7 +311,7 @@ describe('finalizers and propagation', () => {
     ]);
   });
 
-  it('SS-605: an explicit policy overrides finalizers, which override the default', async () => {
+  it('SS-605: an explicit propagationPolicy overrides existing finalizers, which override the default policy', async () => {
     await set('kept', ['orphan']);
     expect(finalizersOf(await api.ok<StatefulSet>(`DELETE ${SETS}/kept`))).toEqual(['orphan']);
     await set('other', ['foregroundDeletion']);

@@ -116,7 +116,7 @@ describe('list', () => {
     ]);
   });
 
-  it('API-315: an expired continue token gets 410 with a token that continues', async () => {
+  it('API-315: an expired continue token gets 410, with a new token that continues the list', async () => {
     await three();
     const { metadata } = await list('?limit=1');
     await create('d');
@@ -170,7 +170,7 @@ describe('list', () => {
     ['resourceVersion=1&resourceVersionMatch=Newer', 'Unsupported value: "Newer"'],
     ['resourceVersion=0&resourceVersionMatch=Exact', 'is forbidden for resourceVersion "0"'],
     ['sendInitialEvents=true', 'sendInitialEvents is forbidden for list'],
-  ])('API-502, API-504: %s is 422', async (query, text) => {
+  ])('API-502, API-504: the query %s is refused with 422', async (query, text) => {
     const status = await api.fails(`GET ${CMS}?${query}`);
     expect(status.code).toBe(422);
     expect(status.message).toContain(text);
@@ -180,7 +180,7 @@ describe('list', () => {
     ['limit=x', 'strconv.ParseInt: parsing "x": invalid syntax'],
     ['limit=9223372036854775808', 'parsing "9223372036854775808": value out of range'],
     ['resourceVersion=18446744073709551616', 'value out of range'],
-  ])('API-502: %s is 400', async (query, text) => {
+  ])('API-502: the query %s is refused with 400', async (query, text) => {
     const { code, message } = await api.fails(`GET ${CMS}?${query}`);
     expect(code).toBe(400);
     expect(message).toContain(text);
@@ -316,11 +316,14 @@ describe('watch', () => {
   it.each([
     ['sendInitialEvents=true', 'requires setting resourceVersionMatch to NotOlderThan'],
     ['resourceVersionMatch=NotOlderThan', 'forbidden for watch unless sendInitialEvents'],
-  ])('API-504: %s without its companion parameter is 422', async (query, text) => {
-    const status = await api.fails(`GET ${CMS}?watch=true&${query}`);
-    expect(status.code).toBe(422);
-    expect(status.message).toContain(text);
-  });
+  ])(
+    'API-504: the query %s is refused with 422 unless sendInitialEvents and resourceVersionMatch are both set',
+    async (query, text) => {
+      const status = await api.fails(`GET ${CMS}?watch=true&${query}`);
+      expect(status.code).toBe(422);
+      expect(status.message).toContain(text);
+    },
+  );
 
   it('API-509, API-513: sends a bookmark every minute and shortly before the timeout, then ends cleanly', async () => {
     const watch = await api.watch(

@@ -116,7 +116,7 @@ describe('jobs and cron jobs', () => {
 });
 
 describe('one object in two forms', () => {
-  it('API-923: events of events.k8s.io are core events', async () => {
+  it('API-923: an event created in events.k8s.io/v1 can also be read as a core v1 Event', async () => {
     const path = '/apis/events.k8s.io/v1/namespaces/default/events';
     const created = await api.ok<EventsV1Event>(`POST ${path}`, {
       metadata: { name: 'e' },
@@ -219,7 +219,7 @@ describe('one object in two forms', () => {
 describe('priorities', () => {
   const classes = '/apis/scheduling.k8s.io/v1/priorityclasses';
 
-  it('API-931: pods get the value of their class, or of the default one', async () => {
+  it('API-931: a pod gets the priority of its PriorityClass, or of the global default class', async () => {
     await api.ok(`POST ${classes}`, { metadata: { name: 'high' }, value: 7 });
     const spec = { ...podSpec, priorityClassName: 'high' };
     const pod = await api.ok<Pod>(`POST ${NS}/pods`, { metadata: { name: 'high' }, spec });

@@ -28,7 +28,7 @@ test('API-607: a Status that is posted as a ConfigMap is refused as an unknown c
   );
 });
 
-test('API-1008: a custom object with the wrong kind also gets the errors of the validation rules', async () => {
+test('API-1008: the error for a custom object with the wrong kind also lists its failed validation rules', async () => {
   const rule = { rule: 'self > 3' };
   await createWidgetCrd(api, { size: { type: 'integer', 'x-kubernetes-validations': [rule] } });
   const body = { apiVersion: 'example.com/v1', kind: 'Wodget', metadata: { name: 'a' } };

@@ -30,7 +30,7 @@ test.each([
   },
 );
 
-test('API-927: an update must send the data in the encoding that it was created with', async () => {
+test('API-927: updating a ControllerRevision fails if its data has a different JSON encoding than at creation', async () => {
   const api = await createTestApi();
   await api.call(`POST ${REVISIONS}`, { body: revision('{"a":"&"}') });
   const put = (data: string) => api.call(`PUT ${REVISIONS}/r`, { body: revision(data) });

@@ -80,7 +80,7 @@ describe('protobuf', () => {
   const creatable = builtinResources.filter(({ verbs }) => verbs.includes('create'));
 
   test.each(creatable.map((resource) => [collectionOf(resource), resource] as const))(
-    'API-1201, API-1202: %s takes a protobuf body as it takes a JSON one',
+    'API-1201, API-1202: a POST to %s gives the same result with a protobuf body as with a JSON body',
     async (path, resource) => {
       const body = envelope(groupVersion(resource), resource.kind, objectMeta('x'));
       const asProtobuf = await send<Status>(`POST ${path}?dryRun=All`, body);
@@ -122,7 +122,7 @@ describe('client-go', () => {
       field(2, field(1, holder), integer(2, 15), field(4, integer(1, seconds)), integer(5, 0)),
     );
 
-  test('API-1403, API-1204: a leader holds a Lease by optimistic locks', async () => {
+  test('API-1403, API-1204: leader election can create and renew a Lease, and a stale update by a rival is 409', async () => {
     const created = await send<Lease>(`POST ${LEASES}`, lease('one'));
     expect(created).toMatchObject({
       code: 201,
@@ -193,7 +193,7 @@ describe('API-1404: controller-runtime', () => {
     });
   });
 
-  test('status goes through its subresource, and the spec stays', async () => {
+  test('a write to the status subresource changes the status, but not the spec', async () => {
     const set = await api.ok(`GET ${SETS}/web`);
     const status = { replicas: 0, readyReplicas: 0, observedGeneration: 1 };
     const spec = { replicas: 7 };

@@ -181,7 +181,7 @@ describe('metadata', () => {
     expect(other.metadata).not.toHaveProperty('namespace');
   });
 
-  test('API-412: an empty list has items: [], and null, absent and reordered fields are no change', async () => {
+  test('API-412: an empty list has items: [], and a PUT with only null, absent or reordered fields changes nothing', async () => {
     expect(await api.ok(`GET ${MAPS}`)).toHaveProperty('items', []);
     const first = await api.ok<ConfigMap>(`POST ${MAPS}`, {
       data: { b: '2', a: '1' },
@@ -316,7 +316,7 @@ describe('deletion', () => {
     expect(await api.fails(`GET ${SETS}/web`)).toMatchObject({ code: 404 });
   });
 
-  test('API-904: without a policy Jobs and ReplicationControllers leave their pods', async () => {
+  test('API-904: deleting a Job or ReplicationController without a propagationPolicy orphans its pods', async () => {
     await job('j');
     const silent = await api.call<Job>(`DELETE ${JOBS}/j`);
     expect(silent.body.metadata.finalizers).toEqual(['orphan']);
@@ -396,7 +396,7 @@ describe('API-930: the order of a write', () => {
     expect(broken.code).toBe(400);
   });
 
-  test('defaults come before admission and validation; the reply has all of them', async () => {
+  test('a new pod is defaulted before admission and validation, and the response has the defaults and mutations', async () => {
     const pod = await api.ok<Pod>(`POST ${PODS}`, {
       metadata: { name: 'p' },
       spec: { containers: [container] },

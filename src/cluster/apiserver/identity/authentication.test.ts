@@ -57,7 +57,7 @@ describe('requests', () => {
     expect((await as({ authorization: 'Bearer fixed' }, socket)).name).toBe('root');
   });
 
-  it('API-1102: tokens come in a header, or as a protocol of a WebSocket', async () => {
+  it('API-1102: a bearer token is accepted in the Authorization header or as a WebSocket subprotocol', async () => {
     expect((await as({ authorization: 'bearer issued' })).groups).toContain('system:authenticated');
     const encoded = Buffer.from('issued').toString('base64url');
     const protocol = `base64url.bearer.authorization.k8s.io.${encoded}`;
@@ -102,7 +102,7 @@ describe('a proxy in front of the server', () => {
     });
   });
 
-  it('API-1102: is rejected without such headers, and the headers of other clients are not trusted', async () => {
+  it('API-1102: is rejected if it sends no identity headers, and such headers from other clients are not trusted', async () => {
     const refused = { code: 401 };
     const silent = { headers: {}, socket: socketBy(proxyCa, 'front') };
     await expect(ask(silent)).rejects.toMatchObject(refused);

@@ -45,7 +45,7 @@ describe('certificates', () => {
     expect(await ensureCertificates({ files, clock, names: ['myhost'] })).toEqual(made);
   });
 
-  it('are renewed under the same CA for a new name, and with a new CA shortly before it expires', async () => {
+  it('are reissued by the same CA when a server name is added, and by a new CA shortly before the CA expires', async () => {
     const files = memoryFiles();
     const clock = new ManualClock();
     const first = await ensureCertificates({ files, clock, names: [] });
@@ -60,7 +60,7 @@ describe('certificates', () => {
     expect(new X509Certificate(renewed.adminCertificate).verify(ca.publicKey)).toBe(true);
   });
 
-  it('are valid whatever the clock said when they were made', async () => {
+  it('are valid now, even if the clock was wrong when they were created', async () => {
     const files = memoryFiles();
     const now = Date.UTC(2026, 5, 1);
     for (const madeMs of [0, now - 400 * DAY_MS, now + 3650 * DAY_MS]) {

@@ -77,7 +77,7 @@ describe('the impersonated identity', () => {
     expect(node.groups).toEqual(['system:nodes', 'system:authenticated']);
   });
 
-  it('API-1107: the anonymous user is not authenticated', () => {
+  it('API-1107: has only the group system:unauthenticated if the user is system:anonymous', () => {
     const { groups } = become(root, { 'impersonate-user': 'system:anonymous' });
     expect(groups).toEqual(['system:unauthenticated']);
   });
@@ -86,7 +86,7 @@ describe('the impersonated identity', () => {
 describe('the permission to impersonate', () => {
   const boss = { 'impersonate-user': 'boss' };
 
-  it('API-1107: is required, and the refusal names the first mode that could have applied', () => {
+  it('API-1107: is required, and the 403 message names the impersonate-on verb that the caller lacks', () => {
     const text = (mode: string) =>
       `pods is forbidden: User "jane" cannot impersonate-on:${mode}:list resource "pods" ` +
       'in API group "" in the namespace "default"';

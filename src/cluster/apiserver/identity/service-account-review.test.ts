@@ -74,7 +74,7 @@ it('API-1102: a token that is bound to a Secret is valid for only a minute after
   expect(review(token)).toEqual(invalidated);
 });
 
-it('API-1102: a node-bound token expires with its node, and a pod-bound token does not', async () => {
+it('API-1102: deleting a node invalidates a node-bound token, but not a pod-bound token', async () => {
   const { api, review, issue } = await setUp();
   const node = await api.ok('POST /api/v1/nodes', { metadata: { name: 'n' } });
   const pod = await api.ok('POST /api/v1/namespaces/default/pods', {

@@ -36,7 +36,7 @@ describe('OpenAPI v3', () => {
     expect(url).toMatch(/^\/openapi\/v3\/apis\/apps\/v1\?hash=[0-9A-F]{64}$/);
   });
 
-  it('API-231: the right hash makes a document cacheable, a stale one redirects', async () => {
+  it('API-231: a request with the current hash is cacheable, and a request with a stale hash is redirected', async () => {
     const index = await document('/openapi/v3');
     const url = at(index.value, 'paths', 'apis/apps/v1')['serverRelativeURL'] as string;
     const [path = '', hash = ''] = url.split('?hash=');
@@ -68,7 +68,7 @@ describe('OpenAPI v3', () => {
     }
   });
 
-  it('API-232: collections, lists and subresources have their paths', async () => {
+  it('API-232: the document has paths for namespaced and cluster-wide collections, and for subresources', async () => {
     const { value } = await document('/openapi/v3/apis/apps/v1');
     const sets = '/apis/apps/v1/namespaces/{namespace}/statefulsets';
     const list = { $ref: '#/components/schemas/io.k8s.api.apps.v1.StatefulSetList' };
@@ -219,7 +219,7 @@ describe('OpenAPI v3', () => {
     expect(new Set(names).size).toBe(names.length);
   });
 
-  it('API-235: every reachable type has a package', () => {
+  it('API-235: every type that a built-in resource references has a schema name in an io.k8s package', () => {
     for (const { model } of builtinResources) {
       for (const { name } of reachableTypes(model)) expect(schemaName(name)).toMatch(/^io\.k8s\./);
     }

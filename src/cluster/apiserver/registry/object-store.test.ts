@@ -77,7 +77,7 @@ test('API-304: a Conflict with a write in progress is returned only after that w
   await write;
 });
 
-test('API-304: a rejection that was based on a write that failed is evaluated again', async () => {
+test('API-304: a request that was rejected because of a pending write is evaluated again if that write fails', async () => {
   await createObject(store, target, { object: object('old'), dryRun: false });
   holds = true;
   const decide = () => ({ action: 'put' as const, object: object('new') });
@@ -109,7 +109,7 @@ test('API-311: AlreadyExists and NotFound are returned only after the create or 
   await deletion;
 });
 
-test('API-111: an object cannot grow without bound', async () => {
+test('API-111: a create or update that makes an object too large is refused with "request is too large"', async () => {
   const half = 'x'.repeat(5 * 1024 * 1024);
   await createObject(store, target, { object: object(half), dryRun: false });
   const decide = () => ({ action: 'put', object: object(half + half) }) as const;

@@ -57,7 +57,7 @@ test('no volume is written if the data directory has not moved', async () => {
   expect(store.revision).toBe(revision + 1);
 });
 
-test('where disks cannot be mounted, a volume loses its fsType only after it is unpacked to a directory', async () => {
+test('on a machine that cannot mount disks, a PersistentVolume keeps its fsType until it is unpacked to a directory', async () => {
   await settled(volume('pvc-1', '/new/volumes/pvc-1'), volume('pvc-2', '/new/volumes/pvc-2'));
   const unpackVolume = async (path: string) => path.endsWith('pvc-1');
   await relocateVolumes({ store, volumesDirectory: '/new/volumes', unpackVolume });

@@ -9,7 +9,7 @@ const given = () => ({
 });
 const entryOf = (value: Buffer) => ({ key: 'k', value, revision: 7, createRevision: 7 });
 
-it('readers share one object that none of them can change', () => {
+it('all readers of a stored entry get the same frozen object', () => {
   const entry = entryOf(encodeObject(given(), 7));
   const [one, other] = [storedObjectOf(entry).object, storedObjectOf(entry).object];
   expect(one).toBe(other);
@@ -17,7 +17,7 @@ it('readers share one object that none of them can change', () => {
   expect(one).toEqual(JSON.parse(entry.value.toString()));
 });
 
-it('every view of a stored entry is equal and frozen, whenever it is created', () => {
+it('every object decoded from a stored entry is equal and frozen, also after the cached one is dropped', () => {
   const entry = entryOf(encodeObject(given(), 7));
   const reply = writtenObjectOf(entry);
   const early = storedObjectOf(entry);

@@ -50,7 +50,7 @@ test('API-735: a WebSocket ping is answered while the streams are idle', async (
   expect(code).toBe(1000);
 });
 
-test('API-735: a client may close at any time', async () => {
+test('API-735: a client can close the WebSocket cleanly while the process is still running', async () => {
   const socket = open();
   await once(socket, 'open');
   socket.close(1000);

@@ -231,7 +231,7 @@ describe('WebSocket', () => {
     await expect(open('/api/v1/%zz/exec', ['v5.channel.k8s.io'])).rejects.toThrow('400');
   });
 
-  it('answers 400 without an upgrade', async () => {
+  it('refuses an exec request without an Upgrade header with 400', async () => {
     const code = await new Promise((resolve, reject) => {
       httpsRequest(
         {

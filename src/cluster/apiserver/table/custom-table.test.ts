@@ -25,9 +25,12 @@ test.each<[string, unknown, unknown]>([
   ['date', 'bad', '<invalid>'],
   ['date', '', '<unknown>'],
   ['date', 5, null],
-])('API-801: a column of type %s shows %j', (type, x, expected) => {
-  expect(cell(type, { x })).toBe(expected);
-});
+])(
+  'API-801: a printer column of the type %s gives the expected cell for the value %j',
+  (type, x, expected) => {
+    expect(cell(type, { x })).toBe(expected);
+  },
+);
 
 test('API-801: a missing value gives a null cell, and a list gives its first item', () => {
   expect(cell('string', {})).toBeNull();

@@ -56,7 +56,7 @@ describe('API-801: the table', () => {
     );
   });
 
-  it('API-820: flow schemas come in the order in which they are tried', async () => {
+  it('API-820: sorts FlowSchemas by matchingPrecedence', async () => {
     const schemas = [9, 1].map((matchingPrecedence) => ({
       ...configMap,
       metadata: { name: `p${matchingPrecedence}` },

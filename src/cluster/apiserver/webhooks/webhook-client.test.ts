@@ -36,7 +36,7 @@ test("API-930: caBundle may be the webhook's own serving certificate", async () 
   expect(await call({ url, caBundle: server.ownBundle })).toMatchObject(allowed);
 });
 
-test('API-930: only certificates of its bundle are trusted, and only for the right name', async () => {
+test("API-930: only certificates signed by the caBundle are trusted, and only if they match the webhook's host name", async () => {
   const other = await startWebhookServer(() => undefined, ['other.example.com']);
   const { url } = server.clientConfig();
   const refused = 'tls: failed to verify certificate: x509: ';
@@ -55,7 +55,7 @@ test('API-930: without a bundle the CAs of the machine are trusted', async () =>
   await expect(call({ url })).rejects.toThrow('tls: failed to verify certificate');
 });
 
-test('API-930: a path is cleaned before it is called', async () => {
+test("API-930: duplicate and trailing slashes are removed from a webhook's path before the call", async () => {
   for (const path of ['//a//b/', '/', '/a%20b']) await call(server.clientConfig(path));
   expect(paths).toEqual(['/a/b', '/', '/a%20b']);
 });

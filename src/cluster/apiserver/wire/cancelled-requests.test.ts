@@ -50,7 +50,7 @@ async function cancelled(stream: ClientHttp2Stream): Promise<void> {
   });
 }
 
-test('API-101: a watch outlives thousands of requests that are cancelled beside it', async () => {
+test('API-101: a watch stays open while thousands of other requests on its connection are cancelled', async () => {
   const first = openSession();
   const lasting = first.watch();
   await firstData(lasting);

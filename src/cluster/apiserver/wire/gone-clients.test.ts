@@ -61,7 +61,7 @@ describe.each(['1.1', '2'])('HTTP/%s', (version) => {
   it.each([
     ['watch', '/api/v1/pods?watch=true'],
     ['log', '/api/v1/namespaces/default/pods/p/log?follow=true'],
-  ])('API-508: after a client disconnects, there is no %s', async (_what, path) => {
+  ])('API-508: the server stops a %s stream after its client disconnects', async (_what, path) => {
     goesOn = undefined;
     await askAndGo(path, version);
     await expect.poll(() => goesOn).toBe(false);

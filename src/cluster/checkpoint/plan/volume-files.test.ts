@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { classifyVolumeFiles } from './volume-files.ts';
 
-test('each volume is copied once, and one that shares the disk of a snapshot is linked', () => {
+test('classifyVolumeFiles() separates live volumes from unchanging files, such as a disk shared with a snapshot', () => {
   const names = 'a a.disk a.growing b c c.disk c.shared d.disk.new b.disk.unpacked snapshots';
   expect(classifyVolumeFiles(names.split(' '))).toEqual({
     live: ['a', 'b'],

@@ -242,7 +242,7 @@ describe('many silent nodes', () => {
   const evicted = (names: readonly string[]) =>
     names.filter((name) => taints(name).includes('unreachable:NoExecute')).length;
 
-  it('SS-941: are evicted one every 10 s', async () => {
+  it('SS-941: have their pods evicted at a rate of one node every 10 s', async () => {
     const names = ['a', 'b', 'c', 'd', 'e'];
     for (const name of names) await createNode(name);
     await pass(10);

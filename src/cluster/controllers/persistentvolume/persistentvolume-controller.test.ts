@@ -263,7 +263,7 @@ describe('growth', () => {
     expect(claimStatus()?.conditions ?? []).toEqual([]);
   });
 
-  it('SS-874: a refused expansion is reported and not retried, and a smaller request recovers', async () => {
+  it('SS-874: a refused expansion is reported and not retried, and succeeds after the request is reduced', async () => {
     await createNode();
     await createClass({ provisioner: 'ordinal.dev/local', allowVolumeExpansion: true });
     await createClaim();

@@ -74,7 +74,7 @@ test('a PVC can be restored or cloned from a source with the same volume mode', 
   }
 });
 
-test('restoring a snapshot into another volume mode needs the allowing annotation', async () => {
+test('restoring a snapshot into another volume mode needs the allow-volume-mode-change annotation', async () => {
   const restored = claim('new', { volumeMode: 'Block', dataSource: fromSnapshot });
   await expect(resolveDataSource(restored, storeWith('Filesystem'))).rejects.toThrow(
     `does not have permission to do so. ${MODE_CHANGE} annotation is not present`,
@@ -87,7 +87,7 @@ test('restoring a snapshot into another volume mode needs the allowing annotatio
   );
 });
 
-test('an incomplete backup snapshot can be restored only into a PVC with the same annotation', async () => {
+test('an incomplete backup snapshot can be restored only into a PVC with its omit-files-unchanged-since annotation', async () => {
   const annotations = { 'ordinal.dev/omit-files-unchanged-since': '1700000000' };
   const incomplete = { ...snapshot, metadata: { ...snapshot.metadata, annotations } };
   const store = { ...storeWith('Filesystem'), liveSnapshot: () => Promise.resolve(incomplete) };

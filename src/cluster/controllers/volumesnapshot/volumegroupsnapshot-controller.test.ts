@@ -70,7 +70,7 @@ const counts = () => [
   world.disk.taken.size,
 ];
 
-it('a group snapshot takes all selected PVCs at one moment, each as a ready snapshot', async () => {
+it('a group snapshot captures all selected PVCs at the same moment, and creates a ready VolumeSnapshot for each', async () => {
   await createGroup();
   expect(group()?.status).toMatchObject({ readyToUse: true });
   expect(world.disk.moments).toEqual([2]);

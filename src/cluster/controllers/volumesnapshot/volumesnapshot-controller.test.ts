@@ -51,7 +51,7 @@ const contents = () => world.api.list(volumeSnapshotContents);
 const finalizers = () =>
   world.api.get(persistentVolumeClaims, claimName)?.metadata.finalizers ?? [];
 
-it('a snapshot becomes ready when its data is copied, and then releases its PVC', async () => {
+it('a snapshot becomes ready when its data is copied, and the finalizer is then removed from its PVC', async () => {
   await createSnapshot();
   const [content] = contents();
   expect(snapshot()?.status).toMatchObject({
@@ -82,7 +82,7 @@ it.each([
   ['Delete', 0],
   ['Retain', 1],
 ] as const)(
-  'with the deletion policy %s, a deleted snapshot leaves %i contents',
+  'with the deletion policy %s, deleting a snapshot leaves %i VolumeSnapshotContents',
   async (policy, left) => {
     await createSnapshot(policy);
     await world.client.resource(volumeSnapshots).delete(name);

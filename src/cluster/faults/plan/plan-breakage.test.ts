@@ -23,7 +23,7 @@ test.each([
   ['mending', undefined],
   ['refused: no', undefined],
   [undefined, undefined],
-])('the fault annotation "%s" means a fault since %s', (value, sinceMs) => {
+])('the fault annotation "%s" is parsed to the fault start time %s', (value, sinceMs) => {
   expect(plan(value).sinceMs).toBe(sinceMs);
 });
 
@@ -40,11 +40,14 @@ test.each([
   ['mending', { isBroken: false }, null],
   ['refused: no', { isBroken: false }, undefined],
   [undefined, { isBroken: false }, undefined],
-])('the fault annotation "%s" with the outcome %j becomes %s', (value, outcome, after) => {
-  expect(nextFaultAnnotation(plan(value), outcome)).toBe(after);
-});
+])(
+  'the fault annotation "%s", after the outcome %j, is updated to %s (null removes it, undefined keeps it)',
+  (value, outcome, after) => {
+    expect(nextFaultAnnotation(plan(value), outcome)).toBe(after);
+  },
+);
 
-test('fault annotations are stripped from copies, and only active faults are listed', () => {
+test('withoutBreakage() removes fault annotations, and breakagesOf() lists only active faults', () => {
   const { annotations } = podWith(EARLIER).metadata;
   expect(withoutBreakage({ ...annotations, other: 'stays' })).toEqual({ other: 'stays' });
   expect(breakagesOf(podWith(EARLIER))).toEqual([

@@ -65,7 +65,7 @@ test('a kind configuration file is read unchanged, with notes about the fields t
   ]);
 });
 
-test('a k3d file gives the nodes, ports, mounts and registries', () => {
+test('the nodes, ports, mounts and registries of a k3d configuration file are read', () => {
   const { options, registries } = read(`
 servers: 1
 agents: 2
@@ -110,13 +110,13 @@ test.each([
   ['apiVersion: apps/v1\nkind: Deployment', 'apiVersion must be one of'],
   ['- a', 'the file must be a map'],
   ['a: [', 'not valid YAML'],
-])('%j is refused', (text, message) => {
+])('the invalid configuration file %j is refused with the reason', (text, message) => {
   expect(() => read(text)).toThrow(message);
 });
 
 const k3d = (text: string) => read(`apiVersion: k3d.io/v1alpha3\nkind: Simple\n${text}`);
 
-test("variables are expanded in k3d's files only", () => {
+test('environment variables are expanded only in k3d configuration files', () => {
   const { name, layout } = k3d('name: ${NAME}\nvolumes: ["/$NAME${UNSET}:/data"]').options;
   expect([name, layout?.nodes[0]?.mounts[0]?.hostPath]).toEqual(['lab', resolve('/lab')]);
   expect(() => read('name: ${NAME}')).toThrow('must consist of lower-case letters');

@@ -51,14 +51,17 @@ test.each([
   ['POST /kubeconfig', {}, { kubeconfig: undefined }, 403],
   ['POST /kubeconfig', { host: 'a: {b}' }, {}, 400],
   ['POST /kubeconfig', { host: 'a:99999' }, {}, 400],
-])('%s with %j and %o is answered with %d', async (line, headers, options, status) => {
-  expect(await ask(line, headers, options)).toEqual([
-    status,
-    expect.not.stringContaining('server:'),
-  ]);
-});
+])(
+  'the request %s with the headers %j and the options %o gets the status %d and no kubeconfig',
+  async (line, headers, options, status) => {
+    expect(await ask(line, headers, options)).toEqual([
+      status,
+      expect.not.stringContaining('server:'),
+    ]);
+  },
+);
 
-test('TLS is forwarded to the API as it is', async () => {
+test('a TLS connection is forwarded to the API server unchanged', async () => {
   const apiPort = await listening(createServer((socket) => socket.pipe(socket)));
   const port = await listening(createApiForwarder({ ...ready, apiPort: () => apiPort }));
   expect(await text(connect(port, '127.0.0.1').end('\x16hello'))).toBe('\x16hello');

@@ -79,7 +79,7 @@ test('a connection that the server resets is reset at the client, not closed cle
   await expect(buffer(client)).rejects.toMatchObject({ code: 'ECONNRESET' });
 });
 
-test('a broken connection is reset in the container of an earlier release too', async () => {
+test("a client's connection reset also closes the tunnel stream to a container that runs an earlier release", async () => {
   const [there, back] = [new PassThrough(), new PassThrough()];
   const streams: ServerHttp2Stream[] = [];
   // It answers every request but CONNECT with the list of ports.

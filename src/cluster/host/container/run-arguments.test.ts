@@ -27,7 +27,7 @@ test('the Docker container gets three added capabilities, and publishes only the
 });
 
 test.each(['/Users/me/app', '/var/folders/a', '/usrs'])(
-  '%s is mounted at the same path in the container',
+  'the host path %s is mounted at the same path in the container',
   (path) => {
     assertMountable(path);
     expect(pathInContainer(path)).toBe(path);
@@ -35,6 +35,6 @@ test.each(['/Users/me/app', '/var/folders/a', '/usrs'])(
 );
 
 test.each(['/', '/usr/local', '/var', '/var/lib/ordinal/a', '/a,readonly', '\\\\server\\share'])(
-  '%s is not mounted',
+  'the host path %s is refused as a mount',
   (path) => expect(() => assertMountable(path)).toThrow('cannot mount'),
 );

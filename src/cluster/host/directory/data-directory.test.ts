@@ -100,7 +100,7 @@ describe('recognizing a data directory', () => {
     },
   );
 
-  test('a folder with foreign files under the names that we use is refused', () => {
+  test('a folder is refused if it has third-party files with names that Ordinal uses, such as pki or store', () => {
     mkdirSync(directory.pki);
     writeFileSync(join(directory.root, 'notes.txt'), 'mine');
     expect(() => assertNoForeignFiles(directory)).not.toThrow();
@@ -118,7 +118,7 @@ describe('recognizing a data directory', () => {
 describe('the file modes of a data directory', () => {
   const mode = (path: string) => (statSync(path).mode & 0o777).toString(8);
 
-  test('allow only the owner, whatever they were before', () => {
+  test('allow access only for the owner, whatever the modes were before', () => {
     chmodSync(directory.root, 0o755);
     mkdirSync(directory.store, { mode: 0o755 });
     writeFileSync(directory.logFile, '', { mode: 0o644 });
@@ -128,7 +128,7 @@ describe('the file modes of a data directory', () => {
     expect(mode(logFile)).toBe('600');
   });
 
-  test('let plain processes of other users traverse the path to their volumes', () => {
+  test('let pods that run as host processes of other users traverse the path to their volumes', () => {
     chmodSync(directory.root, 0o755);
     protectDirectory(directory, true);
     const { root, store, pki, nodes, runtime, volumes } = directory;
@@ -142,7 +142,7 @@ describe('the file modes of a data directory', () => {
     expect([root, nodes, runtime, volumes].map(mode)).toEqual(['711', '700', '700', '700']);
   });
 
-  test('stay unchanged on a root folder that also has other files', () => {
+  test('stay unchanged on the top-level folder if it also contains unrelated files', () => {
     chmodSync(directory.root, 0o755);
     writeFileSync(join(directory.root, 'storefront.html'), '');
     protectDirectory(directory, false);

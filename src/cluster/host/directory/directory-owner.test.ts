@@ -61,7 +61,7 @@ const inUse = expect.objectContaining({
   message: expect.stringMatching(/in use by a server on far \(process \d+\)/) as string,
 }) as Error;
 
-test('a data directory has one owner until that releases it or dies', async () => {
+test('a data directory cannot be acquired by a second owner until the first releases it', async () => {
   const held = await acquire();
   if (!held) throw new Error('not free');
   expect(readOwner(directory.ownerFile)).toMatchObject({ id: 'me', isLocked: true });

@@ -39,7 +39,7 @@ test.each(cases)(
   },
 );
 
-test('an owner record of another boot means free on a local disk, but not on a shared disk', () => {
+test('a directory whose owner record is from another boot counts as free on a local disk, but not on a shared disk', () => {
   const judge = (lock: LockResult, isLocalDisk: boolean) =>
     judgeOwner({ owner: otherBoot, lock, isLocalDisk, here });
   expect(judge('locked', true)).toBe('free');
@@ -49,14 +49,14 @@ test('an owner record of another boot means free on a local disk, but not on a s
   expect(judge('taken', false)).toBe('elsewhere');
 });
 
-test('on a shared disk, a lock that is acquired through another mount does not prove that it is free', () => {
+test('on a shared disk, acquiring the lock through another mount does not prove that the directory is free', () => {
   const judge = (isLocalDisk: boolean) =>
     judgeOwner({ owner: { ...otherSpace, device: 2 }, lock: 'locked', isLocalDisk, here });
   expect(judge(false)).toBe('unknown');
   expect(judge(true)).toBe('free');
 });
 
-test('an owner record has a fixed size, and a torn one reads as absent', () => {
+test('an owner record has a fixed size, and a partly written record is read as absent', () => {
   const bytes = encodeOwner(here);
   expect(bytes).toHaveLength(RECORD_BYTES);
   expect(encodeOwner({ application: 'ordinal' })).toHaveLength(RECORD_BYTES);

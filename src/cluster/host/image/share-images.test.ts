@@ -42,7 +42,7 @@ test('all clusters share one image folder', () => {
   }
 });
 
-test("a 0.1.0 cluster's image folder becomes the shared one, or stays separate if there already is one", () => {
+test("a 0.1.0 cluster's image folder becomes the shared folder, or stays separate if a shared folder exists", () => {
   const [first, second] = [cluster('first', 'one'), cluster('second', 'two')];
   shareImages(first, { isOwner: false });
   expect(lstatSync(first.images).isDirectory()).toBe(true); // its server may be at work
@@ -54,7 +54,7 @@ test("a 0.1.0 cluster's image folder becomes the shared one, or stays separate i
   expect(lstatSync(second.images).isDirectory()).toBe(true);
 });
 
-test("a user's own images link is kept, and one from another user or machine is recreated", () => {
+test("a user's custom images symlink is kept, and a symlink copied from another user or machine is recreated", () => {
   const [own, copied] = [dataDirectory(join(home, 'own')), dataDirectory(join(home, 'copied'))];
   for (const { root } of [own, copied]) mkdirSync(root);
   mkdirSync(join(home, 'disk'));

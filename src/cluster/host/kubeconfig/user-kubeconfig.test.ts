@@ -74,7 +74,7 @@ const refusal = (text: string) =>
     message: expect.stringContaining(text) as string,
   }) as Error;
 
-test('an alias context is added and removed with ours, unless another cluster has that name', async () => {
+test("a k3d alias context is added and removed with Ordinal's context, unless another cluster has that name", async () => {
   writeOwn('ordinal', 6443, true);
   const named = { context: { cluster: 'k3d-ordinal' } };
   writeFileSync(file, PROD);
@@ -181,12 +181,15 @@ test.each([
   ['Latin-1', Buffer.from(`${PROD}# Müller`, 'latin1'), 'not encoded in UTF-8 or UTF-16'],
   ['broken YAML', Buffer.from('clusters: ['), 'is not valid YAML'],
   ['something else', Buffer.from('hello'), 'is not a kubeconfig'],
-])('%s is left alone, before and after the start', async (_name, bytes, reason) => {
-  writeFileSync(file, bytes);
-  expect(() => assertMayAdd(file, 'ordinal')).toThrow(refusal(reason));
-  await expect(add()).rejects.toThrow(refusal(reason));
-  expect(readFileSync(file)).toEqual(bytes);
-});
+])(
+  'a kubeconfig file that contains %s is refused with the reason, and is not modified',
+  async (_name, bytes, reason) => {
+    writeFileSync(file, bytes);
+    expect(() => assertMayAdd(file, 'ordinal')).toThrow(refusal(reason));
+    await expect(add()).rejects.toThrow(refusal(reason));
+    expect(readFileSync(file)).toEqual(bytes);
+  },
+);
 
 test('a context with the same name that belongs to another cluster is not changed', async () => {
   writeFileSync(file, PROD);
@@ -214,7 +217,7 @@ test('the context is added to the first existing file of KUBECONFIG, or else to 
   expect(readFileSync(second, 'utf8')).toBe(PROD);
 });
 
-test("the kubeconfig of a data directory does not count as one of the user's", () => {
+test("userKubeconfigs() ignores a KUBECONFIG entry that is a data directory's own kubeconfig", () => {
   const config = join(folder, 'config');
   expect(userKubeconfigs({ KUBECONFIG: `${config}::${config}` })).toEqual([config]);
   writeFileSync(directory.ownerFile, '');

@@ -26,7 +26,7 @@ test('a full log is rotated into a single old file', () => {
   expect(both).toBe('line 6 ...\nline 7 ...\nline 8 ...\nline 9 ...\n');
 });
 
-test('lines that cannot be written are dropped, and counted in the next line that can', () => {
+test('log lines that cannot be written are dropped, and their number is logged once writing works again', () => {
   const full = openSync('/dev/full', 'a');
   const write = createLogSink({ path, descriptor: full });
   write('one\n');

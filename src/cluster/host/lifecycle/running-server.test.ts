@@ -36,7 +36,7 @@ const differing = (options: Record<string, unknown>, running = record) =>
     given: new Set(Object.keys(options)),
   });
 
-test('omitted and automatic options do not differ from those of the running server', () => {
+test('omitted and automatic options are not reported as differing from those of the running server', () => {
   expect(differing({})).toEqual([]);
   expect(differing({ port: 0, dnsPort: 0, runtime: 'auto', nodes: 1 })).toEqual([]);
   expect(differing({ port: 7000, dnsPort: 5353, runtime: 'sandbox' })).toEqual([]);
@@ -60,7 +60,7 @@ test('differing options are reported as flags with the values of the running ser
   );
 });
 
-test('a server of version 0.1.0, which records no options, is compared by its other fields', () => {
+test('for a 0.1.0 server, which records no options, differences are found from the other fields of its record', () => {
   const { options: _, ...old } = record;
   expect(differing({ nodes: 2, controllers: '' }, old)).toEqual(['--nodes 1']);
 });

@@ -74,7 +74,7 @@ test.each([
   ['MANIFEST_BLOB_UNKNOWN', 'PUT /v2/app/manifests/dev', manifestOf('one')],
   ['MANIFEST_UNKNOWN', 'GET /v2/app/manifests/dev', undefined],
   ['BLOB_UPLOAD_UNKNOWN', 'PATCH /v2/app/blobs/uploads/none', 'one'],
-])('the error %s is returned for %s', async (code, line, body) => {
+])('the registry error code %s is returned for the request %s', async (code, line, body) => {
   expect(await codeOf(call(line, body))).toBe(code);
 });
 

@@ -19,7 +19,7 @@ function ask(zone: Zone, name: string, type: 'A' | 'SRV' = 'A') {
 }
 
 it.each(['web-0.nginx.shop.svc.cluster.local.corp.test', 'host.docker.internal.corp.test'])(
-  '%s is NXDOMAIN, so a wildcard record of the search domain cannot answer it',
+  'a query for %s gets NXDOMAIN, so that a wildcard record in the search domain cannot answer it',
   (name) => {
     const { flags = 0 } = ask(new Zone('cluster.local'), name);
     expect(flags & RCODE_MASK).toBe(NXDOMAIN);
@@ -46,7 +46,7 @@ it('SS-913, SS-1016: positive and negative answers both have a TTL of one second
   ]);
 });
 
-it('SS-909: SRV records share the weight, and come with the addresses of their targets', () => {
+it('SS-909: SRV records have equal weights, and the addresses of their targets are in the additional section', () => {
   const zone = new Zone('cluster.local');
   const name = 'db.shop.svc.cluster.local';
   const member = (at: number) =>

@@ -20,7 +20,7 @@ const packetOf = (answers: Answer[], additionals: Answer[] = []) => ({
 });
 const some = (count: number) => Array.from({ length: count }, (_, index) => address(index));
 
-test('a Service of 25 pods fits into the 512 bytes of old resolvers', () => {
+test('the DNS answer for a Service with 25 pods fits into 512 bytes without truncation', () => {
   const packet = packetOf(some(25));
   expect(encode(packet).length).toBeGreaterThan(1000);
   const bytes = encodeAnswer(packet, 512);
@@ -28,7 +28,7 @@ test('a Service of 25 pods fits into the 512 bytes of old resolvers', () => {
   expect(decode(bytes)).toMatchObject({ id: 7, flag_tc: false, answers: some(25) });
 });
 
-test('a larger answer is truncated, and marked so', () => {
+test('an answer that exceeds 512 bytes is truncated and has the TC flag', () => {
   const { answers = [], flags = 0 } = decode(encodeAnswer(packetOf(some(100)), 512));
   expect(flags & TRUNCATED).toBe(TRUNCATED);
   expect(answers.length).toBeGreaterThan(25);

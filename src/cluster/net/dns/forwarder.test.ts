@@ -166,7 +166,7 @@ describe('names outside the cluster', () => {
     expect(await client.resolve4(name('circle'))).toEqual([]);
   });
 
-  test("the machine's hosts file comes first, and its loopback names lead to the machine", async () => {
+  test("the machine's hosts file takes precedence, and its loopback entries resolve to the machine's address", async () => {
     const resolver = await startResolver(() => 3);
     const { client, state } = await startServer([resolver]);
     state.hosts = [
@@ -221,7 +221,7 @@ test.each([
   ['only by the next resolver', 1600, 'NOERROR', 2000],
   ['long ago', -5000, 'SERVFAIL', 6000],
 ])(
-  'an ignored AAAA query gets an empty answer if another query is answered %s',
+  'an AAAA query that the resolver ignores gets NOERROR or SERVFAIL, depending on when another was answered: %s',
   async (_, otherMs, rcode, afterMs) => {
     const clock = new ManualClock();
     const askedMs = steadyMs(clock);

@@ -83,7 +83,7 @@ describe('a headless Service', () => {
     expect(zone.lookup(NAME, 'AAAA').result).toBe('no-data');
   });
 
-  it('SS-907, SS-908, SS-1016: a pod has its name as long as it is ready', async () => {
+  it("SS-907, SS-908, SS-1016: a pod's DNS name resolves only while the pod is ready", async () => {
     await createService();
     await createSlice(endpoint('10.0.0.1', false, 'web-0'));
     expect(addresses(WEB_0)).toBe('no-name');
@@ -111,7 +111,7 @@ describe('a headless Service', () => {
     expect(addresses(WEB_0)).toBe('no-name');
   });
 
-  it('lists an address in two slices once, and keeps it until both drop it', async () => {
+  it('lists an address that is in two EndpointSlices once, and keeps it until both have removed it', async () => {
     await createService();
     await createSlice(endpoint('10.0.0.1', true, 'web-0'));
     const other = (...endpoints: Endpoint[]) => sliceOf(endpoints, 'nginx-2');
@@ -134,7 +134,7 @@ describe('a headless Service', () => {
   });
 });
 
-it('SS-912: a Service with a cluster IP has that address, and its pods have their names', async () => {
+it("SS-912: a ClusterIP Service resolves to its cluster IP, and its pods' names resolve to their own addresses", async () => {
   await createService({ clusterIP: '10.96.0.7' });
   await createSlice(endpoint('10.0.0.1', true, 'web-0'));
   expect(addresses(NAME)).toEqual(['10.96.0.7']);

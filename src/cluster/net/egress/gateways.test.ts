@@ -123,7 +123,7 @@ describe('TCP', () => {
     expect(gateway.size).toBe(0);
   });
 
-  test('an abandoned connection is cleaned up, and an unexpected one is closed', async () => {
+  test('an outbound connection that the pod never completes is closed, and so is a connection without a prior SYN', async () => {
     const { gateway, wire, clock, port, outside } = await start();
     gateway.onFirst(expectPacket(synPacket({ destinationPort: port })));
     await wire.next();

@@ -29,7 +29,7 @@ test('no ingress port is opened until it is needed, and then the first free cand
   expect(listeners.ports).toEqual({ http: 8080, https: ANY + 1 });
 });
 
-test('a default ingress port is given up for a pod that wants it, but not an explicit one', async () => {
+test('a default ingress port is released for a pod that needs it, but an explicitly configured port is kept', async () => {
   const { listeners, open, claimed } = machine({ https: [443] });
   await listeners.openAsked();
   await listeners.settleShared(true);

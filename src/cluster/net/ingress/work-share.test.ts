@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { ManualClock } from '../../../core/base/manual-clock.ts';
 import { ReconcileThrottle } from './work-share.ts';
 
-test('the pause between passes grows with the duration of a pass, up to one second', () => {
+test('the pause between ingress reconciles grows with the duration of the last reconcile, up to one second', () => {
   const clock = new ManualClock();
   const share = new ReconcileThrottle(clock);
   expect(share.waitMs).toBe(0);

@@ -92,7 +92,7 @@ describe('the nftables rules of NetworkPolicies', () => {
     expect(texts.slice(1)).toEqual([NO_POLICY_RULES]);
   });
 
-  test('are reported as rejected until a retry succeeds', async () => {
+  test('are reported as rejected by the kernel after nft fails, until a retry succeeds', async () => {
     const kernel = createKernel(runner);
     stderr = 'Error: no memory\nadd rule';
     await kernel.enforce(openAt([80]));

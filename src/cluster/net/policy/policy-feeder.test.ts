@@ -76,7 +76,7 @@ it('without NetworkPolicies, a starting pod does not wait and no rules are plann
   expect(plans).toEqual([undefined]);
 });
 
-it('a starting pod waits until the rules have its address, even before its status has it', async () => {
+it('a starting pod waits until the rules include its IP address, even before the address is in its status', async () => {
   await createWall({ podSelector: {} });
   const { pod, guarded } = await startPod('x/a', '10.244.0.2');
   expect(guarded).toBe(written);

@@ -146,7 +146,7 @@ describe.skipIf(!isPossible && process.env['NOTHING_MISSING'] !== 'true')(
       expect(await ask(0, { times: 40 })).toBe('pod-2 for 10.244.0.1,pod-3 for 10.244.0.1');
     });
 
-    test("leads from the machine's loopback to pods, but never from a pod to loopback", async () => {
+    test("is forwarded from the machine's loopback address to pods, but pods cannot reach the machine's loopback", async () => {
       const address = '127.0.0.1';
       await carry([port({ inside: [{ address, port: 80 }] })]);
       expect(await ask(0, { address })).toBe('pod-2 for 10.244.0.1,pod-3 for 10.244.0.1');
@@ -167,7 +167,7 @@ describe.skipIf(!isPossible && process.env['NOTHING_MISSING'] !== 'true')(
       expect(await ask(2, { times: 1, protocol: 'udp' })).toBe('pod-3 for 10.244.0.2');
     });
 
-    test('moves a UDP socket to another endpoint when its own is removed', async () => {
+    test('moves a UDP client to another endpoint when its current endpoint is removed', async () => {
       const to = (number: number) => [{ address: `10.244.0.${number}`, port: 5353 }];
       await carry([port({ protocol: 'udp', targets: to(3) })]);
       const argv = [...enter(2), process.execPath, '--eval', SENDER, VIRTUAL];
@@ -181,7 +181,7 @@ describe.skipIf(!isPossible && process.env['NOTHING_MISSING'] !== 'true')(
       await expect.poll(() => answers, { timeout: 5000 }).toContain('pod-2');
     });
 
-    test("gives a UDP socket on a node's port an endpoint that appears later", async () => {
+    test("forwards an existing UDP client of a node's port to an endpoint that is added later", async () => {
       const inside = [{ address: '10.244.0.1', port: 80 }];
       await carry([port({ protocol: 'udp', inside, targets: [] })]);
       const argv = [...enter(2), process.execPath, '--eval', SENDER, '10.244.0.1'];

@@ -205,7 +205,7 @@ test('a raw block volume is published under volumeDevices, and appears as a devi
   expect(existsSync(join(harness.stateDir, place, 'publish/pv'))).toBe(false);
 });
 
-test('a pod waits until its volume is attached, which counts as in use until it is unmounted', async () => {
+test("a pod waits until its volume is attached, and the volume stays in the node's volumesInUse until unmounted", async () => {
   await install({}, []);
   await createVolume();
   await createPod('web');

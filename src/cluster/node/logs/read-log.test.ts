@@ -74,7 +74,7 @@ test('API-722: timestamps=true prefixes each line with one timestamp', async () 
   );
 });
 
-test('rotated files come first, oldest first, and count for the tail', async () => {
+test('rotated log files are read first, oldest first, and count towards tailLines', async () => {
   renameSync(path, `${path}.1`);
   writeFileSync(path, '2026-01-01T00:00:04Z stdout F four\n');
   await expect(read()).resolves.toBe('one\ntwo\nthree\nfour\n');
@@ -121,7 +121,7 @@ test('follow continues across rotation until the container has ended', async () 
   expect(chunks.join('')).toBe('ee\nfour\nfive\nsix\nseven\n');
 });
 
-test('destroying the stream ends a follower', async () => {
+test('a log stream with follow=true closes when it is destroyed', async () => {
   const stream = open({ follow: true });
   const closed = new Promise((resolve) => stream.once('close', resolve));
   stream.resume();

@@ -42,7 +42,7 @@ describe('chooseRootFileSystem()', () => {
     ['failing', 'nowhere'],
     ['name', 'nowhere'],
   ] as const)(
-    'for a container with a command whose pull result is %s, the root is: %s',
+    'for a container with a command and the image pull result %s, the root file system comes from: %s',
     ([pull, from]) => {
       expect(chooseRootFileSystem(facts({ command }, { pull })).from).toBe(from);
       // Without a command there is no host program to fall back to.

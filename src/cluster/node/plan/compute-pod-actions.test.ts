@@ -155,7 +155,7 @@ describe('back-off', () => {
   const failing = (attempt: number, backoffs: PodSnapshot['backoffs'], nowMs: number) =>
     snapshot({ containers: [exited('main', 1, { attempt })], backoffs, nowMs });
 
-  test('the first restart is at once, the next after 10 s', () => {
+  test('the first restart is immediate, and the second waits 10 s', () => {
     const [first] = computePodActions(failing(0, new Map(), NOW)).start;
     expect(first?.backoff).toEqual({ delayMs: 10_000, updatedAtMs: NOW });
     const backoffs = new Map([['main', { delayMs: 10_000, updatedAtMs: NOW - 1000 }]]);
@@ -177,7 +177,7 @@ describe('back-off', () => {
     expect(later?.backoff?.delayMs).toBe(10_000);
   });
 
-  test('SS-952: a lower limit caps the first delay and all later ones', () => {
+  test('SS-952: a lower maxRestartDelayMs caps the first delay and all later ones', () => {
     const next = (backoffs: PodSnapshot['backoffs']) =>
       computePodActions({ ...failing(1, backoffs, NOW + 2000), maxRestartDelayMs: 2000 }).start[0];
     expect(next(new Map())?.backoff?.delayMs).toBe(2000);
@@ -277,7 +277,7 @@ describe('faults', () => {
     expect(computePodActions(input).stop[0]?.graceSeconds).toBe(3);
   });
 
-  test('a container that is being stopped is left alone', () => {
+  test('a container that is already being stopped is not stopped again when its liveness probe fails', () => {
     const input = snapshot({
       containers: [view('main')],
       probes: probes('main-0', { liveness: false }),
@@ -348,7 +348,7 @@ describe('the termination of a pod', () => {
   });
 });
 
-test('a postStart hook holds up the containers after it', () => {
+test('a running postStart hook delays the start of the following containers', () => {
   const containers = [container('a'), container('b')];
   const input = snapshot({
     pod: pod({ containers }),

@@ -26,11 +26,14 @@ test.each([
   ['1000:7', {}, 7],
   ['', { runAsUser: 1000 }, 1000],
   ['', { runAsUser: 1000, runAsGroup: 7 }, 7],
-])('the user %j with %j keeps the memberships of the image', (user, context, gid) => {
-  expect(userOf(user, context)).toEqual({ uid: 1000, gid, supplementalGroups: [50, 44] });
-});
+])(
+  'the image user %j with the securityContext %j keeps its supplemental groups from the image',
+  (user, context, gid) => {
+    expect(userOf(user, context)).toEqual({ uid: 1000, gid, supplementalGroups: [50, 44] });
+  },
+);
 
-test("the image's groups are omitted under the policy Strict, and for a user that it lacks", () => {
+test("the image's groups are omitted with supplementalGroupsPolicy Strict, or if runAsUser is not in the image", () => {
   const supplementalGroupsPolicy = 'Strict';
   expect(userOf('app', { supplementalGroupsPolicy }).supplementalGroups).toEqual([]);
   expect(userOf('app', { runAsUser: 5 }).supplementalGroups).toEqual([]);

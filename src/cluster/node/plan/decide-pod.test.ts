@@ -65,7 +65,7 @@ describe('a pod that is new to the node', () => {
   const grant = { ...view().grant, admitted: false };
   const refusal = { reason: 'OutOfcpu', message: 'no room' };
 
-  test('is admitted once', () => {
+  test('goes through kubelet admission only once', () => {
     const asked: string[] = [];
     const admit = ({ metadata }: Pod) => void asked.push(metadata.name ?? '');
     const first = decidePod(view({ grant, admit }));
@@ -109,7 +109,7 @@ describe('a pod that asks for more while it runs', () => {
   });
 });
 
-test('running containers are probed, except one that is being stopped in a live pod', () => {
+test('running containers are probed, but not one that is being stopped while its pod is not terminating', () => {
   expect(decidePod(view()).probed).toMatchObject([{ containerId: 'main-0' }]);
   const { snapshot } = view();
   const stopping = { ...snapshot, stopping: new Set(['main-0']) };
@@ -118,6 +118,6 @@ test('running containers are probed, except one that is being stopped in a live 
   expect(decidePod(view({ pod: going, snapshot: stopping })).probed).toHaveLength(1);
 });
 
-test('nothing is reported for a pod whose object is gone', () => {
+test('no status is written for a pod whose API object has been deleted', () => {
   expect(decidePod(view({ gone: true })).status).toBeUndefined();
 });

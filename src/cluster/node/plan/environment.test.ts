@@ -85,7 +85,7 @@ test.each([
   expect(resourceValue(container, { resource, divisor }, facts)).toBe(expected);
 });
 
-test('a container without limits sees those of the node', () => {
+test("resourceFieldRef returns the node's allocatable amount for a container without limits", () => {
   const selector = { resource: 'limits.memory', divisor: '1Gi' };
   expect(resourceValue({ name: 'main' }, selector, facts)).toBe('8');
 });
@@ -122,7 +122,7 @@ describe('containerEnvironment()', () => {
       }),
     );
 
-  test('env wins over envFrom, which wins over services', () => {
+  test('env overrides envFrom, which overrides the Service variables', () => {
     const all = environment({
       envFrom: [{ configMapRef: { name: 'cm' } }, { prefix: 'P_', secretRef: { name: 's' } }],
       env: [{ name: 'A', value: 'own' }],
@@ -172,7 +172,7 @@ describe('containerEnvironment()', () => {
   });
 });
 
-test('serviceEnvironment() names hosts, ports and links; headless services have none', () => {
+test('serviceEnvironment() sets host, port and Docker link variables, except for headless Services', () => {
   const service = (name: string, clusterIP: string): Service => ({
     apiVersion: 'v1',
     kind: 'Service',
@@ -319,7 +319,7 @@ describe('admitPod()', () => {
     ['host port taken', asking('0', 80), [asking('0', 80)], 'NodePorts'],
     ['a program for Windows', { ...pod, spec: windows }, [], 'PodOSNotSupported'],
     ['another host port', asking('0', 80), [asking('0', 81)], undefined],
-  ])('gives the expected result for the case: %s', (_what, one, others, reason) => {
+  ])('admits the pod, or rejects it with the expected reason: %s', (_what, one, others, reason) => {
     expect(admitPod(one, others, allocatable)?.reason).toBe(reason);
   });
 

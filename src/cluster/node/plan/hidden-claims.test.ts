@@ -20,13 +20,13 @@ const pod: Pod = {
   spec: { containers: [container], volumes },
 };
 
-test('a VOLUME below the mount of a PVC is reported', () => {
+test("an image VOLUME below a PVC's mount path causes a warning that it hides part of the PVC", () => {
   expect(hiddenClaimWarnings(pod, container, ['/var/lib/db/data'])).toEqual([
     expect.stringMatching(/VOLUME \/var\/lib\/db\/data, which hides .* PVC data-db-0/),
   ]);
 });
 
 test.for(['/var/lib/db', '/var/lib', '/var/lib/db2', '/var/lib/db/tmp/x'])(
-  'VOLUME %s hides no part of the PVC',
+  'the image VOLUME %s hides no part of the PVC, and causes no warning',
   (path) => expect(hiddenClaimWarnings(pod, container, [path])).toEqual([]),
 );

@@ -16,7 +16,7 @@ const abilities = {
   notes: [],
 };
 
-test('DiskPressure and MemoryPressure stay true until there is clearly enough space again', () => {
+test('DiskPressure and MemoryPressure stay True until the free space is well above the threshold again', () => {
   let previous: NodeCondition[] = [];
   const pressure = (freeMiB: number, totalMiB = 1_000_000) => {
     const room = { freeBytes: freeMiB * MIB, totalBytes: totalMiB * MIB };

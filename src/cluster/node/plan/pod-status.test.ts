@@ -176,7 +176,7 @@ describe('container states', () => {
     });
   });
 
-  test('started waits for the startup probe, and ready also waits for the readiness probe', () => {
+  test('the field "started" is true after the startup probe succeeds, and "ready" also needs the readiness probe', () => {
     const results = { startup: undefined, liveness: undefined, readiness: undefined };
     const probed = pod({ containers: [{ name: 'main', startupProbe: {}, readinessProbe: {} }] });
     const containers = [view('main')];
@@ -289,7 +289,7 @@ describe('restart rules', () => {
     [42, 'Running'],
     [1, 'Failed'],
     [0, 'Succeeded'],
-  ])('after exit code %i the pod is %s', (code, phase) => {
+  ])("after a container exits with code %i, the pod's phase is %s", (code, phase) => {
     const containers = [exited('main', code), exited('other', 0)];
     expect(status({ pod: withRule('Restart', 'Never'), containers }).phase).toBe(phase);
   });

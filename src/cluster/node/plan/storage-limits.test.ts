@@ -24,7 +24,7 @@ const verdict = (subject: Pod, [tmp = 0, ...containers]: number[]) =>
     containers: new Map(containers.map((mib, index) => [`c${index}`, mib * MIB])),
   })?.message;
 
-test('only pods with limits are measured', () => {
+test('hasStorageLimits() is true only for a pod with an ephemeral-storage limit or an emptyDir sizeLimit', () => {
   expect(hasStorageLimits(pod([undefined]))).toBe(false);
   expect(hasStorageLimits(pod([undefined], '1Mi'))).toBe(true);
   expect(hasStorageLimits(pod(['1Mi']))).toBe(true);

@@ -46,7 +46,7 @@ describe('exec', () => {
     });
   });
 
-  test('a timeout fails', async () => {
+  test('a command that exceeds timeoutSeconds fails the probe', async () => {
     await expect(run({ exec, timeoutSeconds: 2 }, { timedOut: true })).resolves.toEqual({
       success: false,
       output: 'command timed out: "check it" timed out after 2s',
@@ -123,7 +123,7 @@ describe('httpGet', () => {
 });
 
 describe('tcpSocket', () => {
-  test('an open port is success, a closed one is not', async () => {
+  test('the probe succeeds for an open port, and fails for a closed port', async () => {
     const port = await listen(createServer((socket) => socket.end()));
     await expect(run({ tcpSocket: { port } })).resolves.toMatchObject({ success: true });
     await new Promise((resolve) => servers.pop()?.close(resolve));
@@ -144,7 +144,7 @@ describe('grpc', () => {
     return server as unknown as Server;
   };
 
-  test('SERVING is success, anything else is not', async () => {
+  test('the probe succeeds for the status SERVING, and fails for NOT_SERVING', async () => {
     const good = await listen(health(1));
     await expect(run({ grpc: { port: good } })).resolves.toMatchObject({ success: true });
     const bad = await listen(health(2));

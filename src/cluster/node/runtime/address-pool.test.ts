@@ -36,7 +36,7 @@ test('an exhausted address pool is reported', () => {
   expect(() => pool()(all)).toThrow('all 253 pod addresses are in use');
 });
 
-test("a node's pod network and a pod's MAC address are derived from their numbers", () => {
+test("a node's pod CIDR is derived from its index, and a pod's MAC address from its IP address", () => {
   expect(nodePodNetwork(2)).toBe('10.244.2.0/24');
   expect(macOfAddress('10.244.0.17')).toBe('0a:58:0a:f4:00:11');
   expect(() => podAddress(256, 2)).toThrow('fits the plan');

@@ -7,7 +7,7 @@ import { temporaryDirectory } from './testing/runtime-test-kit.ts';
 const dir = temporaryDirectory();
 afterAll(() => rmSync(dir, { recursive: true }));
 
-test('the system call program is rewritten only if it differs from the installed one', () => {
+test('the syscall runner binary is rewritten only if the installed file differs', () => {
   const path = installSyscallRunner(dir);
   const { ino } = statSync(path);
   expect(statSync(installSyscallRunner(dir)).ino).toBe(ino);

@@ -34,11 +34,14 @@ test("without cgroups, a container's usage is the sum over its processes", () =>
 test.each([
   [1, 'rss 1\ntotal_cache 8\ntotal_rss 7\ntotal_rss_huge 0', 'throttled_time 1500000000'],
   [2, 'anon 7\nfile 8\nanon_thp 0\nfile_mapped 1', 'throttled_usec 1500000'],
-])('cgroups of version %i are preferred', (_version, memory, time) => {
-  const cpu = `nr_periods 30\nnr_throttled 20\n${time}`;
-  expect(detailsOf({ '/g/memory.stat': memory, '/g/cpu.stat': cpu })).toMatchObject({
-    anonymousBytes: 7,
-    cacheBytes: 8,
-    throttling: { periods: 30, throttledPeriods: 20, throttledSeconds: 1.5 },
-  });
-});
+])(
+  'container metrics are read from the cgroup v%i files if the container has cgroups',
+  (_version, memory, time) => {
+    const cpu = `nr_periods 30\nnr_throttled 20\n${time}`;
+    expect(detailsOf({ '/g/memory.stat': memory, '/g/cpu.stat': cpu })).toMatchObject({
+      anonymousBytes: 7,
+      cacheBytes: 8,
+      throttling: { periods: 30, throttledPeriods: 20, throttledSeconds: 1.5 },
+    });
+  },
+);

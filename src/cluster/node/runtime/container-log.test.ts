@@ -75,7 +75,7 @@ describe('ContainerLog', () => {
     expect(written.subarray(`${stamp} stdout F `.length, -1)).toEqual(bytes);
   });
 
-  test('a line of more than 16 KiB comes in parts', () => {
+  test('a line of more than 16 KiB is split into partial log entries', () => {
     const log = open();
     write('out', `${'x'.repeat(16_384)}y\n`);
     log.pump();
@@ -97,7 +97,7 @@ describe('ContainerLog', () => {
     expect(words).toEqual(['one', 'two', 'three']);
   });
 
-  test('rotates at its size into five files', async () => {
+  test('rotates the log at its maximum size, and keeps five files', async () => {
     const log = open(2000);
     for (let number = 0; number < 200; number++) {
       write('out', `line ${number}\n`);
@@ -113,7 +113,7 @@ describe('ContainerLog', () => {
     expect(kept.length).toBeGreaterThan(100);
   });
 
-  test('a kill between rotation and checkpoint does not cut the rotated file', () => {
+  test('a kill between log rotation and the checkpoint does not truncate the rotated file', () => {
     const log = open(100);
     write('out', 'one\ntwo\nthree\n');
     log.pump();

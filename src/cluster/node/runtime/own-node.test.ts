@@ -14,7 +14,7 @@ function install(place: string): string {
   return join(home, place, 'bin/node');
 }
 
-test("a version manager's Node.js is mounted, unless the usual folders have one", () => {
+test("a version manager's Node.js installation is mounted, unless a standard PATH folder has node", () => {
   const program = install('.nvm/versions/node/v22.0.0');
   const found = (folders: string[]) => nodeInstallation(program, { folders, home });
   expect(found(['/nowhere'])).toBe(join(home, '.nvm/versions/node/v22.0.0'));

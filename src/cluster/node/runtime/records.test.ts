@@ -10,7 +10,7 @@ afterEach(() => rmSync(dir, { recursive: true }));
 
 const outcome = { exitCode: 3, reason: 'Error', message: undefined, finishedAtMs: 7 };
 
-test("a container's outcome is read from its own file, or from the record of an older version", () => {
+test("a container's exit outcome is read from the outcome file, or from container.json of an older version", () => {
   writeRecord(`${dir}/container.json`, { id: 'c' });
   expect(readContainerRecord(dir)?.outcome).toBeUndefined();
   recordOutcome(dir, outcome);

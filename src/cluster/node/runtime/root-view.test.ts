@@ -47,7 +47,7 @@ test('hostPath() prefers the file in the writable layer', () => {
   expect(view.hostPath('/nothing')).toBe(undefined);
 });
 
-test('placeFile() replaces a link, keeps modes of directories, refuses read-only places', () => {
+test('placeFile() replaces a symlink, keeps directory modes, and refuses read-only paths', () => {
   chmodSync(lower('etc'), 0o751);
   expect(view.placeFile('/etc/resolv.conf', 'ours')).toBe(true);
   expect(readFileSync(upper('etc/resolv.conf'), 'utf8')).toBe('ours');
@@ -64,7 +64,7 @@ test('ensureMountPoint() creates a missing mount point in the topmost layer for 
   expect(() => view.ensureMountPoint('/ro/x', 'directory')).toThrow('/ro is read-only');
 });
 
-test('findExecutable() looks along PATH and from the working directory', () => {
+test('findExecutable() searches PATH, and resolves a relative path from the working directory', () => {
   writeFileSync(lower('bin/tool'), '', { mode: 0o755 });
   expect(() => findExecutable(view, 'tool', { path: '/x:/bin', cwd: '/' })).not.toThrow();
   expect(() => findExecutable(view, './tool', { path: '', cwd: '/bin' })).not.toThrow();

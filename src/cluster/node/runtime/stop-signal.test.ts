@@ -17,7 +17,9 @@ test.each([
   ['65', 15],
   ['SIGRTMAX-40', 15],
   ['SIGNONSENSE', 15],
-])('the stop signal %s is %i', (text, number) => expect(stopSignalNumber(text)).toBe(number));
+])('the stop signal %s maps to the signal number %i', (text, number) =>
+  expect(stopSignalNumber(text)).toBe(number),
+);
 
 test('every stop signal that a pod may name has its own number', () => {
   const others = LINUX_SIGNALS.filter((name) => name !== 'SIGTERM');

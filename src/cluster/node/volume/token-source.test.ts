@@ -6,7 +6,7 @@ import { AgentHarness, isPodConditionTrue, testPod } from '../testing/agent-harn
 import type { ObjectReader } from './object-reader.ts';
 import { createTokenSource } from './token-source.ts';
 
-test('only a freshly issued token proves that the API server still has the pod', async () => {
+test('the token source confirms that a pod still exists only if a token was just issued for it, not cached', async () => {
   const clock = new ManualClock();
   const reader = { token: async () => ({ status: { token: 't' } }) } as unknown as ObjectReader;
   const tokens = createTokenSource(reader, clock);
@@ -19,7 +19,7 @@ test('only a freshly issued token proves that the API server still has the pod',
   expect(tokens.vouchesFor('u')).toBe(false);
 });
 
-test('the kubelet checks that a pod still exists only if it got no token for it', async () => {
+test('the kubelet reads a starting pod from the API server only if it requested no ServiceAccount token for it', async () => {
   const harness = new AgentHarness({});
   onTestFinished(() => harness.close());
   await harness.startAgent();

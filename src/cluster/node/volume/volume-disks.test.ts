@@ -113,7 +113,7 @@ describe.skipIf(!volumeSizes)('a volume with a disk of its own', () => {
     },
   );
 
-  test('only a mount of the disk image itself is shut down', async () => {
+  test('the shutdown command acts only on a path where the given disk image is mounted', async () => {
     const [path, other] = [join(root, 'guarded'), join(root, 'unmounted')];
     for (const one of [path, other]) await disks.create(one, 16 * MIB);
     await disks.attach(path, 'ext4', 'one');
@@ -254,7 +254,7 @@ describe.skipIf(!volumeSizes)('a volume with a disk of its own', () => {
   });
 
   test.for(['ext4', 'xfs'])(
-    'a copy of %s omits the data of old, large files, and of no other',
+    'a copy of an %s disk omits the data of large, unchanged files only',
     async (format, { skip }) => {
       if (statfsSync(root).type !== EXT4_MAGIC || (format === 'xfs' && !hasXfs)) skip();
       const [path = '', copy = '', shared = ''] = ['f', 'f-copy', 'f-shared'].map((name) =>
@@ -291,7 +291,7 @@ describe.skipIf(!volumeSizes)('a volume with a disk of its own', () => {
     },
   );
 
-  test('a disk that is gone is an error, not an empty volume', async () => {
+  test('a missing disk image is an error, not an empty volume', async () => {
     const path = join(root, 'd');
     await disks.create(path, 16 * MIB);
     expect(statSync(diskFile(path)).size).toBe(16 * MIB);

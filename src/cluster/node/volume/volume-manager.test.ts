@@ -166,7 +166,7 @@ describe('volumes made of objects', () => {
     expect(existsSync(path)).toBe(true);
   });
 
-  test('a projected volume joins token, config map and downward API', async () => {
+  test('a projected volume combines a token, a ConfigMap and downward API files', async () => {
     objects.configMap = { data: { 'ca.crt': 'CA' } };
     const fieldRef = { fieldPath: 'metadata.namespace' };
     const sources = [
@@ -273,7 +273,7 @@ describe('claims', () => {
     await expect(mount(pod())).rejects.toThrow('PVC default/data-web-0 is not bound');
   });
 
-  test('a local volume is made on first use and kept; fsGroup applies', async () => {
+  test('a local volume is created on first use, is kept after the unmount, and gets the fsGroup', async () => {
     const path = join(directory, 'volumes', 'pv');
     objects.claim = bound;
     objects.volume = { spec: { local: { path }, claimRef: { uid: 'claim-uid' } } };
@@ -301,7 +301,7 @@ describe('claims', () => {
     expect(modeOf(join(path, 'row'))).toBe(0o600);
   });
 
-  test('a disk is released with its pod, also by a restarted server', async () => {
+  test('a disk is released when its pod is unmounted, even by a volume manager that has restarted', async () => {
     const path = join(directory, 'volume');
     const metadata = { name: 'x', annotations: { [PROVISIONED_BY]: LOCAL_PROVISIONER } };
     objects.claim = bound;
@@ -321,7 +321,7 @@ describe('claims', () => {
     await expect(mount(pod())).rejects.toThrow(`lacks the annotation ${PROVISIONED_BY}`);
   });
 
-  test('a volume of another node is refused, though the pod says that it runs here', async () => {
+  test('a local volume is refused if its node affinity does not match this node', async () => {
     const on = (...values: string[]) => {
       const expression = { key: 'kubernetes.io/hostname', operator: 'In', values };
       const required = { nodeSelectorTerms: [{ matchExpressions: [expression] }] };
@@ -335,7 +335,7 @@ describe('claims', () => {
     await expect(mount(pod())).resolves.toBe(join(directory, 'pv'));
   });
 
-  test('ReadWriteOncePod is for one pod at a time, also after a restart of the agent', async () => {
+  test('a ReadWriteOncePod PVC is mounted by one pod at a time, even after the node agent restarts', async () => {
     objects.claim = bound;
     const accessModes = ['ReadWriteOncePod'];
     objects.volume = { spec: { accessModes, local: { path: join(directory, 'pv') } } };
@@ -357,7 +357,7 @@ describe('claims', () => {
 });
 
 describe('resolveSubPath()', () => {
-  test('makes missing directories with the mode of the volume', async () => {
+  test('creates missing directories with the mode of the volume', async () => {
     const root = join(directory, 'v');
     mkdirSync(root);
     chmodSync(root, 0o2770);
@@ -365,7 +365,7 @@ describe('resolveSubPath()', () => {
     expect(modeOf(join(root, 'a/b'))).toBe(0o2770);
   });
 
-  test('follows links inside of the volume and refuses those that lead out', async () => {
+  test('follows symlinks inside the volume, and refuses those that lead outside', async () => {
     const root = join(directory, 'v');
     mkdirSync(join(root, 'real'), { recursive: true });
     symlinkSync('real', join(root, 'link'));

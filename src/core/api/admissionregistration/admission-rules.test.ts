@@ -121,11 +121,14 @@ it.each<[string, JsonObject, string[]]>([
         'headers serves no purpose)',
     ],
   ],
-])('API-314: validates a new object of %s: %j', (kind, body, errors) => {
-  expect(create(kind, body).errors).toEqual(errors);
-});
+])(
+  'API-314: creating an object of %s with %j returns the expected validation errors',
+  (kind, body, errors) => {
+    expect(create(kind, body).errors).toEqual(errors);
+  },
+);
 
-it('API-407: the generation of a configuration grows with its webhooks', () => {
+it('API-407: changing the webhooks of a webhook configuration increments its generation', () => {
   const rules = rulesOf(HOOKS);
   const generationOf = (webhooks: JsonObject[], old: JsonObject[]) => {
     const before = create(HOOKS, { webhooks: old }).object;

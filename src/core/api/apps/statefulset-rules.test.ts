@@ -72,13 +72,13 @@ describe('defaults of StatefulSets', () => {
     });
   });
 
-  test('SS-705: empty ordinals begin at 0', () => {
+  test('SS-705: ordinals.start defaults to 0', () => {
     const { object, errors } = made({ ordinals: {} });
     expect(errors).toEqual([]);
     expect(object.spec?.ordinals?.start ?? 0).toBe(0);
   });
 
-  test('SS-702: with the gate off maxUnavailable is dropped, even a wrong one', () => {
+  test('SS-702: with the feature gate off, maxUnavailable is dropped even if it is invalid', () => {
     const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 'x' } };
     const { object, errors } = made({ updateStrategy });
     expect(errors).toEqual([]);
@@ -141,7 +141,7 @@ describe('validation of new StatefulSets', () => {
     ]);
   });
 
-  test('SS-713: Recreate is a strategy from 1.37 on, with its gate', () => {
+  test('SS-713: the Recreate strategy is accepted from 1.37 on if its feature gate is enabled', () => {
     const errorsIn = (emulatedVersion: '1.36' | '1.37', ...gates: string[]) => {
       const context = { ...ruleContext(...gates), emulatedVersion };
       return create<StatefulSet>(SETS, base({ updateStrategy: { type: 'Recreate' } }), context)
@@ -217,7 +217,7 @@ describe('validation of new StatefulSets', () => {
     ]);
   });
 
-  test('SS-718: claim templates follow the rules of claims', () => {
+  test('SS-718: claim templates are validated like PVCs', () => {
     const wrong = claim({ accessModes: ['RWO'], resources: { requests: { storage: '0' } } });
     expect(errorsOf({ volumeClaimTemplates: [wrong] })).toEqual([
       'spec.volumeClaimTemplates[0].spec.accessModes: Unsupported value: "RWO": supported ' +
@@ -240,7 +240,7 @@ describe('validation of new StatefulSets', () => {
     );
   });
 
-  test('SS-718: the name of a claim template is checked as a volume', () => {
+  test('SS-718: the name of a claim template is validated as a volume name', () => {
     const nameless = { ...claim(), metadata: {} };
     expect(errorsOf({ volumeClaimTemplates: [nameless] })).toEqual([
       'spec.template.spec.volumes[0].persistentVolumeClaim.claimName: Required value',
@@ -249,7 +249,7 @@ describe('validation of new StatefulSets', () => {
     expect(errorsOf({ volumeClaimTemplates: [claim(), claim()] })).toEqual([]);
   });
 
-  test('SS-720: serviceName is a label or empty', () => {
+  test('SS-720: serviceName must be a DNS label or empty', () => {
     expect(errorsOf({ serviceName: '' })).toEqual([]);
     expect(errorsOf({ serviceName: 'Bad.Name' })[0]).toMatch(/^spec.serviceName: Invalid value/);
   });
@@ -381,7 +381,7 @@ describe('updates of StatefulSets', () => {
     expect(grown.errors).toEqual(forbidden);
   });
 
-  test('SS-732: the same manifest again changes nothing', () => {
+  test('SS-732: an update with the same manifest changes nothing', () => {
     const { errors, object } = update<StatefulSet>(SETS, base(), (set) => {
       set.spec = decoded<StatefulSet>(SETS, base()).spec;
     });
@@ -446,7 +446,7 @@ describe('updates of StatefulSets', () => {
     expect(change('Recreate', 'Recreate')).toBe(0);
   });
 
-  test('SS-556, SS-557, SS-707: the status endpoint takes the status only, and checks its counts', () => {
+  test('SS-556, SS-557, SS-707: the status subresource changes only the status, and validates its replica counts', () => {
     const { object, errors } = update<StatefulSet>(
       SETS,
       base(),
@@ -465,7 +465,7 @@ describe('updates of StatefulSets', () => {
     ]);
   });
 
-  test('SS-556: counts are not negative and not above the replicas', () => {
+  test('SS-556: status counts cannot be negative or exceed status.replicas', () => {
     const { errors } = update<StatefulSet>(
       SETS,
       base(),
@@ -483,7 +483,7 @@ describe('updates of StatefulSets', () => {
     ]);
   });
 
-  test('SS-556: the collision count does not go down', () => {
+  test('SS-556: status.collisionCount cannot decrease', () => {
     const { errors } = update<StatefulSet>(
       SETS,
       base(),

@@ -63,9 +63,12 @@ it.each<[JsonObject, string[]]>([
         'must be greater than or equal to 0',
     ],
   ],
-])('API-314: validates a new HorizontalPodAutoscaler %j', (body, errors) => {
-  expect(create(KIND, body).errors).toEqual(errors);
-});
+])(
+  'API-314: creating the HorizontalPodAutoscaler %j returns the expected validation errors',
+  (body, errors) => {
+    expect(create(KIND, body).errors).toEqual(errors);
+  },
+);
 
 it('API-314: an update may keep a stored scaleTargetRef that a new object could not have', () => {
   const old = ({ spec }: HorizontalPodAutoscaler) => {

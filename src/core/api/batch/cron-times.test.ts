@@ -28,7 +28,7 @@ test.each([
   ['0 0 29 feb ?', ['2028-02-29T00:00', '2032-02-29T00:00']],
   ['0 0 30 2 *', ['never']],
   ['@every 1h30m', ['2026-01-01T13:30', '2026-01-01T15:00']],
-])('%s is due at %j', (schedule, expected) => {
+])('the cron schedule %s is due at %j', (schedule, expected) => {
   expect(timesOf(schedule, '2026-01-01T12:00:00Z', { count: 2 })).toEqual(expected);
 });
 

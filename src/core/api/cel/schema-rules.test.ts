@@ -37,7 +37,7 @@ describe('API-1010: evaluation', () => {
     expect(causes(schema, { a: 2 })).toEqual([]);
   });
 
-  test('an embedded resource that declares its metadata shows all of it to rules', () => {
+  test('rules can read all metadata fields that the schema of an embedded resource declares', () => {
     const text: Schema = { type: 'string' };
     const names = { name: text, generateName: text, namespace: text };
     const properties = {
@@ -103,7 +103,7 @@ describe('API-1010: evaluation', () => {
     expect(causes(schema, moved, old)).toEqual(['spec.list[1]: Invalid value: fixed']);
   });
 
-  test('members of atomic maps are compared by name, as others are', () => {
+  test('a transition rule on a property of an atomic map compares it with the old property of that name', () => {
     const rule = { rule: 'self == oldSelf', message: 'fixed' };
     const a: Schema = { ...integer, 'x-kubernetes-validations': [rule] };
     const map: Schema = { type: 'object', properties: { a }, 'x-kubernetes-map-type': 'atomic' };

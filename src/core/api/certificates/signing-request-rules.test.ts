@@ -76,7 +76,7 @@ describe('CertificateSigningRequest', () => {
     });
   });
 
-  it('API-709: says what is wrong with the request, its usages, signer and duration', () => {
+  it('API-709: is refused with an invalid request, usages, signer or duration', () => {
     expect(errors({ request: 'YQ==' })).toEqual([
       'spec.request: Invalid value: "YQ==": PEM block type must be CERTIFICATE REQUEST',
     ]);

@@ -26,7 +26,7 @@ describe('namespaces', () => {
     });
   });
 
-  test('API-909: the phase says whether it is being deleted', () => {
+  test('API-909: status.phase must match whether the namespace is being deleted', () => {
     const { errors } = update<Namespace>(
       'namespaces',
       { metadata: { name: 'n' } },
@@ -94,7 +94,7 @@ describe('endpoints and slices', () => {
     ]);
   });
 
-  test('API-404: labels of a slice bump its generation, annotations do not', () => {
+  test("API-404: changing an EndpointSlice's labels increments its generation, but changing annotations does not", () => {
     const generation = (edit: (object: EndpointSlice) => void) =>
       update<EndpointSlice>(SLICES, slice({}), edit).object.metadata.generation;
     expect(generation(({ metadata }) => (metadata.labels = { a: 'b' }))).toBe(2);
@@ -167,7 +167,7 @@ describe('leases, classes, budgets and revisions', () => {
     expect(errorsOf({ maxUnavailable: 'half' })[0]).toMatch(/a valid percent string must be/);
   });
 
-  test('SS-534: the data of a revision is an object and never changes', () => {
+  test('SS-534: the data of a ControllerRevision must be an object, and is immutable', () => {
     const REVISIONS = 'controllerrevisions.apps';
     expect(create(REVISIONS, { revision: 1 }).errors).toEqual([
       'data: Required value: data is mandatory',
@@ -235,7 +235,7 @@ describe('deployments', () => {
     expect(object.metadata.generation).toBe(2);
   });
 
-  test('the selector never changes', () => {
+  test('the selector is immutable', () => {
     const { errors } = update<Deployment>(DEPLOYMENTS, body(), ({ spec }) => {
       spec!.selector = { matchLabels: { app: 'x' } };
       spec!.template!.metadata!.labels = { app: 'x' };

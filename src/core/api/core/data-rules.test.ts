@@ -26,7 +26,7 @@ describe('config maps', () => {
     ]);
   });
 
-  test('API-925: an immutable one accepts changes of its metadata only', () => {
+  test('API-925: an immutable ConfigMap accepts only changes of its metadata', () => {
     const body = { data: { a: '1' }, immutable: true };
     const change = (edit: (configMap: ConfigMap) => void) =>
       update<ConfigMap>('configmaps', body, edit).errors;

@@ -19,7 +19,7 @@ describe('metadata of a new object', () => {
     expect(errorsOf({ name: 'x', generateName: 'A' })[0]).toMatch(/^metadata.generateName: Inval/);
   });
 
-  test('API-410: keys of labels and annotations are qualified, label values at most 63', () => {
+  test('API-410: label and annotation keys must be qualified names, and label values have at most 63 characters', () => {
     expect(errorsOf({ labels: { 'a b': 'c' } })[0]).toMatch(
       /^metadata.labels: Invalid value: "a b": name part must consist of alphanumeric/,
     );
@@ -29,7 +29,7 @@ describe('metadata of a new object', () => {
     expect(errorsOf({ annotations: { Mixed: 'any text at all' } })).toEqual([]);
   });
 
-  test('API-111: annotations hold 256 KiB in total', () => {
+  test('API-111: annotations are limited to 256 KiB in total', () => {
     expect(errorsOf({ annotations: { a: 'x'.repeat(256 * 1024) } })).toEqual([
       'metadata.annotations: Too long: may not be more than 262144 bytes',
     ]);
@@ -89,7 +89,7 @@ describe('metadata of a changed object', () => {
     expect(errors).toHaveLength(4);
   });
 
-  test('API-407, API-408: a deletion cannot be undone nor get new finalizers', () => {
+  test('API-407, API-408: an update cannot undo a deletion, or add finalizers to a terminating object', () => {
     const deleted = ({ metadata }: ConfigMap) => {
       metadata.deletionTimestamp = '2026-01-01T00:00:00Z';
       metadata.deletionGracePeriodSeconds = 0;

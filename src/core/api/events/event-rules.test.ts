@@ -15,7 +15,7 @@ const event = {
   regarding: { kind: 'Pod', name: 'p', namespace: 'default' },
 };
 
-it('API-314: a series counts two events or more', () => {
+it('API-314: an event whose series.count is below 2 is refused', () => {
   const series = { count: 1, lastObservedTime: NOW };
   expect(create(KIND, event).errors).toEqual([]);
   expect(create(KIND, { ...event, series }).errors).toEqual([

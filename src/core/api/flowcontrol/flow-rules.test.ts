@@ -68,9 +68,12 @@ it.each<[string, JsonObject, string[]]>([
         'deckSize 1024 and handSize 10 should not be greater than 60',
     ],
   ],
-])('API-314: validates a new object of %s: %j', (kind, body, errors) => {
-  expect(create(kind, body).errors).toEqual(errors);
-});
+])(
+  'API-314: creating an object of %s with %j returns the expected validation errors',
+  (kind, body, errors) => {
+    expect(create(kind, body).errors).toEqual(errors);
+  },
+);
 
 it('a cluster-scoped resource rule is stored with namespaces: null', () => {
   const resourceRules = [{ verbs: ['get'], apiGroups: [''], resources: ['a'], clusterScope: true }];

@@ -23,7 +23,7 @@ describe('conditions', () => {
     expect(setCondition([other], ready, NOW)).toEqual([other, ready]);
   });
 
-  it('finds and removes by type', () => {
+  it('a condition is found and removed by its type', () => {
     expect(findCondition([ready], 'Ready')).toBe(ready);
     expect(isConditionTrue([ready, other], 'Other')).toBe(false);
     expect(isConditionTrue(undefined, 'Ready')).toBe(false);

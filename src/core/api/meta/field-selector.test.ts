@@ -20,7 +20,7 @@ describe('field selectors', () => {
     ['spec.other=', true],
     ['', true],
     [',,', true],
-  ])('API-519: %j matches: %s', (text, expected) => {
+  ])('API-519: matching the field selector %j gives %s', (text, expected) => {
     expect(matches(text)).toBe(expected);
   });
 

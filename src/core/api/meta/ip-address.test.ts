@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { inNetwork, ipv4Number, ipv4Text, isLoopback } from './ip-address.ts';
 
 test.each(['localhost', 'LOCALHOST', '127.0.0.1', '127.9.8.7', '::1', '[::1]', '0:0:0:0:0:0:0:01'])(
-  '%s is the loopback',
+  '%s is recognized as a loopback address',
   (host) => expect(isLoopback(host)).toBe(true),
 );
 
@@ -14,9 +14,9 @@ test.each([
   '::',
   '1::1',
   '',
-])('%j is not the loopback', (host) => expect(isLoopback(host)).toBe(false));
+])('%j is not recognized as a loopback address', (host) => expect(isLoopback(host)).toBe(false));
 
-test('IPv4 addresses are numbers and members of networks', () => {
+test('an IPv4 address converts to a number and back, and inNetwork() matches it against a CIDR', () => {
   expect(ipv4Text(ipv4Number('255.1.2.3')!)).toBe('255.1.2.3');
   const candidates = ['10.95.255.255', '10.96.0.0', '10.111.255.255', '10.112.0.0', '::1', 'x'];
   expect(candidates.filter((one) => inNetwork(one, '10.96.0.0/12'))).toEqual([

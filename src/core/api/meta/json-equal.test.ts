@@ -9,7 +9,7 @@ test.each([
   [undefined, {}, true, false],
   [{ a: {} }, { a: {} }, true, true],
 ])(
-  'API-305: semantic and decoded equality of empty values: %j and %j',
+  'API-305: semanticEqual() and decodedEqual() give the expected results for %j and %j',
   (left, right, semantic, decoded) => {
     expect([semanticEqual(left, right), decodedEqual(left, right)]).toEqual([semantic, decoded]);
     expect([semanticEqual(right, left), decodedEqual(right, left)]).toEqual([semantic, decoded]);

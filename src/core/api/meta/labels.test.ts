@@ -102,7 +102,7 @@ describe('formatSelector', () => {
     ['a notin (x)', 'a notin (x)'],
     ['a==b', 'a==b'],
     ['n>1,m<2', 'm<2,n>1'],
-  ])('API-702: %j becomes %j', (text, expected) => {
+  ])('API-702: the selector %j is formatted as %j', (text, expected) => {
     expect(formatSelector(parseLabelSelector(text))).toBe(expected);
   });
 
@@ -120,7 +120,7 @@ describe('formatSelector', () => {
 });
 
 describe('selectors without requirements', () => {
-  it('API-517: an absent object selects nothing, an empty one everything', () => {
+  it('API-517: an absent LabelSelector selects nothing, and an empty one selects everything', () => {
     expect(selectorFromObject(undefined)).toBe(nothing);
     expect(matches(nothing, { a: 'b' })).toBe(false);
     expect(selectsEverything(selectorFromObject({}))).toBe(true);

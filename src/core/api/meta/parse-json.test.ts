@@ -41,7 +41,7 @@ describe('parseJson', () => {
     expect(parseJson(text)).toEqual({ '\ufffda': ['\ufffd', '\u{1f600}', String.raw`\ud800`] });
   });
 
-  it('API-102: returns whatever JSON.parse reads', () => {
+  it('API-102: returns the same value as JSON.parse for valid JSON', () => {
     fc.assert(
       fc.property(fc.jsonValue({ maxDepth: 4 }), (value) => {
         const text = JSON.stringify(value);
@@ -51,7 +51,7 @@ describe('parseJson', () => {
     );
   });
 
-  it('API-319: whatever JSON.parse refuses, the slow scan refuses too', () => {
+  it('API-319: refuses every text that JSON.parse refuses', () => {
     const texts = fc.array(fc.constantFrom('{', '}', '[', ']', '"a"', ':', ',', '1', 'true', ' '));
     fc.assert(
       fc.property(texts, (parts) => {

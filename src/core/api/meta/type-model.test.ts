@@ -24,7 +24,7 @@ describe('the type model', () => {
     expect(builtinTypes.type('constructor')).toBeUndefined();
   });
 
-  it('reads types and required members', () => {
+  it('createTypeModel() parses field types and the marker for required fields', () => {
     const model = createTypeModel({ T: { a: '[]{}int32!', b: 'U' } });
     expect(model.type('T')?.fields.get('a')).toEqual({
       name: 'a',

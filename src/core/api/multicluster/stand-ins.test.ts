@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { translateAddress, isPodNetwork } from '../core/node/pod-network.ts';
 import { assignLinkedPodNetworks } from './stand-ins.ts';
 
-test("a linked pod network keeps its addresses, unless it overlaps ours or an earlier link's", () => {
+test("a linked cluster's pod network gets NAT addresses only if it overlaps the local one or an earlier link's", () => {
   const networks = new Map([
     [4, '10.245.0.0/16'],
     [1, '10.244.0.0/16'],

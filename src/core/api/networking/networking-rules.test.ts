@@ -55,9 +55,12 @@ it.each<[string, JsonObject, string[]]>([
         'for each IP family, i.e 192.168.0.0/24 and 2001:db8::/64',
     ],
   ],
-])('API-314: validates a new object of %s: %j', (kind, body, errors) => {
-  expect(create(kind, body).errors).toEqual(errors);
-});
+])(
+  'API-314: creating an object of %s with %j returns the expected validation errors',
+  (kind, body, errors) => {
+    expect(create(kind, body).errors).toEqual(errors);
+  },
+);
 
 it("API-314: the only permitted change to a ServiceCIDR's ranges is adding a second IP family", () => {
   const change = (...cidrs: string[]) =>

@@ -19,9 +19,12 @@ it.each<[JsonObject, string[]]>([
         '"Effect":"","TolerationSeconds":null}',
     ],
   ],
-])('API-314: validates a new RuntimeClass %j', (body, errors) => {
-  expect(create(KIND, body).errors).toEqual(errors);
-});
+])(
+  'API-314: creating the RuntimeClass %j returns the expected validation errors',
+  (body, errors) => {
+    expect(create(KIND, body).errors).toEqual(errors);
+  },
+);
 
 it('API-314: deprecated node labels cause a warning', () => {
   const scheduling = { nodeSelector: { 'beta.kubernetes.io/os': 'linux' } };

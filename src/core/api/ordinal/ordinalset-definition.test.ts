@@ -57,7 +57,7 @@ it('OS-106: the template schema does not change the templates of a set that was 
   expect(templatesOf(served)).toEqual(templatesOf(stored));
 });
 
-it('OS-108: only lists in which a pod may not repeat a key are merged by key', () => {
+it("OS-108: the CRD's pod template schema sets a list type only on lists whose keys must be unique in a pod", () => {
   const keyed = new Set<string>();
   JSON.stringify(schema.properties?.['spec']?.properties?.['template'], (name, value: unknown) => {
     if ((value as typeof schema)['x-kubernetes-list-type']) keyed.add(name);

@@ -26,7 +26,7 @@ it.each([
     ['nonResourceURLs'],
   ],
   [ROLE, { verbs: ['get'], apiGroups: [''], resources: ['pods'] }, []],
-])('API-1105: validates a %s with the rule %j', (kind, rule, fields) => {
+])('API-1105: a %s with the rule %j gets the expected validation errors', (kind, rule, fields) => {
   const wanted = fields.map((field) => `rules[0].${field}`);
   expect(fieldsOf(kind, { rules: [rule] })).toEqual(wanted);
 });

@@ -61,10 +61,13 @@ it.each<[string, JsonObject, string[]]>([
       '[1]: Duplicate value: "gpu"',
     ],
   ],
-])('API-314: validates the device requests of a new %s: %j', (kind, body, errors) => {
-  const prefix = 'spec.devices.requests';
-  expect(create(kind, body).errors).toEqual(errors.map((error) => prefix + error));
-});
+])(
+  'API-314: a new %s with the device requests %j gets the expected validation errors',
+  (kind, body, errors) => {
+    const prefix = 'spec.devices.requests';
+    expect(create(kind, body).errors).toEqual(errors.map((error) => prefix + error));
+  },
+);
 
 it.each<[string, JsonObject, string[]]>([
   [
@@ -131,9 +134,12 @@ it.each<[string, JsonObject, string[]]>([
         'are required to use bindingConditions',
     ],
   ],
-])('API-314: validates a new object of %s: %j', (kind, body, errors) => {
-  expect(create(kind, body).errors).toEqual(errors);
-});
+])(
+  'API-314: creating an object of %s with %j returns the expected validation errors',
+  (kind, body, errors) => {
+    expect(create(kind, body).errors).toEqual(errors);
+  },
+);
 
 it.each<[JsonObject, string[]]>([
   [{ default: '1', validValues: ['1', '2'] }, []],
@@ -153,10 +159,15 @@ it.each<[JsonObject, string[]]>([
       'validRange.step: Invalid value: "5": value is not a multiple of a given step (2) from (2)',
     ],
   ],
-])('API-314: validates the requestPolicy of a shared device: %j', (policy, errors) => {
-  const prefix = 'spec.devices[0].capacity[m].requestPolicy.';
-  expect(create(SLICES, capacityOf(policy)).errors).toEqual(errors.map((error) => prefix + error));
-});
+])(
+  'API-314: a shared device with the requestPolicy %j gets the expected validation errors',
+  (policy, errors) => {
+    const prefix = 'spec.devices[0].capacity[m].requestPolicy.';
+    expect(create(SLICES, capacityOf(policy)).errors).toEqual(
+      errors.map((error) => prefix + error),
+    );
+  },
+);
 
 describe('the status of a ResourceClaim', () => {
   const device = { driver: 'x.com', pool: 'p', device: 'd' };

@@ -84,9 +84,12 @@ it.each<[string, JsonObject, string[]]>([
       'parameters: Required value: must contain at least one key/value pair',
     ],
   ],
-])('API-314: validates a new object of %s: %j', (kind, body, errors) => {
-  expect(create(kind, body).errors).toEqual(errors);
-});
+])(
+  'API-314: creating an object of %s with %j returns the expected validation errors',
+  (kind, body, errors) => {
+    expect(create(kind, body).errors).toEqual(errors);
+  },
+);
 
 it('API-314: attachRequired of a CSIDriver is immutable', () => {
   const { errors, object } = update<CSIDriver>(DRIVERS, { spec: {} }, ({ spec }) => {

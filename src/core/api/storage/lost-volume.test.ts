@@ -9,7 +9,7 @@ test.each([
   ['csi.hetzner.cloud/location', false],
   ['node.kubernetes.io/instance-type', false],
 ])(
-  'whether a volume is lost when no node matches its affinity for the label %s: %s',
+  'a volume whose node affinity for the label %s matches no node counts as lost: %s',
   (key, isLost) => {
     const matchExpressions = [{ key, operator: 'In', values: ['a'] }];
     const volume = {

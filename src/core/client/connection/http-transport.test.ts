@@ -119,7 +119,7 @@ describe('requests', () => {
     expect(connections).toBeLessThanOrEqual(2);
   });
 
-  test('text that is not JSON comes as text', async () => {
+  test('a response body that is not JSON is returned as text', async () => {
     handler = (_, response) => response.end('ok');
     expect(await get('/healthz')).toBe('ok');
   });
@@ -353,7 +353,7 @@ describe('watch', () => {
     expect((await failure(record())).reason).toBe('Expired');
   });
 
-  test('stop closes the connection; nothing comes after it', async () => {
+  test('stop() closes the connection, and no further event is delivered', async () => {
     const closed = new Promise((resolve) => {
       handler = streaming((response) => {
         response.on('close', resolve);
@@ -430,7 +430,7 @@ describe('API-1101, API-1102: TLS', () => {
     }
   });
 
-  test('trusts the given CA, shows the client certificate, can skip verification', async () => {
+  test('the transport trusts the given CA, presents the client certificate, and can skip verification', async () => {
     const { certificate: cert, key } = server;
     const tls = createTlsServer(
       { cert, key, ca, requestCert: true, rejectUnauthorized: false },

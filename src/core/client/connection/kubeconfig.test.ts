@@ -118,7 +118,7 @@ users:
     expect(loadKubeconfig({ path: config(data) }).identity).toBeUndefined();
   });
 
-  test('files of a list may be missing, but not all', () => {
+  test('missing files in a list of kubeconfigs are skipped, and it is an error if all are missing', () => {
     const absent = join(folder, 'absent');
     const path = [absent, config({ token: 'a' }, { 'proxy-url': 'http://p:1' })];
     expect(loadKubeconfig({ path })).toMatchObject({ token: 'a', proxyUrl: 'http://p:1' });
@@ -168,7 +168,7 @@ users:
     expect([insecureSkipTlsVerify, ca]).toEqual([true, undefined]);
   });
 
-  test('several files: the first that has an entry wins', () => {
+  test('with several kubeconfig files, the first file that defines an entry wins', () => {
     const first = write('a', 'current-context: c\nusers: [{name: u, user: {token: first}}]');
     const second = config({ token: 'second' });
     expect(loadKubeconfig({ path: [first, second] })).toMatchObject({

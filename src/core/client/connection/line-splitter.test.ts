@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { LineSplitter } from './line-splitter.ts';
 
-test('API-508: any chunking gives the same lines', () => {
+test('API-508: LineSplitter returns the same lines wherever the input is split into chunks', () => {
   fc.assert(
     fc.property(
       fc.array(

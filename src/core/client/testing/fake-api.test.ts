@@ -62,7 +62,7 @@ describe('objects', () => {
     await expect(missing).rejects.toSatisfy(isNotFound);
   });
 
-  test('API-312: an update with a stale version conflicts, a blind one does not', async () => {
+  test('API-312: an update with a stale resourceVersion conflicts, and one without a resourceVersion succeeds', async () => {
     const first = await client.resource(configMaps).create(configMap('a'));
     await client.resource(configMaps).update({ ...first, data: { a: '1' } });
     const stale = client.resource(configMaps).update({ ...first, data: { a: '2' } });
@@ -137,7 +137,7 @@ describe('deletion', () => {
     expect(api.get(pods, name)).toBeUndefined();
   });
 
-  test('API-408: finalizers hold an object', async () => {
+  test('API-408: a deleted object stays until its finalizers are removed', async () => {
     const name = { namespace: 'default', name: 'a' };
     await client.resource(configMaps).create(configMap('a', { finalizers: ['x.y/z'] }));
     await client.resource(configMaps).delete(name);
@@ -186,7 +186,7 @@ describe('watch', () => {
     return { events, ends, seen, stream };
   };
 
-  test('API-506, API-507: changes after a version, seen through a selector', async () => {
+  test('API-506, API-507: a watch delivers the changes after a resourceVersion, filtered by its selector', async () => {
     const first = await client.resource(configMaps).create(configMap('a'));
     const watch = await record({ resourceVersion: '1', labelSelector: 'x=1' });
     const labelled = { ...first, metadata: { ...first.metadata, labels: { x: '1' } } };
@@ -205,7 +205,7 @@ describe('watch', () => {
     expect(watch.seen()).toEqual(['ADDED a 1', 'BOOKMARK  1']);
   });
 
-  test('API-514: a version from before compaction gets one ERROR event and the end', async () => {
+  test('API-514: a watch from a compacted resourceVersion gets one ERROR event and ends', async () => {
     await client.resource(configMaps).create(configMap('a'));
     await client.resource(configMaps).create(configMap('b'));
     api.compact();

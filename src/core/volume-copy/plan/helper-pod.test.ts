@@ -46,7 +46,7 @@ function build(request: Partial<HelperPodRequest>, user: HelperSettings['user'] 
   return helperPod({ ...usual, ...request }, settings);
 }
 
-it('a helper for new volumes is scheduled as the member, with only the labels that this needs', () => {
+it("a helper pod for new volumes gets the member's scheduling constraints, and only the labels that they need", () => {
   const { metadata, spec } = build({});
   expect(spec).toMatchObject({
     tolerations,

@@ -43,7 +43,7 @@ test('a pod that crashes after it was ready ends the wait at its third restart',
   expect(statesAfter(looks)).toEqual(['ready', 'starting', 'ready', 'crashing']);
 });
 
-test('the crashes of a client do not count while its server is starting', () => {
+test('the crashes of one pod do not count as a crash loop while another pod is still starting', () => {
   const looks = [
     [pod('a', 'starting'), pod('web', 'crashed')],
     [pod('a', 'starting'), pod('web', 'crashed', 4)],

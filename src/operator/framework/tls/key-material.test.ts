@@ -56,7 +56,7 @@ const next = (changes: Partial<Rotation>) =>
     ...changes,
   }).material;
 
-test('a new CA is trusted by all before it is used, and the old one until nobody uses it', () => {
+test('a CA rotation trusts the new CA before using it, and drops the old CA only when no member uses it', () => {
   const [trusting, switched] = [
     { ...current, ca: both },
     { ...other, ca: both },

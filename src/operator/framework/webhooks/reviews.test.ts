@@ -17,7 +17,7 @@ function review(options: WebhookOptions<ConfigMap>, request = creation) {
   });
 }
 
-test('a mutation in place becomes a JSON patch', async () => {
+test("a mutating webhook's in-place change to the object is returned as a JSON patch", async () => {
   const { patch } = (await review({
     mutate: (map) => Object.assign(map, { data: { a: 'b' } }),
   })) as { patch: string };
@@ -42,7 +42,7 @@ test('a deletion is validated on the stored object, with all reasons and warning
   });
 });
 
-test('the conversion of a foreign kind fails without an exception', () => {
+test('a conversion request for an unknown kind gets a Failure response, and does not throw', () => {
   const request = { desiredAPIVersion: 'x/v2', objects: [{ ...object, spec: {} }] };
   expect(answerConversion(request, [])).toMatchObject({ result: { status: 'Failure' } });
 });

@@ -34,7 +34,7 @@ it("OS-602: a closed fence gate kills the pod's processes repeatedly, and its su
   expect(statSync(join(folder, 'gate/open')).isDirectory()).toBe(true);
 });
 
-it('OS-602: the gate can be shut before it was ever open, and after a kubelet has created its folder', () => {
+it('OS-602: the fence gate can be closed before it was ever opened, and after the kubelet created its subPath', () => {
   gate.shut();
   expect(statSync(join(folder, 'gate')).isFile()).toBe(true);
   gate.open();

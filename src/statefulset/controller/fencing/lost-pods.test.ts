@@ -59,7 +59,7 @@ it('OS-603: a lost pod is deleted once its Lease has been unchanged for its dura
   expect(await holder()).toBe('x');
 });
 
-it('OS-604: the successor need not wait for a Lease whose expiry the controller has already awaited', async () => {
+it('OS-604: a replacement pod can take the Lease at once after the controller has waited for it to expire', async () => {
   const { uid, ask, holder } = await lostMember();
   await ask();
   await kit.pass(20_000);

@@ -109,7 +109,7 @@ it('OS-326: no member is removed before the leader is recorded', async () => {
   expect(kit.podNames()).toHaveLength(2);
 });
 
-it('OS-321: the PVC of a leader is released only when its pod is gone and another leads', async () => {
+it("OS-321: a removed leader's PVC is released for deletion only when its pod is gone and another member leads", async () => {
   const persistentVolumeClaimRetentionPolicy = { whenScaled: 'Delete', whenDeleted: 'Retain' };
   const volumeClaimTemplates = [claimTemplate('data')];
   await kit.create({
@@ -249,7 +249,7 @@ describe('OS-329: the leader of a set on several nodes', () => {
     expect(budgets()).toEqual([whole]);
   });
 
-  it('keeps the quorum when the controller may not read nodes', async () => {
+  it('gets a single PDB for all members if the controller is forbidden to read nodes', async () => {
     kit.api.beforeRequest = ({ method, path }) => {
       if (method === 'GET' && path.endsWith('/nodes')) throw statusError('Forbidden', 'no');
     };

@@ -31,7 +31,7 @@ function ownedBy(kind: string, uid: string): Action {
   return { type: 'update-claims', claims: { ...claims, update: [{ ...bound, metadata }] } };
 }
 
-test('a member is created only after its predecessor was deleted', () => {
+test('a plan may create a pod only after deleting the existing pod of the same name', () => {
   expect(check([create])).toThrow('does not exist when it is created');
   expect(check([remove('pod'), create])).not.toThrow();
 });

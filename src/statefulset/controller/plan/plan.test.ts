@@ -102,7 +102,7 @@ describe('plan(): scale-down', () => {
     ]);
   });
 
-  it('SS-334: with only pod 0 unready, pod 2 goes first', () => {
+  it('SS-334: if only pod 0 is unready, pod 2 is deleted first', () => {
     const none = buildSet({ replicas: 0 });
     expect(actionTexts(decide(none, members(none, ['unready', 'ready', 'ready'])))).toEqual([
       'delete web-2 (condemned)',
@@ -166,7 +166,7 @@ describe('plan(): rolling update', () => {
     expect(actionTexts(decide(set, at(['web-old', 'web-new', 'web-new'])))).toEqual([]);
   });
 
-  it('SS-421, SS-444: below the partition pods come back at the current revision', () => {
+  it('SS-421, SS-444: pods below the partition are recreated at the current revision', () => {
     const rollingUpdate = { partition: 1 };
     const set = buildSet({ updateStrategy: { type: 'RollingUpdate', rollingUpdate } });
     const decided = decide(set, []);

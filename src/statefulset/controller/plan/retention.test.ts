@@ -68,7 +68,7 @@ describe('claimWithPolicy()', () => {
     });
   }
 
-  it('SS-264: a reference by name with another uid leaves the claim untouched', () => {
+  it('SS-264: a PVC is left unchanged if its owner reference has the same name but another uid', () => {
     const stale = claim([{ ...setRef, uid: 'earlier' }]);
     expect(claimMatchesPolicy(setWith('Delete', 'Delete'), stale, inRange)).toBe(true);
   });

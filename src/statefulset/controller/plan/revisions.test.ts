@@ -51,7 +51,7 @@ describe('revisions', () => {
     expect(revision.revision).toBe(3);
   });
 
-  it('SS-520: the newest revision that is equal is used as it is', () => {
+  it('SS-520: the newest revision is reused unchanged if it matches the template', () => {
     const set = buildSet();
     const sorted = [stored(withImage('old'), 1), stored(set, 2)];
     expect(decideUpdateRevision(set, sorted, 0)).toEqual({ type: 'use', revision: sorted[1] });

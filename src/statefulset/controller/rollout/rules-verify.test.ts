@@ -99,7 +99,7 @@ describe('OS-328: hooks.verify', () => {
     });
   });
 
-  it('has not failed when its connection broke', async () => {
+  it('is retried, and does not undo the update, if its connection breaks', async () => {
     await start(undo);
     await kit.change(toImage('next'));
     await kit.ready('web-1');
@@ -187,7 +187,7 @@ describe('OS-331: the record of a failed rollout', () => {
     expect(failures()).toEqual([]);
   });
 
-  it('is not made when only scaling up passes the deadline', async () => {
+  it('is not written when a scale-up without an update exceeds the progress deadline', async () => {
     await kit.create({ replicas: 2, progressDeadlineSeconds: 3 });
     await kit.ready('web-0');
     await kit.pass(5000);
@@ -204,7 +204,7 @@ describe('OS-305: with minReadySeconds', () => {
     await kit.ready('web-0');
   }
 
-  it('an update is undone whose last member is ready only briefly', async () => {
+  it('an update is undone if its last member is ready only briefly', async () => {
     await update({ progressDeadlineSeconds: 8 });
     await kit.phase('web-0', 'Running');
     await kit.pass(9000);

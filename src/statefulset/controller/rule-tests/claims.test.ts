@@ -23,7 +23,7 @@ describe('claims', () => {
     expect(failure).toMatch(/a-web-0: .*boom.*c-web-0: .*boom/);
   });
 
-  it('SS-210, SS-653: a claim that is being deleted holds the pod until it is gone', async () => {
+  it('SS-210, SS-653: a pod is not created until its terminating PVC is gone', async () => {
     const metadata = { namespace, finalizers: ['example.com/hold'] };
     const claim = claimTemplate('data-web-0', metadata);
     const name = { namespace, name: 'data-web-0' };
@@ -45,7 +45,7 @@ describe('claims', () => {
     expect(claimNamesNow()).toEqual(['data-web-0']);
   });
 
-  it('SS-211, SS-652: a claim that the cache lacks is an error of this sync, without claim event', async () => {
+  it('SS-211, SS-652: AlreadyExists for a PVC that the cache lacks fails the sync, with an event only for the pod', async () => {
     kit.refuse(/^POST persistentvolumeclaims/, () =>
       alreadyExists({ group: '', resource: 'persistentvolumeclaims' }, 'data-web-0'),
     );
@@ -59,7 +59,7 @@ describe('claims', () => {
     expect(kit.podNames()).toEqual(['web-0']);
   });
 
-  it('SS-212, SS-214: a claim lost by a pending pod comes back with the next event of the pod', async () => {
+  it("SS-212, SS-214: the missing PVC of a pending pod is recreated at the pod's next event", async () => {
     await kit.create({ replicas: 1, volumeClaimTemplates: [claimTemplate('data')] });
     await kit.pass(COUNTS_DELAY_MS);
     const { uid } = kit.pod('web-0').metadata;
@@ -84,7 +84,7 @@ describe('claims', () => {
     expect(text).toContain('Update Pod web-0 in StatefulSet web failed error: pod updates may not');
   });
 
-  it('SS-256: an error with the claims of any condemned pod stops before any deletion', async () => {
+  it('SS-256: an error with the PVCs of any condemned pod ends the sync before any pod is deleted', async () => {
     const persistentVolumeClaimRetentionPolicy = { whenScaled: 'Delete', whenDeleted: 'Retain' };
     await kit.create({
       ...parallel,
@@ -101,7 +101,7 @@ describe('claims', () => {
     expect(kit.podNames()).toEqual([]);
   });
 
-  it('SS-266: the conflict is reported for a claim with another controller', async () => {
+  it('SS-266: an ownership conflict is reported for a PVC that has another controller', async () => {
     const controllerOfClaim = {
       apiVersion: 'v1',
       kind: 'Thing',

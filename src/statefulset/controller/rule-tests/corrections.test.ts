@@ -116,26 +116,26 @@ describe('an OrdinalSet', () => {
       expect(await correct(from, to)).toMatchObject(to);
     });
 
-    it('replaces one without a class that an earlier version created', async () => {
+    it('replaces a PVC without a storage class that an earlier version created', async () => {
       await stored('data-web-0', {});
       expect(await correct({}, { storageClassName: 'fast' })).toMatchObject({
         storageClassName: 'fast',
       });
     });
 
-    it('keeps one that is bound', async () => {
+    it('keeps a PVC that is bound', async () => {
       const slow = { storageClassName: 'slow' };
       expect(await correct(slow, { storageClassName: 'fast' }, 'Bound')).toMatchObject(slow);
     });
 
-    it('keeps one that was restored from a snapshot with the marks of an earlier template', async () => {
+    it('keeps a PVC that was restored from a snapshot, even if it has the annotation of an earlier template', async () => {
       await stored('data-web-0', source('backup'), {
         [CLAIM_TEMPLATE_ANNOTATION]: templateMark(data()),
       });
       expect(await correct({}, { storageClassName: 'fast' })).toMatchObject(source('backup'));
     });
 
-    it('keeps one that somebody created with other data', async () => {
+    it('keeps a PVC that a user created with a different data source', async () => {
       await stored('data-web-0', source('backup'));
       expect(await correct({}, { storageClassName: 'fast' })).toMatchObject(source('backup'));
     });

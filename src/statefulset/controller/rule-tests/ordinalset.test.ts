@@ -11,7 +11,7 @@ const kit = useController(DEFAULT_OPTIONS, ordinalSetKind(gates));
 const progress = () => kit.set().status?.conditions?.find(({ type }) => type === 'Progressing');
 const containersOf = (image: string) => ({ containers: [{ name: 'c', image }] });
 
-it('OS-102: its pods and revisions belong to the OrdinalSet', async () => {
+it('OS-102: pods and revisions are owned by their OrdinalSet', async () => {
   await kit.create({ replicas: 1 });
   expect(kit.pod('web-0').metadata.ownerReferences).toMatchObject([
     { apiVersion: 'apps.ordinal.dev/v1alpha1', kind: 'OrdinalSet', name: 'web', controller: true },

@@ -73,7 +73,7 @@ describe('adoption', () => {
     expect(podWrites().filter((text) => /^P(UT|ATCH) .*web-[12]/.test(text))).toEqual([]);
   });
 
-  it('SS-563, SS-116: matching labels are not enough, the name must be a member’s', async () => {
+  it('SS-563, SS-116: an orphan with matching labels is not adopted unless it has the name of a member', async () => {
     await kit.createOrphan('other-0');
     await kit.createOrphan('web-1-0');
     await kit.create({ replicas: 0 });
@@ -154,7 +154,7 @@ describe('adoption', () => {
 });
 
 describe('release', () => {
-  it('SS-565, SS-563: an owned pod that no longer matches loses our reference only', async () => {
+  it("SS-565, SS-563: an owned pod that no longer matches loses only the set's owner reference", async () => {
     await kit.create({ replicas: 1 });
     const owner = { apiVersion: 'v1', kind: 'ConfigMap', name: 'c', uid: 'uid-c' };
     const [ours] = kit.pod('web-0').metadata.ownerReferences ?? [];
@@ -186,7 +186,7 @@ describe('release', () => {
     expect(ownerOf('web-1')).toBeUndefined();
   });
 
-  it('SS-564: pods that match are kept, terminating or not', async () => {
+  it('SS-564: pods that match the selector keep their owner reference, even while they terminate', async () => {
     await kit.create({ ...parallel, replicas: 2 });
     await patchPod('web-1', { finalizers: ['example.com/hold'] });
     await kit.client.resource(pods).delete({ namespace, name: 'web-1' });
@@ -221,7 +221,7 @@ describe('release', () => {
 });
 
 describe('revisions', () => {
-  it('SS-535, SS-569: orphans are adopted before pods', async () => {
+  it('SS-535, SS-569: orphaned revisions are adopted before orphaned pods', async () => {
     await createRevision('web-x');
     await kit.createOrphan('web-0');
     kit.writes();
@@ -265,7 +265,7 @@ describe('revisions', () => {
 });
 
 describe('sets that share a selector', () => {
-  it('SS-124, SS-576: each has its own pods, and an orphan goes to the one of its name', async () => {
+  it('SS-124, SS-576: each set keeps its own pods, and an orphan goes to the set that it is named after', async () => {
     await kit.create({ ...parallel, replicas: 2 });
     await createSet('other', { ...parallel, replicas: 1 });
     expect(kit.podNames()).toEqual(['other-0', 'web-0', 'web-1']);
@@ -321,7 +321,7 @@ describe('a recreated set', () => {
   };
   const uids = () => kit.api.list(pods, namespace).map(({ metadata }) => metadata.uid);
 
-  it('SS-574: takes pods and revision over without a restart', async () => {
+  it('SS-574: adopts the orphaned pods and revision without restarting a pod', async () => {
     await kit.create({ replicas: 2 });
     await kit.ready('web-0', 'web-1');
     const before = { uids: uids(), revision: kit.set().status?.updateRevision };

@@ -65,7 +65,7 @@ describe('regressions', () => {
   });
 
   // kubernetes/kubernetes 136831
-  it('SS-482: minReadySeconds and completion: the revision is promoted before pods are available', async () => {
+  it('SS-482: the update revision becomes the current revision before pods have been ready for minReadySeconds', async () => {
     await kit.create({ ...parallel, replicas: 1, minReadySeconds: 60 });
     await kit.ready('web-0');
     await kit.pass(61_000);
@@ -177,7 +177,7 @@ describe('regressions', () => {
   });
 
   // kubernetes/kubernetes 113139
-  it('SS-212: the missing claim of a pending pod is made again without deleting the pod', async () => {
+  it('SS-212: the missing PVC of a pending pod is recreated without deleting the pod', async () => {
     await kit.create({ replicas: 1, volumeClaimTemplates: [claimTemplate('data')] });
     const pod = kit.pod('web-0');
     await kit.client.resource(persistentVolumeClaims).delete({ namespace, name: 'data-web-0' });
@@ -187,7 +187,7 @@ describe('regressions', () => {
     expect(uidOf(kit.pod('web-0'))).toBe(uidOf(pod));
   });
 
-  it('SS-212: a claim that a stale cache still had is made again for its pending pod', async () => {
+  it("SS-212: a pending pod's deleted PVC is recreated even if a stale cache still had it", async () => {
     const spec = {
       replicas: 1,
       volumeClaimTemplates: [claimTemplate('data-a'), claimTemplate('x')],

@@ -128,7 +128,7 @@ describe('one sync', () => {
     expect(reported).toEqual([0, 1]);
   });
 
-  it('SS-306: a failed pod is deleted, and made again when it is gone', async () => {
+  it('SS-306: a failed pod is deleted, and recreated when it is gone', async () => {
     await kit.create({ replicas: 1 });
     const { uid } = kit.pod('web-0').metadata;
     kit.writes();
@@ -280,7 +280,7 @@ describe('identity', () => {
     expect(told.length).toBeGreaterThan(0);
   });
 
-  it('SS-121: name, hostname, ordinal and claims outlive the pod', async () => {
+  it('SS-121: a recreated pod has the same name, hostname, ordinal and PVCs', async () => {
     await kit.create({ replicas: 2, volumeClaimTemplates: [claimTemplate('data')] });
     await kit.ready('web-0', 'web-1');
     const identityOf = () => {

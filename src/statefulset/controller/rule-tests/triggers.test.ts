@@ -149,7 +149,7 @@ describe('triggers', () => {
     expect(kit.set().status).toMatchObject({ replicas: 0 });
   });
 
-  it('SS-834, SS-835: a ready pod is looked at again when it becomes available', async () => {
+  it('SS-834, SS-835: the set is synced again when a ready pod becomes available', async () => {
     await kit.create({ replicas: 2, minReadySeconds: 10 });
     await kit.ready('web-0');
     expect(kit.podNames()).toEqual(['web-0']);
@@ -261,7 +261,7 @@ describe('caches', () => {
     expect(log.staleCache(set.key, { ...versions, pods: '90071992547409929' })).toBe('pods');
   });
 
-  it('SS-801: a deletion that the cache has seen holds nothing up', async () => {
+  it('SS-801: a pod deletion that the cache has already observed does not block the next sync', async () => {
     await kit.create({ ...parallel, replicas: 2 });
     await kit.ready('web-0', 'web-1');
     kit.writes();

@@ -74,7 +74,7 @@ describe('an OrdinalSet', () => {
     expect(summary()).toEqual(['Reconciling:Updating']);
   });
 
-  it('OS-105: tries again within 30 seconds, however long it has failed', async () => {
+  it('OS-105: retries a failing sync within 30 seconds, however long it has been failing', async () => {
     kit.refuse(/^POST pods/, refusal);
     await kit.create({ replicas: 1 });
     await kit.pass(400_000);

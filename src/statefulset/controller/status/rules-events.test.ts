@@ -178,7 +178,7 @@ describe('events', () => {
     expect(await kit.eventTexts()).toHaveLength(before);
   });
 
-  it('SS-654: a deletion that finds nothing is a success', async () => {
+  it('SS-654: deleting a pod that is already gone records SuccessfulDelete', async () => {
     await kit.create({ replicas: 1 });
     await kit.ready('web-0');
     kit.refuse(/^DELETE pods\/web-0/, () => notFound({ group: '', resource: 'pods' }, 'web-0'));

@@ -185,7 +185,7 @@ async function migrate(nth: number, when: 'beforeRequest' | 'beforeReply'): Prom
 }
 
 it.each(['beforeRequest', 'beforeReply'] as const)(
-  'OS-406: no data are lost, whatever write of the engine fails (%s)',
+  'OS-406: a migration loses no data, whichever write of the controller fails (%s)',
   async (when) => {
     let nth = 1;
     while (await migrate(nth, when)) {
@@ -198,7 +198,7 @@ it.each(['beforeRequest', 'beforeReply'] as const)(
   60_000,
 );
 
-it('OS-405: a member stays up when the cluster refuses what the copy needs', async () => {
+it("OS-405: a member keeps running, and an event gives the cause, if the migration's helper pod is refused", async () => {
   const cluster = new Cluster(kit);
   const volumeMigration = { image: 'busybox' };
   const spec = { replicas: 1, volumeMigration, volumeClaimTemplates: templateOf('slow') };

@@ -123,7 +123,7 @@ it('OS-408: the usage of a member that is not running is taken from its node, wi
   expect(size()).toBe('1600Mi');
 });
 
-it('OS-408, SS-801: the controller learns of its own writes outside a sync', async () => {
+it('OS-408, SS-801: the volume watcher reports each PVC that it expands to the controller', async () => {
   const claim = { ...storedClaim('data-web-0'), status: { capacity: { storage: '1Gi' } } };
   const stored = { ...claim, metadata: { ...claim.metadata, resourceVersion: '7' } };
   const set = buildSet({ volumeClaimTemplates: [claimTemplate('data')] });

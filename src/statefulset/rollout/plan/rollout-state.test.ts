@@ -34,9 +34,12 @@ test.each([
   ['has not reached its partition', partition(1), HALF, 'Running'],
   ['waits for deletions', onDelete, HALF, 'Running'],
   ['had all pods deleted', onDelete, { currentRevision: 'a' }, 'Complete'],
-])('rolloutState() gives the phase of a StatefulSet that %s', (_, spec, status, phase) => {
-  expect(rolloutState(setOf('StatefulSet', spec, status)).phase).toBe(phase);
-});
+])(
+  'rolloutState() returns the expected phase for a StatefulSet that %s',
+  (_, spec, status, phase) => {
+    expect(rolloutState(setOf('StatefulSet', spec, status)).phase).toBe(phase);
+  },
+);
 
 test.each([
   ['is done', {}, progress('Complete'), 'Complete'],
@@ -62,9 +65,12 @@ test.each([
     { ...progress('Complete'), replicas: 2, updatedReplicas: 2, availableReplicas: 2 },
     'Complete',
   ],
-])('rolloutState() gives the phase of an OrdinalSet that %s', (_, spec, status, phase) => {
-  expect(rolloutState(setOf('OrdinalSet', spec, status)).phase).toBe(phase);
-});
+])(
+  'rolloutState() returns the expected phase for an OrdinalSet that %s',
+  (_, spec, status, phase) => {
+    expect(rolloutState(setOf('OrdinalSet', spec, status)).phase).toBe(phase);
+  },
+);
 
 test.each([
   ['before an update, above all pods', {}, 3],

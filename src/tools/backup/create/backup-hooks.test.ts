@@ -7,7 +7,7 @@ import type { Transport } from '../../../core/client/transport.ts';
 import { operationContextOf } from '../../../core/volume-copy/operation-context.ts';
 import { withHooks } from './backup-hooks.ts';
 
-it('a hook waits for the kubelet, but is not repeated once it has started', async () => {
+it('a hook is retried while its exec request fails to connect, but not once it has started', async () => {
   let [requests, starts] = [0, 0];
   const api = new WebSocketServer({
     host: '127.0.0.1',

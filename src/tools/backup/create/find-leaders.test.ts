@@ -46,7 +46,7 @@ it.for<Labels>([
   expect(leadersOf(podsOf({ role: 'replica' }, labels, {}))).toEqual(['db-1']);
 });
 
-it("prefers the set's own selector, and ignores labels of the template", () => {
+it("prefers the set's spec.leader.selector, and ignores leader labels that the pod template sets", () => {
   const declared = setOf({ leader: { selector: { matchLabels: { boss: 'yes' } } } });
   const master = { role: 'master' };
   expect(leadersOf(podsOf(master, { boss: 'yes' }), [], declared)).toEqual(['db-1']);
@@ -111,7 +111,7 @@ it('notices a leader that changes and changes back between two checks', async ()
   await expect(leadership.isUnchanged()).rejects.toThrow('db-1 has become the leader');
 });
 
-it('a terminating leader may get a successor, but may not become its follower', async () => {
+it('a new leader is accepted while the old one terminates, but it is an error if the old one becomes a follower', async () => {
   const { leadership, change } = await followed();
   const stopping = { deletionTimestamp: '2026-01-01T00:00:00Z' };
   leadership.expectSuccessor();

@@ -15,7 +15,7 @@ test('a task runs once, when it is started or when its result is needed', async 
   expect([early.mock.calls.length, late.mock.calls.length]).toEqual([1, 1]);
 });
 
-test('the failure of a started task reaches whoever needs its result', async () => {
+test('the error of a task that was started early is thrown when its result is requested', async () => {
   const work = new DeferredTasks();
   const result = work.add(() => Promise.reject(new Error('the API server is down')));
   work.start();

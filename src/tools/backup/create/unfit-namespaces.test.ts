@@ -26,7 +26,7 @@ test('the largest namespace is left out if the objects of a cluster exceed the l
   );
 });
 
-test('a namespace whose objects cause any error is the only partial one', async () => {
+test('a namespace with an object that cannot be stored is left out, and only that namespace counts as partial', async () => {
   const odd = {
     apiVersion: 'apps/v1',
     kind: 'StatefulSet',

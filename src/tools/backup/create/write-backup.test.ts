@@ -141,7 +141,7 @@ describe.skipIf(noGnuPrograms)('incremental backups', () => {
   const rewrite = 'cp -p volume/large-a old; echo A 1<>volume/large-a; touch -r old volume/large-a';
   beforeEach(() => void fill());
 
-  it('read only files that changed, even if size and modification time did not', async () => {
+  it('read only the changed files, and detect a change that keeps the size and modification time', async () => {
     await backUp(local);
     expect(seen.sent.toSorted()).toEqual(['large-a', 'large-b']);
     expect(await backUp(local)).toMatchObject({ newBytes: 0 });
@@ -153,7 +153,7 @@ describe.skipIf(noGnuPrograms)('incremental backups', () => {
   });
 
   it.for([{ driver: 'cloud' }, { ...local, laterMs: 0 }])(
-    'compare the content where change times prove nothing: %o',
+    'hash the content of files where ctime is unreliable: %o',
     async (options) => {
       sh('cd volume; for name in a b; do head -c 17M /dev/zero >large-$name; done');
       await backUp(options);
@@ -174,7 +174,7 @@ describe.skipIf(noGnuPrograms)('incremental backups', () => {
     sh('chmod 755 volume/many restored/many');
   });
 
-  it('read a file again whose part is damaged', async () => {
+  it('read a file again if its stored part is damaged', async () => {
     const { name } = await backUp(local);
     sh(`for part in backups/${name}/volumes/shop/*; do echo x 1<>$part; done`);
     await backUp({ ...local, keep: 1 });
@@ -188,17 +188,20 @@ describe.skipIf(noGnuPrograms)('incremental backups', () => {
   it.for([
     ['a renamed directory', 'mv volume/deep volume/moved'],
     ['a damaged part', 'for part in backups/*/volumes/shop/*; do echo x 1<>$part; done'],
-  ])('never read a file that the snapshot may omit: %s', async ([, script]) => {
-    await backUp(local);
-    const omitting = { ...local, omitsUnchangedSince: Date.now() / 1000 + 1 };
-    expect(await backUp(omitting)).toMatchObject({ newBytes: 0 });
-    sh(script!);
-    await expect(backUp(omitting)).rejects.toThrow(OmittedFileNeeded);
-    expect(seen).toEqual({ sent: [], hashed: [] });
-    expect(await place().list()).toHaveLength(2);
-  });
+  ])(
+    'fail instead of reading a file whose data the snapshot may have omitted: %s',
+    async ([, script]) => {
+      await backUp(local);
+      const omitting = { ...local, omitsUnchangedSince: Date.now() / 1000 + 1 };
+      expect(await backUp(omitting)).toMatchObject({ newBytes: 0 });
+      sh(script!);
+      await expect(backUp(omitting)).rejects.toThrow(OmittedFileNeeded);
+      expect(seen).toEqual({ sent: [], hashed: [] });
+      expect(await place().list()).toHaveLength(2);
+    },
+  );
 
-  it('are one archive that tar alone can read', async () => {
+  it('can be extracted with plain tar once their parts are concatenated and decompressed', async () => {
     const { name } = await backUp(local);
     sh(`mkdir plain; set -- backups/${name}/volumes/shop/*
       case $1 in *.zst.*) cat "$@" | zstd -d;; *) cat "$@" | gzip -d;; esac | tar -xpC plain`);
@@ -248,7 +251,7 @@ it('a wrong or missing key is a clear error, and listing needs none', async () =
   expect(warnings).toEqual([expect.stringContaining('this backup is not encrypted')]);
 });
 
-it('objects that are too large to encode at once come back, also encrypted', async () => {
+it('objects that are too large to encode at once are read back unchanged, with and without encryption', async () => {
   const keys = await newKey('key');
   const data = { a: 'x'.repeat(3 * 2 ** 20), b: 'a line of one space follows this long one\n \n' };
   const objects = ['a', 'b', 'c'].map((name) => ({ ...secret, metadata: { name }, data }));
@@ -317,7 +320,7 @@ describe.skipIf(noGnuPrograms)('a break', () => {
       'no longer has the same database',
     ],
   ])(
-    'protects the last good encrypted backup from --keep until it is released, if a volume was %s',
+    'the last good encrypted backup is exempt from --keep until its hold is released, if a volume was %s',
     async ([, script, text]) => {
       const keys = await newKey('key');
       const nightly = { ...local, recipients: keys.recipients, keep: 1 };
@@ -338,7 +341,7 @@ describe.skipIf(noGnuPrograms)('a break', () => {
     },
   );
 
-  it('keeps the last good backup in an archive file that the next backup would replace', async () => {
+  it('an archive file keeps the last good backup beside the new one after a volume has lost its files', async () => {
     const file = join(root, 'web.tar');
     const toFile = async () => await backUp({ ...local, to: (await openLocation(file, {})).place });
     sh('seq 1000 >volume/rows');

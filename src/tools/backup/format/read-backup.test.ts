@@ -39,7 +39,7 @@ it('reading a backup gives its objects, and its volumes with or without files', 
   ]);
 });
 
-it('a format that is not known is named, with the remedy', async () => {
+it('an unknown backup format is reported by name, with the remedy', async () => {
   const files = { 'backup.yaml': 'format: 7\n', 'objects.yaml': objects };
   await expect(read(files)).rejects.toMatchObject({
     message: `the backup ${NAME} has format 7, which this version does not support`,

@@ -26,7 +26,7 @@ beforeEach(async () => {
   };
 });
 
-it('a result replaces the earlier one of the same set only', async () => {
+it('a verification result replaces only the earlier result for the same set', async () => {
   expect(await storeFailure(subject, 'no rows', failed)).toBe(failed);
   await storeFailure({ ...subject, scope: 'shop.db' }, 'no rows', failed);
   await storeSuccess(subject, operationContextOf({}));

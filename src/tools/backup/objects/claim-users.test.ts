@@ -79,7 +79,7 @@ describe('stopping db-0', () => {
     expect(verdict(majority, [false, false, true]).obstacle).toBeUndefined();
   });
 
-  it('stops no member that an ordered set would not create again', () => {
+  it('under OrderedReady, a member is not stopped while an unready lower member would block its recreation', () => {
     const pods = [podOf(0, false), podOf(1, true), podOf(2, true)];
     const obstacleWith = (podManagementPolicy: string) =>
       stopVerdict({
@@ -101,7 +101,7 @@ describe('stopping db-0', () => {
     [false, { observedGeneration: 1 }],
     [false, { disruptedPods: { 'db-1': '2026-01-01T00:00:00Z' } }],
   ])(
-    "treats a PDB's refusal as final (%s) only if the PDB's status is current: %j",
+    "a PDB's refusal is final only if the PDB's status is current (final: %s, status: %j)",
     (isFinal, late) => {
       const pods = [podOf(0, true), podOf(1, true)];
       const status = { disruptionsAllowed: 0, currentHealthy: 2, observedGeneration: 2, ...late };

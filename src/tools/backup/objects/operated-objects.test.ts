@@ -68,7 +68,7 @@ test('a restore under another name renames the data and owned objects, but not r
   expect(restored.at(-1)?.metadata.labels).toEqual({ db: 'copy', zone: 'b', team: 'shopping' });
 });
 
-test('Secrets that the operator reads without owning them belong to its object', () => {
+test('the backup of a custom resource includes Secrets that its operator reads but does not own', () => {
   const spec = { users: [{ name: 'app' }, { name: 'Shop_app' }], certificate: 'from-vault' };
   const own = [
     object('Secret', 'shop-user-app'),

@@ -21,6 +21,6 @@ test('a set without a ServiceAccount of its own needs no access to Roles', async
   expect(await readAsEditor()).toMatchObject([{ kind: 'StatefulSet' }]);
 });
 
-test('the Roles of its own ServiceAccount are never left out silently', async () => {
+test("reading a set's objects fails if the Roles of its own ServiceAccount cannot be read", async () => {
   await expect(readAsEditor('db')).rejects.toThrow('Roles of the ServiceAccount db');
 });

@@ -26,13 +26,13 @@ function stage({ isRenewable = true, minutes = [] as number[] }) {
   return { keys, used, restic: helperRestic({ exec }, keys, operationContextOf({})) };
 }
 
-test('keys are renewed between runs, and a restore that outlasts them continues', async () => {
+test('credentials are renewed between restic runs, and a restore continues after they expire', async () => {
   const { restic, used } = stage({ minutes: [1, 20, 60, 5] });
   for (const verb of ['stats', 'dump', 'restore']) expect((await restic([verb])).exitCode).toBe(0);
   expect(used).toEqual(['token-1', 'token-1', 'token-2', 'token-3']);
 });
 
-test('keys that cannot be renewed are refused if they would end during the work', async () => {
+test('credentials that cannot be renewed are refused if they would expire during the operation', async () => {
   const { restic, keys } = stage({ isRenewable: false, minutes: [25] });
   await restic(['dump']);
   await keys.require(30 * MINUTE_MS);

@@ -10,7 +10,7 @@ test.each([
   ['gs:bucket:/prod', 'gs:bucket:/prod/volumes-shop'],
   ['b2:bucket', 'b2:bucket:volumes-shop'],
   ['rest:https://host/prod', 'rest:https://host/prod/volumes-shop'],
-])('%s has a repository for each namespace', (address, repository) => {
+])('the restic location %s maps each namespace to its own repository', (address, repository) => {
   const { base } = parseLocation(`restic:${address}`);
   expect(volumeRepository(base, 'shop')).toBe(repository);
   expect(parseLocation(`restic:${address.replace(/\/$/, '')}/${NAME}/`)).toEqual({

@@ -5,7 +5,7 @@ const file = (kind: string, name: string) => `${kind} 81a4 1700 1600 8 1 70 70 $
 const outputOf = (type: string, ...lines: string[]) =>
   ['root 2770 0 70', `type ${type}`, ...lines, 'user 70 71', 'end 16', ''].join('\n');
 
-test('names become patterns that match at least their files', () => {
+test('the names of possibly changed files become glob patterns that match at least those files', () => {
   const names = ['./pg/base/1//', './a b/[x]\xff//', './cut at a line break'];
   const markers = ['./pg/PG_VERSION//', './pg/base/1/PG_VERSION//'].map((one) =>
     file('marker', one),

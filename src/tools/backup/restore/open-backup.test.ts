@@ -7,7 +7,7 @@ import { RESTORING_ANNOTATION } from '../../../core/api/ordinal/restore-marks.ts
 import { INFO_FILE, sha256, SUMS_FILE } from '../format/backup-format.ts';
 import { openBackup } from './open-backup.ts';
 
-test("a tenant's pod cannot choose an older backup for all namespaces", async () => {
+test("a restore annotation on a tenant's pod cannot make a restore of all namespaces use an older backup", async () => {
   const [older, newest] = ['20261220T020000Z-all', '20261221T020000Z-all'];
   const from = mkdtempSync(join(tmpdir(), 'ordinal-open-'));
   onTestFinished(() => rmSync(from, { recursive: true }));

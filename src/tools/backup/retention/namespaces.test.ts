@@ -329,12 +329,15 @@ test.for<[string, string]>([
   ['API shop/v1', 'all shop.namespace.shop'],
   ['secrets outside shop', 'all blog.db'],
   ['a text of a later version', 'all shop.namespace.shop shop.db blog.db'],
-])('the omission "%s" affects the backup scopes %s', ([what, concerned]) => {
-  const volumes = [
-    { claim: 'shop/data-db-0', scopes: ['shop.db', 'shop.namespace.shop'] },
-    { claim: 'shop/uploads', scopes: ['shop.namespace.shop'] },
-  ];
-  const info = { leftOut: [{ what }], volumes } as unknown as BackupInfo;
-  const scopes = ['all', 'shop.namespace.shop', 'shop.db', 'blog.db'];
-  expect(scopes.filter((scope) => omissionsOf(info, scope).length > 0).join(' ')).toBe(concerned);
-});
+])(
+  'an omission recorded as "%s" is reported only for the backup scopes %s',
+  ([what, concerned]) => {
+    const volumes = [
+      { claim: 'shop/data-db-0', scopes: ['shop.db', 'shop.namespace.shop'] },
+      { claim: 'shop/uploads', scopes: ['shop.namespace.shop'] },
+    ];
+    const info = { leftOut: [{ what }], volumes } as unknown as BackupInfo;
+    const scopes = ['all', 'shop.namespace.shop', 'shop.db', 'blog.db'];
+    expect(scopes.filter((scope) => omissionsOf(info, scope).length > 0).join(' ')).toBe(concerned);
+  },
+);

@@ -66,7 +66,7 @@ describe.each(kinds)('%s', (kind, open) => {
   testLocationConformance({ open, leftovers, holdsOnlyOne: kind === 'a file' });
 });
 
-it('a folder does not reuse a part that is damaged on its disk', async () => {
+it('a backup to a folder does not reuse a part of the previous backup that is damaged on disk', async () => {
   const folder = join(root, 'damaged');
   const place = folderLocation(folder, Date.now);
   await write(place, FIRST_BACKUP);
@@ -75,19 +75,22 @@ it('a folder does not reuse a part that is damaged on its disk', async () => {
   expect(await place.read(SECOND_BACKUP, PART)).toEqual(DATA);
 });
 
-it.for([true, false])('a bucket reuses no damaged part (server checksums: %s)', async (has) => {
-  s3.hasChecksums = has;
-  s3.downloads.length = 0;
-  const place = bucket(`checked-${has}`);
-  await write(place, FIRST_BACKUP);
-  expect(await write(place, SECOND_BACKUP, FIRST_BACKUP)).toBe(true);
-  expect(s3.downloads).toHaveLength(has ? 0 : 1);
-  const content = Buffer.from('data of a valume');
-  s3.objects.set(`checked-${has}/${SECOND_BACKUP}/${PART}`, { content, modified: '' });
-  const third = '20261221T030000.000Z-shop.web';
-  expect(await write(place, third, SECOND_BACKUP)).toBe(false);
-  expect(await place.read(third, PART)).toEqual(DATA);
-});
+it.for([true, false])(
+  'a backup to a bucket does not reuse a damaged part of the previous backup (server checksums: %s)',
+  async (has) => {
+    s3.hasChecksums = has;
+    s3.downloads.length = 0;
+    const place = bucket(`checked-${has}`);
+    await write(place, FIRST_BACKUP);
+    expect(await write(place, SECOND_BACKUP, FIRST_BACKUP)).toBe(true);
+    expect(s3.downloads).toHaveLength(has ? 0 : 1);
+    const content = Buffer.from('data of a valume');
+    s3.objects.set(`checked-${has}/${SECOND_BACKUP}/${PART}`, { content, modified: '' });
+    const third = '20261221T030000.000Z-shop.web';
+    expect(await write(place, third, SECOND_BACKUP)).toBe(false);
+    expect(await place.read(third, PART)).toEqual(DATA);
+  },
+);
 
 it.skipIf(process.platform !== 'linux')('devices and FIFOs are refused, not read', async () => {
   const folder = join(root, 'special', FIRST_BACKUP);
@@ -103,7 +106,7 @@ it.skipIf(process.platform !== 'linux')('devices and FIFOs are refused, not read
   }
 });
 
-it('a folder deletes unfinished backups that are a day old', async () => {
+it('a new backup to a folder deletes unfinished backups that are a day old', async () => {
   const folder = join(root, 'left');
   const [old, young] = [FIRST_BACKUP, SECOND_BACKUP].map((name) => join(folder, `.${name}.part`));
   for (const path of [old ?? '', young ?? '']) mkdirSync(path, { recursive: true });
@@ -115,7 +118,7 @@ it('a folder deletes unfinished backups that are a day old', async () => {
   expect([old, young, file].map((path) => existsSync(path ?? ''))).toEqual([false, true, false]);
 });
 
-it('a bucket deletes unfinished backups that are a day old', async () => {
+it('a new backup to a bucket deletes unfinished backups that are a day old', async () => {
   s3.objects.clear();
   const place = bucket('b', () => DAY_MS * 3);
   for (const [name, day] of [

@@ -13,7 +13,7 @@ test('each database file is registered in the catalog under its file name', () =
   expect(CATALOG.map(({ name }) => `${name.toLowerCase()}.ts`).sort()).toEqual(files.sort());
 });
 
-test('each workload has a protocol, and each fork names databases of the catalog', () => {
+test("each check workload has its database's protocol, and each fork refers to databases in the catalog", () => {
   for (const name of WORKLOAD_NAMES)
     expect(DATABASE_OF_WORKLOAD[name].protocol).toBe(PROTOCOLS[name]);
   const origins = CATALOG.flatMap(({ versions }) => Object.keys(versions?.opensFilesOf ?? {}));
@@ -62,6 +62,6 @@ test.each([
   ['FATAL:  database files are incompatible with server', /pg_upgrade/],
   ["# Can't handle RDB format version 12", /Go back to that image/],
   ['Error: etcdserver: no leader', /quorum.*etcdctl member remove/],
-])('the log line %j has advice', (line, advice) => {
+])('the log line %j is matched to a known cause with the right advice', (line, advice) => {
   expect(LOGGED_CAUSES.find(({ sign }) => sign.test(line))?.advice).toMatch(advice);
 });

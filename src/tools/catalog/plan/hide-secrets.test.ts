@@ -33,7 +33,7 @@ test.each([
     '--api-token="***" --password-file=/run/p usePassword=true',
   ],
   ['password authentication failed for key=user', 'password authentication failed for key=user'],
-])('%s is shown as %s', (text, shown) => {
+])('redactNamed() turns the text %s into %s', (text, shown) => {
   expect(redactNamed(text)).toBe(shown);
 });
 
@@ -71,6 +71,9 @@ test.each([
     false,
   ],
   ['volumes[auth].secret.secretName', 'new', false],
-])('showsSecret() judges the change of %s to %j', (field, to, expected) => {
-  expect(showsSecret({ field: `spec.${field}`, to })).toBe(expected);
-});
+])(
+  'showsSecret() detects whether printing a change of the field %s to %j would reveal a secret',
+  (field, to, expected) => {
+    expect(showsSecret({ field: `spec.${field}`, to })).toBe(expected);
+  },
+);

@@ -7,7 +7,7 @@ test.each<[Record<string, string>, string[]]>([
   [{ 'X-Api-Key': 'tok123' }, ['tok123']],
   [{ Cookie: 'lang=en; sid=tok123' }, ['lang=en; sid=tok123', 'tok123']],
   [{ Authorization: 'Bearer $PASSWORD', Accept: 'application/json' }, []],
-])('the secrets in %j are %j', (headers, secrets) => {
+])('in the HTTP headers %j, secretsInRequests() finds the secrets %j', (headers, secrets) => {
   const [write, read] = [{ request: 'PUT /$ID' }, { request: 'GET /' }];
   expect(secretsInRequests({ write, read, headers })).toEqual(secrets);
   expect(secretsInRequests({ write, read: { ...read, headers } })).toEqual(secrets);

@@ -8,11 +8,11 @@ test.each<[string, Partial<MemberFiles>]>([
     'a subPath was added',
     { mounts: [{ ...mount, subPath: 'db' }], files: [file('/data/app.db', 50)] },
   ],
-])('the data is left behind when %s', (_what, change) => {
+])('check reports data-left-behind when %s', (_what, change) => {
   expect(reasonsOf(historyOf(listings({}, change)))).toEqual(['data-left-behind']);
 });
 
-test('files that were moved into the new subPath are not left behind', () => {
+test('files that were moved into the new subPath are not reported as left behind', () => {
   const change = { mounts: [{ ...mount, subPath: 'db' }] };
   expect(reasonsOf(historyOf(listings({}, change)))).toEqual([]);
 });

@@ -16,7 +16,7 @@ const verdict = (old: SqliteState, now: SqliteState, more: Partial<History> = {}
 test.each([
   [{ tables: {} }, 'has lost 2 of its 2 tables'],
   [{ error: 'malformed' }, 'fails its integrity check'],
-])('a database with %j is damaged', (change, problem) => {
+])('a SQLite database whose state changes to %j is reported as damaged', (change, problem) => {
   expect(verdict(state('ab'), { ...state('ab'), ...change }).failures).toMatchObject([
     { reason: 'database-damaged', message: expect.stringContaining(problem) },
   ]);

@@ -22,7 +22,7 @@ const report = (...histories: History[]) =>
 const idle = listings({ files: [] });
 const web = { ...group, object: 'deployment/web', isStore: false, isTarget: false };
 
-test('a pass names what was compared', () => {
+test('a passing result reports which writes or files were compared', () => {
   expect(outage([leader([1, 401])])).toMatchObject({
     result: 'passed',
     verified: 'writes',
@@ -120,7 +120,7 @@ test.each<[Partial<History>, number]>([
     },
     2,
   ],
-])('with %j, a store without data exits with %i', (more, code) => {
+])('with %j, check reports a store without data as unverified, and exits with %i', (more, code) => {
   const found = report(historyOf(idle, more));
   expect([exitCodeOf(found), found.stores[0]?.verified]).toEqual([code, 'nothing']);
 });

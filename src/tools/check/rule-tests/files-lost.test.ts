@@ -22,11 +22,14 @@ test.each([
   ['/data', '.users.json', ['files-lost']],
   ['/data', 'cache/thumbnail', []],
   ['/data', '.lock', []],
-])('with the PVC at %s, the loss of %s gives %j', (path, name, reasons) => {
-  const kept = file(`${path}/kept`);
-  const first = { mounts: [{ ...mount, path }], files: [kept, file(`${path}/${name}`)] };
-  expect(after(first, { files: [kept] })).toEqual(reasons);
-});
+])(
+  'with the PVC mounted at %s, losing the file %s gives the failures %j',
+  (path, name, reasons) => {
+    const kept = file(`${path}/kept`);
+    const first = { mounts: [{ ...mount, path }], files: [kept, file(`${path}/${name}`)] };
+    expect(after(first, { files: [kept] })).toEqual(reasons);
+  },
+);
 
 test("files may disappear from a PVC's subPath that is named tmp", () => {
   const mounts = [
@@ -40,7 +43,7 @@ test("files may disappear from a PVC's subPath that is named tmp", () => {
 test.each([
   [2, []],
   [20, ['files-lost']],
-])('the loss of %i empty files gives %j', (length, reasons) => {
+])('losing %i empty files gives the failures %j', (length, reasons) => {
   const kept = file('/data/kept');
   const empty = Array.from({ length }, (_, n) => ({ ...file(`/data/marks/${n}`), size: 0 }));
   expect(after({ files: [kept, ...empty] }, { files: [kept] })).toEqual(reasons);
@@ -60,13 +63,16 @@ test('a history with unchanged files summarized gives the same verdict as the fu
 test.each([
   ['leader', ['files-lost']],
   ['follower', []],
-] as const)('a %s that was not read and has replaced all its files gives %j', (role, reasons) => {
-  const filesOf = (createdMs: number) => ({
-    files: ['a', 'b', 'c', 'd'].map((name) => file(`/data/${name}`, createdMs)),
-  });
-  const history = historyOf([
-    { kind: 'roles', atMs: 0, database: 'db', roles: { 'db-0': role } },
-    ...listings(filesOf(-900), filesOf(50)),
-  ]);
-  expect(reasonsOf(history)).toEqual(reasons);
-});
+] as const)(
+  'a %s whose data was not read, and whose files were all replaced, gives the failures %j',
+  (role, reasons) => {
+    const filesOf = (createdMs: number) => ({
+      files: ['a', 'b', 'c', 'd'].map((name) => file(`/data/${name}`, createdMs)),
+    });
+    const history = historyOf([
+      { kind: 'roles', atMs: 0, database: 'db', roles: { 'db-0': role } },
+      ...listings(filesOf(-900), filesOf(50)),
+    ]);
+    expect(reasonsOf(history)).toEqual(reasons);
+  },
+);

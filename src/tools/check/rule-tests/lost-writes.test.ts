@@ -4,7 +4,7 @@ import { judgeHistory } from '../plan/judge.ts';
 import type { IdRange, WriteRun } from '../plan/traffic.ts';
 import { database, group, historyOf, layoutOf, leader, outage } from './histories.fixture.ts';
 
-test('a write without an acknowledgement may be missing', () => {
+test('a missing write that was never acknowledged does not count as lost', () => {
   expect(outage([leader([1, 300], [302, 401])])).toMatchObject({
     result: 'passed',
     lostWrites: 0,
@@ -99,9 +99,12 @@ test.each<[IdRange[], string | undefined]>([
     ],
     undefined,
   ],
-])('if an http read returns only %j, the advice suspects a page limit of: %s', (ids, limit) => {
-  const layout = layoutOf([group], [{ ...database, workload: 'http' }]);
-  const [failure] = outage([leader(...ids)], layout).failures;
-  expect(failure?.reason).toBe('lost-writes');
-  expect(/limited to the (\w+ \d+)/.exec(failure?.fix ?? '')?.[1]).toBe(limit);
-});
+])(
+  'if an http read returns only the write IDs %j, the page limit that the advice suspects is %s',
+  (ids, limit) => {
+    const layout = layoutOf([group], [{ ...database, workload: 'http' }]);
+    const [failure] = outage([leader(...ids)], layout).failures;
+    expect(failure?.reason).toBe('lost-writes');
+    expect(/limited to the (\w+ \d+)/.exec(failure?.fix ?? '')?.[1]).toBe(limit);
+  },
+);

@@ -3,7 +3,7 @@ import type { HistoryEvent } from '../plan/history.ts';
 import type { MemberRead } from '../plan/traffic.ts';
 import { firstReads, leader, outage } from './histories.fixture.ts';
 
-test('a replica that lacks writes fails, although the leader has them', () => {
+test('the check fails with members-disagree if a replica lacks writes that the leader has', () => {
   const { failures } = outage([leader([1, 401]), { member: 'db-1', role: 'follower', ids: [] }]);
   expect(failures).toMatchObject([
     { reason: 'members-disagree', evidence: ['db-1 lacks all 401 writes: 1-401'] },

@@ -13,7 +13,7 @@ test('a password-regenerated failure omits the unrelated diagnosis of a pod that
   ]);
 });
 
-test('a new version may change a password', () => {
+test('a password that changes in an upgrade from the previous version gives a note, not a failure', () => {
   const events: HistoryEvent[] = [{ kind: 'passwords', atMs: 100, changed: ['secret/db'] }];
   expect(judgeHistory(historyOf(events, { isFromPrevious: true }), '')).toMatchObject({
     failures: [],

@@ -5,7 +5,7 @@ import { exitCodeOf } from '../plan/report.ts';
 import type { MemberRead, WriteRun } from '../plan/traffic.ts';
 import { database, group, historyOf, leader, outage } from './histories.fixture.ts';
 
-test('a database that cannot be read has not passed', () => {
+test('the check fails with read-fails if the database cannot be read after the fault', () => {
   expect(outage([{ member: 'db-0', error: 'LOADING' }])).toMatchObject({
     lostWrites: null,
     failures: [{ reason: 'read-fails' }],

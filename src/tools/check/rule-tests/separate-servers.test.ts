@@ -47,12 +47,15 @@ test.each<['peer' | 'follower', IdRange[], string[]]>([
   ['peer', [], ['separate-servers']],
   ['peer', [[1, 401]], []],
   ['follower', [], ['members-disagree']],
-])('a %s that has the writes %j gives the failures %j', (role, ids, reasons) => {
-  const reads: MemberRead[] = [
-    { member: 'db-0', role: 'peer', ids: [[1, 401]] },
-    { member: 'db-1', role, ids },
-  ];
-  const shared = layoutOf([group], [{ ...database, sharedService: 'db' }]);
-  const { failures } = outage(reads, shared, [firstReads(reads, [1, 40])]);
-  expect(failures.map(({ reason }) => reason)).toEqual(reasons);
-});
+])(
+  'a second member with the role %s and the write IDs %j gives the failures %j',
+  (role, ids, reasons) => {
+    const reads: MemberRead[] = [
+      { member: 'db-0', role: 'peer', ids: [[1, 401]] },
+      { member: 'db-1', role, ids },
+    ];
+    const shared = layoutOf([group], [{ ...database, sharedService: 'db' }]);
+    const { failures } = outage(reads, shared, [firstReads(reads, [1, 40])]);
+    expect(failures.map(({ reason }) => reason)).toEqual(reasons);
+  },
+);

@@ -24,17 +24,20 @@ test('the advice for a server that ignores SIGTERM explains how to shut its data
 test.each([
   ['LOG:  received smart shutdown request', /preStop hook/, 'interrupt-hook'],
   ['waiting for 3 open connections', /time limit/, undefined],
-])('a server that logs "%s" is not told to use exec', (line, advice, change) => {
-  const late = {
-    pod: 'db-0',
-    group: group.object,
-    graceSeconds: 30,
-    killed: ['db'],
-    lines: [line],
-  };
-  const history = historyOf([{ kind: 'stopped', atMs: 0, ...late }], { name: 'restart' });
-  const [failure] = judgeHistory(history, '').failures;
-  expect(failure?.fix).toMatch(advice);
-  expect(failure?.fix).not.toContain('`exec`');
-  expect(failure?.wanted?.change).toBe(change);
-});
+])(
+  'for a killed server that logs "%s", the advice addresses that cause and does not suggest `exec`',
+  (line, advice, change) => {
+    const late = {
+      pod: 'db-0',
+      group: group.object,
+      graceSeconds: 30,
+      killed: ['db'],
+      lines: [line],
+    };
+    const history = historyOf([{ kind: 'stopped', atMs: 0, ...late }], { name: 'restart' });
+    const [failure] = judgeHistory(history, '').failures;
+    expect(failure?.fix).toMatch(advice);
+    expect(failure?.fix).not.toContain('`exec`');
+    expect(failure?.wanted?.change).toBe(change);
+  },
+);

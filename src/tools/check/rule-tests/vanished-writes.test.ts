@@ -3,7 +3,7 @@ import { judgeHistory } from '../plan/judge.ts';
 import type { MemberRead, WriteRun } from '../plan/traffic.ts';
 import { historyOf, leader } from './histories.fixture.ts';
 
-test('a write without an acknowledgement must stay once a member has returned it', () => {
+test('the check fails with vanished-writes if an unacknowledged write disappears after it was read', () => {
   const runs: WriteRun[] = [
     { ids: [1, 9], startMs: 0, endMs: 90, outcome: 'acknowledged' },
     { ids: [10, 12], startMs: 90, endMs: 99, outcome: 'unknown' },

@@ -37,6 +37,9 @@ test.each([
   ['zookeeper:3.9', '/fast/other/state', []],
   ['app:1', '/fast/txn/version-2/log.1', []],
   ['app:1', '/fast/0000000000000000-0000000000000000.wal', ['data-outside-pvc']],
-])('check judges %s with %s on an emptyDir beside its PVC', (image, path, reasons) => {
-  expect(reasonsWith(image, path)).toEqual(reasons);
-});
+])(
+  'for the image %s, the file %s on an emptyDir gives data-outside-pvc only if it is a write-ahead log',
+  (image, path, reasons) => {
+    expect(reasonsWith(image, path)).toEqual(reasons);
+  },
+);

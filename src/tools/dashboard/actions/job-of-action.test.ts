@@ -42,7 +42,7 @@ test('the scale-down action warns when PVCs are deleted with their members', () 
   });
 });
 
-test('an OrdinalSet is restarted by a patch: kubectl rollout does not know it', () => {
+test('an OrdinalSet is restarted with a patch, because kubectl rollout does not support the kind', () => {
   expect(jobOf(set, { type: 'restart', value: 'now' }).lines.join()).toMatch(
     /^kubectl patch ordinalset\/db .*restartedAt":"now"/,
   );

@@ -10,7 +10,7 @@ function forwardWith(run: ProgramRunner['run']) {
   return { forwards, opening: forwards.open(target, { program: 'kubectl', args: [] }, ['uid-1']) };
 }
 
-test('a forwarded port is listed from when kubectl names it until it is stopped', async () => {
+test('a port forward is listed as soon as kubectl prints its port, and until it is stopped', async () => {
   const { forwards, opening } = forwardWith(async (_command, { onOutput, signal }) => {
     for (const piece of ['Forwarding from 127.0.0.1:41', '234 -> 80\n']) onOutput(piece);
     await once(signal, 'abort');
@@ -21,7 +21,7 @@ test('a forwarded port is listed from when kubectl names it until it is stopped'
   await expect.poll(() => forwards.list()).toEqual([]);
 });
 
-test('a forwarded port ends with its pod', async () => {
+test('a port forward is stopped when its pod is gone', async () => {
   let isStopped = () => false;
   const { forwards, opening } = forwardWith(async (_command, { onOutput, signal }) => {
     isStopped = () => signal.aborted;

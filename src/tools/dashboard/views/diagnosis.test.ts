@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { plainKubectl, safeNameArgument } from '../../explain/plan/command.ts';
 import { canRun } from './diagnosis.ts';
 
-test("a tenant's text never becomes an option of a command that the page runs", () => {
+test('an object name that looks like an option is never passed to a command that the dashboard runs', () => {
   const name = '--server=http://127.0.0.1:1';
   expect(canRun(plainKubectl('describe', 'pv', name))).toBe(false);
   expect(plainKubectl('describe', 'pv', safeNameArgument(name)).args).toEqual([

@@ -27,7 +27,7 @@ test('a gap of a hundred million ordinals is shown as a few cards', () => {
   expect(page.total).toBe(4);
 });
 
-test('with many members, the page and the overview show the missing one', () => {
+test('with 100 members, the workload page and the overview still show the member that is missing', () => {
   const pods = upTo(100).filter((ordinal) => ordinal !== 47);
   const workload = workloadOf({ replicas: 100 }, { pods, claims: upTo(100) });
   expect(workloadView(workload, tools).page).toEqual({ from: 40, size: 20, total: 100 });

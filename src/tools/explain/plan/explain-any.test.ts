@@ -12,7 +12,7 @@ describe('a pod', () => {
   const ports = [{ containerPort: 8080, name: 'web' }];
   const probe = { httpGet: { port: 80 } };
 
-  test('that does not run still names the deleted PVC that it holds', () => {
+  test('that has crashed is still reported as using a PVC that is being deleted', () => {
     const pod = podNamed('a', { status: CRASHED });
     const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }];
     const metadata = { name: 'data', namespace: 'shop', deletionTimestamp: secondsAgo(5) };
@@ -51,18 +51,21 @@ describe('a pod', () => {
     [25, true],
     [2, false],
     [200, false],
-  ])('that exits with 1 after %i s, without a new event, is blamed on its probe: %s', (run, is) => {
-    const terminated = { exitCode: 1, startedAt: secondsAgo(run), finishedAt: secondsAgo(0) };
-    const status = { state: { terminated } };
-    const pod = podNamed('a', { container: { livenessProbe: probe }, status });
-    const events = [
-      warningAbout(pod, 'Unhealthy', 'Liveness probe failed: connection refused'),
-      warningAbout(pod, 'Killing', 'Container c failed liveness probe, will be restarted'),
-    ].map((event) => ({ ...event, lastTimestamp: secondsAgo(600) }));
-    expect(textAbout(pod, { events }).includes('liveness probe')).toBe(is);
-  });
+  ])(
+    'that exits with 1 after %i s is blamed on an old liveness probe event only if the timing fits: %s',
+    (run, is) => {
+      const terminated = { exitCode: 1, startedAt: secondsAgo(run), finishedAt: secondsAgo(0) };
+      const status = { state: { terminated } };
+      const pod = podNamed('a', { container: { livenessProbe: probe }, status });
+      const events = [
+        warningAbout(pod, 'Unhealthy', 'Liveness probe failed: connection refused'),
+        warningAbout(pod, 'Killing', 'Container c failed liveness probe, will be restarted'),
+      ].map((event) => ({ ...event, lastTimestamp: secondsAgo(600) }));
+      expect(textAbout(pod, { events }).includes('liveness probe')).toBe(is);
+    },
+  );
 
-  test('whose probe prints a table shows its rows', () => {
+  test('whose probe prints a table is explained with the rows of that table', () => {
     const pod = podNamed('a', { container: { readinessProbe: probe }, status: {} });
     const said = 'Readiness probe failed: Key     Value\n---     -----\nSealed  true\n';
     const events = [warningAbout(pod, 'Unhealthy', said)];
@@ -115,7 +118,7 @@ describe('a node', () => {
     ['down: NodeLost', node(condition('Ready', 'Unknown'))],
     ['down: NodeNotReady', node()],
     ['degraded: DiskPressure', node(condition('Ready', 'True'), condition('DiskPressure', 'True'))],
-  ])('is %s', (verdict, object) => {
+  ])('gets the verdict "%s" from its conditions', (verdict, object) => {
     expect(verdictOn(object, { pods })).toBe(verdict);
   });
 
@@ -147,7 +150,7 @@ test.each([
     'waiting: ScaleDownStabilized',
     condition('AbleToScale', 'True', { reason: 'ScaleDownStabilized' }),
   ],
-])('an autoscaler is %s', (verdict, said) => {
+])('a HorizontalPodAutoscaler gets the verdict "%s" from its conditions', (verdict, said) => {
   const spec = { maxReplicas: 3, scaleTargetRef: { kind: 'Deployment', name: 'api' } };
   expect(
     verdictOn(build('HorizontalPodAutoscaler', 'api', { spec, status: { conditions: [said] } })),
@@ -166,7 +169,7 @@ test.each([
     { status: established, metadata: { deletionTimestamp: secondsAgo(9) } },
   ],
   ['degraded: WebhookFails', { status: established, spec: { conversion } }],
-])('a CRD is %s', (verdict, parts) => {
+])('a CRD gets the verdict "%s" from its status and its conversion webhook', (verdict, parts) => {
   const own = 'spec' in parts ? parts.spec : {};
   const spec = { names: { kind: 'Foo' }, versions: [{ name: 'v1', served: true }], ...own };
   expect(

@@ -71,7 +71,7 @@ test.for<[WantedChange, string[][]]>([
   },
 );
 
-test('lint names the values that give a strategy which the API server accepts', async (context) => {
+test('lint suggests chart values that switch to the Recreate strategy and also clear rollingUpdate', async (context) => {
   const { source, tools } = workshop(context, ['web.storage.enabled=true']);
   const { findings } = await lintSources({ current: source }, tools);
   expect(findings.find(({ rule }) => rule === 'rolling-update-on-rwo')?.steps[0]?.how).toMatch(

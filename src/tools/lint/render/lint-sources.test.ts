@@ -48,7 +48,7 @@ test('each chart version is rendered with its own values, and both with the same
   await expect(factsOf({ setFile: ['a=absent'] })).rejects.toThrow('cannot read absent');
 });
 
-test('the renamed values of a subchart are found in an archive', async (context) => {
+test('values that a subchart has renamed are detected when the previous chart is a packaged archive', async (context) => {
   const { chart, write, helm, root, tools } = createChartFixture(context);
   for (const [side, values] of [
     ['old', 'persistent: false'],

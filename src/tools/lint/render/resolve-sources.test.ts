@@ -115,7 +115,7 @@ test('values from a pipe or in UTF-16 are saved in a private file', async (conte
   expect(await namesOf({ chart: db, values: [comma] }, tools)).toEqual(['db-1.0.0-comma']);
 });
 
-test('a render has CRDs, namespaces and hooks, but no tests', async (context) => {
+test('a rendered chart includes its CRDs and hooks, with namespaces filled in, but not its test hooks', async (context) => {
   const { tools, chart, write } = createChartFixture(context);
   const hook = (name: string) => configMap(name, `annotations: { helm.sh/hook: ${name} }`);
   const thing = '{ apiVersion: a.example/v1, kind: Thing, metadata: { name: thing } }';

@@ -21,7 +21,7 @@ test.each([
   ['url: postgres://app:hunter2@db/app', ['hunter2']],
   ['existingSecret: db-auth\nsecretKeys: { adminPasswordKey: admin }', []],
   ['topologyKey: zone\ntolerations: [{ key: dedicated }]\nusePassword: true\npassword: x', []],
-])('the values %j have the secrets %j', (yaml, expected) => {
+])('in the Helm values %j, the secrets found are %j', (yaml, expected) => {
   expect(secretsOf(yaml)).toEqual(expected);
 });
 
@@ -30,7 +30,7 @@ test.each([
   ['password=one\\,two,size=1Gi', ['one\\,two', 'one,two']],
   ['tokens={first,other}', ['first', 'other']],
   ['env[0].name=DB_PASSWORD,env[0].value=hunter2', ['hunter2']],
-])('--set %s has the secrets %j', (setting, expected) => {
+])('in --set %s, the secrets found are %j', (setting, expected) => {
   expect(secretsOf('', [setting])).toEqual(expected);
 });
 

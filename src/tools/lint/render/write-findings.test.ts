@@ -11,7 +11,7 @@ const FLAGS = { chart: './chart', release: 'db' };
 const reportOf = (renders: RenderedVersions, accepted: Acceptance[] = []) =>
   writeFindings(lintObjects({ release: 'db', ...renders }, accepted), FLAGS);
 
-test('the upgrade is printed only if the commands resolve all errors', () => {
+test('the helm upgrade command is printed only if the suggested commands resolve all errors', () => {
   const renders = { previous: [claim('a'), claim('b')], current: [] };
   expect(reportOf(renders).upgrade).toBe('helm upgrade db ./chart');
   expect(reportOf({ ...renders, refusal: 'no' }).upgrade).toBeUndefined();

@@ -20,7 +20,7 @@ function resultsOf(names: string[], line: number) {
     .results;
 }
 
-test('the identity of a result depends on neither its line nor the other results', () => {
+test('the fingerprint of a SARIF result depends on neither its line nor the other results', () => {
   const [first, second] = resultsOf(['pvc/a', 'pvc/b'], 1);
   const [moved] = resultsOf(['pvc/b'], 9);
   expect(first.partialFingerprints.primaryLocationLineHash).not.toBe(

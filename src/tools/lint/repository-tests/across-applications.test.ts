@@ -37,7 +37,7 @@ function mounting(claimName: string) {
   return deployment('web', { pod: { volumes }, spec: { strategy: { type: 'Recreate' } } });
 }
 
-test('a PVC that moves between two applications may be pruned first', () => {
+test('moving a PVC between two applications is an error, because the old one may prune it first', () => {
   const found = newFindings(
     [kustomization('a', [data]), kustomization('b', [])],
     [kustomization('a', []), kustomization('b', [data])],
@@ -71,7 +71,7 @@ test('renaming a plain folder gives no finding, but a PVC removed from one overl
   }
 });
 
-test('applications of other clusters do not take a PVC over', () => {
+test('a removed PVC is not treated as moved if an application in another cluster gains the same PVC', () => {
   const inCluster = (cluster: string, objects: (typeof data)[]) => ({
     ...kustomization('db', objects),
     id: cluster,
@@ -140,7 +140,7 @@ test('removing an application without data together with its Namespace gives onl
   ).toEqual(['warning namespace-deleted namespace/shop']);
 });
 
-test('the data of a retained PersistentVolume outlives its PVC', () => {
+test('removing a PVC whose PersistentVolume is retained gives a warning instead of an error', () => {
   const removing = (spec: object) => {
     const volume = { ...clusterScopedObject('v1 PersistentVolume', 'nas'), spec };
     return verdicts([kustomization('db', [volume, claim('data', { volumeName: 'nas' })])], []);

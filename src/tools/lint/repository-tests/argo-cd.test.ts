@@ -44,7 +44,7 @@ test('without automatic pruning, a removed PVC is reported only as a possible de
   }
 });
 
-test('pruning that the same commit switches off may come too late', () => {
+test('removing a PVC in the same commit that switches off pruning is still an error', () => {
   const [found] = newFindings(
     [argo('db', [data, settings])],
     [argo('db', [settings], { syncPolicy: {} })],
@@ -88,7 +88,7 @@ test.for([
   },
 );
 
-test('an ApplicationSet deletes an Application that something else now declares', () => {
+test('moving an Application out of its ApplicationSet is reported as deleting its PVC', () => {
   const [media, tools] = ['media', 'tools'].map((name) =>
     object('argoproj.io/v1alpha1 ApplicationSet', name),
   );
@@ -126,7 +126,7 @@ test('a pending manual prune of the old Application does not hide findings about
   ]);
 });
 
-test('a renamed parent deletes an unchanged Application of another cluster', () => {
+test('renaming a parent Application is reported as deleting the PVC of its child in another cluster', () => {
   const child = { ...withFinalizer(argo('db', [data])), cluster: 'edge', isContext: true };
   const named = (name: string) => parentWithChildren(withFinalizer(argo(name, [])), child);
   expect(verdicts(named('root'), named('apps'))).toEqual(DELETED);
@@ -178,7 +178,7 @@ test.for([
   [{ jsonPointers: ['/spec/volumeName'] }, 'error'],
   [{ jsonPointers: ['/spec'], name: 'other' }, 'error'],
 ] as const)(
-  'the severity of a rejected change depends on ignoreDifferences %o',
+  'with ignoreDifferences %o, a rejected PVC change is a warning only if the entry may cover the field',
   ([entry, severity]) => {
     const spec = {
       syncPolicy: { syncOptions: ['RespectIgnoreDifferences=true'] },

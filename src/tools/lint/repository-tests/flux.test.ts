@@ -157,7 +157,7 @@ test.for([
   },
 );
 
-test('a PVC moves from a chart to its Kustomization only if Helm keeps it', () => {
+test('moving a PVC from a chart to its Kustomization is reported as a deletion, unless Helm keeps the PVC', () => {
   const moved = (old: typeof data) =>
     verdicts(
       parentWithChildren(kustomization('app', []), helmRelease('db', [old])),

@@ -48,18 +48,23 @@ test.for([
   ['commonAnnotations:\n  a: b\n  KEY: Delete=false\nnamespace: db\n', 'k.yaml:3', true],
   ['commonAnnotations: { KEY: Delete=false }\n', 'k.yaml:1', true],
   ['commonAnnotations:\n  # KEY: Delete=false\npatches:\n- KEY\n', 'data.yaml:1', false],
-] as const)('an annotation is added where it takes effect: %j', ([text, place, isCommon]) => {
-  const key = 'argocd.argoproj.io/sync-options';
-  const annotations = { [key]: 'Delete=false' };
-  const marked = { ...data, metadata: { ...data.metadata, annotations } };
-  const common = { 'k.yaml': text.replace('KEY', key) };
-  const report = lintApplications({
-    previous: [withFiles(argo('db', [marked]), { ...common, 'data.yaml': manifest('data', '1') })],
-    current: [withFiles(argo('db', []), common)],
-  });
-  expect(lintText(report)).toContain(`→ ${place}: First merge a commit`);
-  expect(lintText(report).includes('in commonAnnotations')).toBe(isCommon);
-});
+] as const)(
+  'the advice adds the protecting annotation in the file where it takes effect, for the kustomization %j',
+  ([text, place, isCommon]) => {
+    const key = 'argocd.argoproj.io/sync-options';
+    const annotations = { [key]: 'Delete=false' };
+    const marked = { ...data, metadata: { ...data.metadata, annotations } };
+    const common = { 'k.yaml': text.replace('KEY', key) };
+    const report = lintApplications({
+      previous: [
+        withFiles(argo('db', [marked]), { ...common, 'data.yaml': manifest('data', '1') }),
+      ],
+      current: [withFiles(argo('db', []), common)],
+    });
+    expect(lintText(report)).toContain(`→ ${place}: First merge a commit`);
+    expect(lintText(report).includes('in commonAnnotations')).toBe(isCommon);
+  },
+);
 
 test.for(['\n', '\r\n'])('a finding points at the changed line of its own object', (end) => {
   const version = (a: string, b: string) => [
@@ -186,7 +191,7 @@ test('without a base revision, all applications are checked for risks that need 
   ]);
 });
 
-test('a finding points at the files of its object, although the commit changes others first', () => {
+test('a finding points at the files of its own object, even if other changed files come before them', () => {
   const version = (suffix: string) => {
     const names = ['blog', 'wiki'];
     const objects = names.map((name) => ({
@@ -226,9 +231,12 @@ test.for([
   [{ rule: 'no-readiness-probe' }, false],
   [{ rule: 'pvc-deleted-on-uninstall', application: 'db' }, false],
   [{ rule: 'pvc-deleted', application: 'private' }, false],
-] as const)('whether the accept entry %j is reported as unused: %s', ([entry, isUnused]) => {
-  const all = [kustomization('db', [data]), failed(kustomization('private', []))];
-  const accepted = [{ ...entry, reason: 'It is meant.' }];
-  const { unusedEntries = [] } = lintApplications({ previous: all, current: all }, { accepted });
-  expect(unusedEntries).toHaveLength(Number(isUnused));
-});
+] as const)(
+  'the accept entry %j is reported as unused only if lint can tell that it matches nothing: %s',
+  ([entry, isUnused]) => {
+    const all = [kustomization('db', [data]), failed(kustomization('private', []))];
+    const accepted = [{ ...entry, reason: 'It is meant.' }];
+    const { unusedEntries = [] } = lintApplications({ previous: all, current: all }, { accepted });
+    expect(unusedEntries).toHaveLength(Number(isUnused));
+  },
+);

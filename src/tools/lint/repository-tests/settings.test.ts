@@ -71,7 +71,7 @@ test('an application that fails to build in the base revision gets advice to fet
   expect(applications?.[0]?.reason).toContain('fetch its history');
 });
 
-test('a base that only lacks a download gets no advice about the history', () => {
+test('a base revision that fails only for an uncached download gets no advice to fetch the git history', () => {
   const previous = [{ ...argo('db', []), failure: 'db is not in the cache', cannotBeBuilt: false }];
   const { applications } = lintApplications({ previous, current: [argo('db', [])] });
   expect(applications?.[0]?.reason).toBe('In the base revision: db is not in the cache');

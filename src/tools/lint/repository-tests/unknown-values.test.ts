@@ -25,7 +25,7 @@ test.for([
   [sized('unknown-one'), sized('unknown-one', 'fast'), ['error']],
   [sized('5Gi', 'unknown-one'), sized('2Gi', 'unknown-one'), ['error']],
 ] as const)(
-  'a rejection is an error only if a known field causes it (%#)',
+  'a rejected change is an error only if it does not depend on an unknown value (%#)',
   ([old, next, expected]) => {
     expect(newFindings(version(old), version(next)).map(({ severity }) => severity)).toEqual(
       expected,

@@ -126,7 +126,7 @@ test.for(CASES)(
   },
 );
 
-test('a repaired kustomization is reported with its fault, not with its chart', async (context) => {
+test('if the base kustomization lacks a file, that is the reported reason, and not its uncached chart', async (context) => {
   const { edit, lint } = createRepositoryFixture(context, inflating(['pvc.yaml']));
   edit(inflating([]));
   const { reasons } = await lint({ offline: true });

@@ -35,7 +35,7 @@ test("Flux applies a chart's keep annotation only with a new chart version or re
   expect(await lint()).toMatchObject({ errors: [], warnings: [] });
 });
 
-test("valuesFiles take the place of the chart's own values", async (context) => {
+test("a HelmRelease with valuesFiles is rendered with those files instead of the chart's values.yaml", async (context) => {
   const { edit, lint } = createRepositoryFixture(
     context,
     {

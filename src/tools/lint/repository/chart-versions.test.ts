@@ -28,7 +28,7 @@ test.for([
   },
 );
 
-test('the lock file of a helmfile decides the version', async (context) => {
+test('lint takes the chart version of a helmfile release from helmfile.lock', async (context) => {
   const workshop = createRepositoryFixture(context, {}, ['helm']);
   const { url } = await chartServer(workshop, context);
   const locking = (version: string) => ({

@@ -52,12 +52,15 @@ exec ${real} "$@"`;
   return { ...workshop, runs: () => readFileSync(join(root, 'runs')).length };
 }
 
-test.for(['flux', 'argo'] as const)('a large parent of %s is built once', async (tool, context) => {
-  const { edit, read, runs } = countingWorkshop(context, largeParent(TOOLS[tool]));
-  edit({ 'apps/app-7/pvc.yaml': pvc('other') });
-  await read();
-  expect(runs()).toBe(1);
-});
+test.for(['flux', 'argo'] as const)(
+  'kustomize runs only once for a large parent application of %s',
+  async (tool, context) => {
+    const { edit, read, runs } = countingWorkshop(context, largeParent(TOOLS[tool]));
+    edit({ 'apps/app-7/pvc.yaml': pvc('other') });
+    await read();
+    expect(runs()).toBe(1);
+  },
+);
 
 test('a cached build is reused until an input file, the program or the cache file changes', async (context) => {
   const { commit, read, root, runs, write } = countingWorkshop(context, largeParent(TOOLS.flux));

@@ -42,16 +42,19 @@ const BREAKS: [string, intact: Contents, broken: Contents, shrinking?: Contents]
   ],
 ];
 
-test.for(BREAKS)('the repair of %s passes unless it is dangerous', async (row, context) => {
-  const [, intact, broken, shrinking = SMALLER] = row;
-  const { commit, edit, lint } = createRepositoryFixture(context, intact);
-  commit(broken);
-  commit({ 'README.md': 'Another commit follows.' });
-  edit(intact);
-  expect(await lint()).toMatchObject({ errors: [], reasons: [] });
-  edit(shrinking);
-  expect((await lint()).errors).toEqual([expect.stringMatching(/^upgrade-rejected \w+\/wiki$/)]);
-});
+test.for(BREAKS)(
+  'a commit that repairs %s passes, unless it also makes a change that the upgrade would reject',
+  async (row, context) => {
+    const [, intact, broken, shrinking = SMALLER] = row;
+    const { commit, edit, lint } = createRepositoryFixture(context, intact);
+    commit(broken);
+    commit({ 'README.md': 'Another commit follows.' });
+    edit(intact);
+    expect(await lint()).toMatchObject({ errors: [], reasons: [] });
+    edit(shrinking);
+    expect((await lint()).errors).toEqual([expect.stringMatching(/^upgrade-rejected \w+\/wiki$/)]);
+  },
+);
 
 test('commits merged while an application was broken are linted only for that application', async (context) => {
   const { commit, edit, lint } = createRepositoryFixture(context, FLUX);
@@ -69,14 +72,14 @@ test('the children of a broken parent are compared with the base revision, not w
   expect(await lint()).toMatchObject({ errors: ['pvc-deleted default/more'], reasons: [] });
 });
 
-test('a parent and a child may be repaired together', async (context) => {
+test('a commit that repairs both a parent and its child is compared with their last working build', async (context) => {
   const { commit, edit, lint } = createRepositoryFixture(context, FLUX);
   commit({ ...parent('forgotten.yaml'), ...listing('forgotten.yaml') });
   edit({ ...FLUX, ...SMALLER });
   expect(await lint()).toMatchObject({ errors: ['upgrade-rejected default/wiki'], reasons: [] });
 });
 
-test('an application that was never built is new, and a removed one loses its PVC', async (context) => {
+test('an application that never built counts as new, and removing a broken one still gives pvc-deleted', async (context) => {
   const onlyDb = { 'cluster/apps.yaml': fluxFolder('db', './db') };
   const { commit, edit, lint } = createRepositoryFixture(context, { ...FLUX, ...onlyDb });
   commit({ ...FLUX, ...listing('forgotten.yaml') });

@@ -78,7 +78,7 @@ test('a chart is downloaded once with the login that Helm has, and --offline mak
   }
 });
 
-test('a plain chart has an installation for each of its values files', async (context) => {
+test('a plain chart is linted as a separate application for each of its values files', async (context) => {
   const files = { ...chartAt('db'), 'db/values-prod.yaml': 'size: 9Gi', 'db/values-test.yaml': '' };
   const { edit, lint } = createRepositoryFixture(context, files, []);
   edit({ 'db/values-prod.yaml': 'size: 8Gi', 'db/README.md': 'text', 'other.yaml': 'a: b' });

@@ -82,7 +82,7 @@ test("a changed Secret is reported for a release whose chart derives the Secret'
   expect((await lint()).reasons).toEqual([expect.stringContaining('broken')]);
 });
 
-test('a copied declaration that keeps its name prunes the data of the original', async (context) => {
+test('a copied Kustomization that keeps its name is reported as pruning the PVC of the original', async (context) => {
   const { edit, lint } = createRepositoryFixture(context, FILES);
   const copy = (name: string, spec = {}) => ({
     'cluster/team.yaml': fluxFolder('team', './team'),
@@ -103,7 +103,7 @@ test('a copied declaration that keeps its name prunes the data of the original',
   });
 });
 
-test('a copied declaration does not pass if the original cannot be rendered', async (context) => {
+test('a copied Kustomization is reported as not examined if the original cannot be rendered', async (context) => {
   const broken = { 'storage/kustomization.yaml': 'resources: [missing.yaml]' };
   const { edit, lint } = createRepositoryFixture(context, { ...FILES, ...broken });
   edit({
@@ -156,7 +156,7 @@ test('removing a variable that is still used gives the warning value-ignored', a
   expect((await lint()).warnings).toContain('value-ignored flux-system/db');
 });
 
-test('moving the folder of a root that declares itself is reported', async (context) => {
+test('moving the folder of a root Kustomization that manages itself is reported', async (context) => {
   const { edit, git, lint } = createRepositoryFixture(context, FILES);
   git('mv', 'cluster', 'home');
   edit({ 'home/root.yaml': fluxFolder('flux-system', './home') });
@@ -168,7 +168,7 @@ test('moving the folder of a root that declares itself is reported', async (cont
   expect((await lint()).errors).toEqual(['pvc-deleted flux-system/flux-system']);
 });
 
-test('a root that no longer declares itself is pruned with its applications', async (context) => {
+test("a root Kustomization that drops its own manifest is reported as pruning its applications' PVCs", async (context) => {
   const { edit, lint } = createRepositoryFixture(context, FILES);
   edit({
     'cluster/root.yaml': fluxFolder('flux-system', './home'),

@@ -15,11 +15,14 @@ test.each([
   [hcl('file'), `${hcl('file')}\nha_${hcl('raft')}`, ''],
   [hcl('inmem'), hcl('raft'), ''],
   ['', hcl('raft'), ''],
-])('lint judges a change of the storage backend from %j to %j', (from, to, severity) => {
-  expect(found({ previous: vault(from), current: vault(to) }).split(':')[0]).toBe(severity);
-});
+])(
+  "changing Vault's storage backend from %j to %j is reported only if data is left behind",
+  (from, to, severity) => {
+    expect(found({ previous: vault(from), current: vault(to) }).split(':')[0]).toBe(severity);
+  },
+);
 
-test('an init container may migrate the data to the new backend', () => {
+test('a changed backend is only a warning if an init container may migrate the data', () => {
   const current = vault(hcl('raft'), [{ name: 'copy', command: ['bao', 'operator', 'migrate'] }]);
   expect(found({ previous: vault(hcl('file')), current })).toMatch(/^warning: .*copy may migrate/);
 });
@@ -31,11 +34,14 @@ test.each([
   [hcl('raft'), 'storage "raft" { } audit "socket" { path = "/data/audit" }', ''],
   [hcl('raft'), hcl('raft').replace('/data', '/data/'), ''],
   [hcl('file').replace('/data', '/tmp'), hcl('file'), ''],
-])("lint judges a change of the backend's path from %j to %j", (from, to, severity) => {
-  expect(found({ previous: vault(from), current: vault(to) }).split(':')[0]).toBe(severity);
-});
+])(
+  "changing the backend's path from %j to %j is reported only if data is left behind",
+  (from, to, severity) => {
+    expect(found({ previous: vault(from), current: vault(to) }).split(':')[0]).toBe(severity);
+  },
+);
 
-test('an init container may move the files to the new path', () => {
+test('a changed backend path is only a warning if an init container may move the files', () => {
   const volumeMounts = [{ name: 'data', mountPath: '/data' }];
   const mover = { name: 'move', command: ['sh', '-c', 'mv /data/core /data/new/'], volumeMounts };
   const current = vault(hcl('file').replace('/data', '/data/new'), [mover]);

@@ -62,7 +62,7 @@ test('no commands are suggested if the successor of a workload is only a guess',
   );
 });
 
-test('the volume is retained if a rollback would delete the new set with its PVCs', () => {
+test('the fix uses --retain if a rollback would delete the new set together with its PVCs', () => {
   const spec = { persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete' } };
   expect(found({ previous: [set('db')], current: [set('new', { spec })] })).toContain('--retain');
 });

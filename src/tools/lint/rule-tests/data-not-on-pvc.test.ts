@@ -24,14 +24,14 @@ test('a database whose files are on an emptyDir or outside its PVC gets a warnin
   expect(found({ current: [set('db', { container })] })).toBe('');
 });
 
-test('scripts on an emptyDir are not the files of the database', () => {
+test('init scripts on an emptyDir are not reported as database files outside a PVC', () => {
   const volumeMounts = [{ name: 'scripts-data', mountPath: '/docker-entrypoint-initdb.d' }];
   const pod = { volumes: [{ name: 'scripts-data', emptyDir: {} }] };
   const container = { image: 'example/postgresql:17', volumeMounts };
   expect(found({ current: [deployment('db', { container, pod })] })).toBe('');
 });
 
-test('a node of Elasticsearch without data needs no PVC', () => {
+test('an Elasticsearch node on an emptyDir gets a warning only if it has the data role', () => {
   const withRoles = (value: string) => {
     const container = { image: 'elasticsearch:8.1.0', env: [{ name: 'node.roles', value }] };
     const pod = { volumes: [{ name: 'data', emptyDir: {} }] };
@@ -54,11 +54,14 @@ test.each([
   ['redis:7', '/data', EPHEMERAL, /^$/],
   ['app:1', '/data', EPHEMERAL, /^$/],
   ['postgres:17', '/var/lib/postgresql/data', { hostPath: { path: '/mnt/pg' } }, /^$/],
-])('lint judges whether %s keeps its data with %s on %j', (image, mountPath, source, expected) => {
-  const container = { image, volumeMounts: [{ name: 'v', mountPath }] };
-  const pod = { volumes: [{ name: 'v', ...source }] };
-  expect(found({ current: [deployment('db', { container, pod })] })).toMatch(expected);
-});
+])(
+  'the image %s with %s on the volume %j is reported only if its data would be lost',
+  (image, mountPath, source, expected) => {
+    const container = { image, volumeMounts: [{ name: 'v', mountPath }] };
+    const pod = { volumes: [{ name: 'v', ...source }] };
+    expect(found({ current: [deployment('db', { container, pod })] })).toMatch(expected);
+  },
+);
 
 function withVariable(image: string, name: string, value: string) {
   const volumeMounts = [
@@ -109,14 +112,14 @@ test.each([
   ['redis:7', '/mnt', { workingDir: '/mnt' }, /^$/],
   ['example/mongo-custom:8.0', '/mnt', {}, /^$/],
 ])(
-  'lint judges whether %s keeps its data with its PVC at %s and %j',
+  'the image %s with its PVC at %s and %j is reported only if its data is outside the PVC',
   (image, path, more, expected) => {
     const container = { image, ...mountAt(path), ...more };
     expect(found({ current: [set('db', { container })] })).toMatch(expected);
   },
 );
 
-test('a claim template needs a container that mounts it or gets it as a device', () => {
+test('a claim template that no container mounts or uses as a device gets a warning', () => {
   const using = (container: object) =>
     found({ current: [set('db', { container: { volumeMounts: [], ...container } })] });
   expect(using({})).toMatch(/^warning: No container mounts the claim template data/);
@@ -144,7 +147,7 @@ test.each([
     /^$/,
   ],
 ])(
-  'lint judges whether the custom resource %s with %j has persistent storage',
+  'the custom resource %s with %j is reported only if it has no persistent storage',
   (type, spec, expected) => {
     expect(found({ current: [object(type, 'db', { spec })] })).toMatch(expected);
   },
@@ -154,16 +157,19 @@ test.each([
   ['pg_wal', /^warning: .*directory pg_wal in .* on an emptyDir/],
   ['pg_stat_tmp', /^$/],
   ['log', /^$/],
-])('lint judges an emptyDir at %s inside the data directory', (name, expected) => {
-  const mountPath = '/var/lib/postgresql/data';
-  const volumeMounts = [
-    { name: 'data', mountPath },
-    { name: 'fast', mountPath: `${mountPath}/${name}` },
-  ];
-  const pod = { volumes: [{ name: 'fast', emptyDir: {} }] };
-  const container = { image: 'postgres:17', volumeMounts };
-  expect(found({ current: [set('db', { container, pod })] })).toMatch(expected);
-});
+])(
+  'an emptyDir at %s inside the data directory gets a warning only if it holds essential files',
+  (name, expected) => {
+    const mountPath = '/var/lib/postgresql/data';
+    const volumeMounts = [
+      { name: 'data', mountPath },
+      { name: 'fast', mountPath: `${mountPath}/${name}` },
+    ];
+    const pod = { volumes: [{ name: 'fast', emptyDir: {} }] };
+    const container = { image: 'postgres:17', volumeMounts };
+    expect(found({ current: [set('db', { container, pod })] })).toMatch(expected);
+  },
+);
 
 test('an upgrade that replaces a pod with data beside its PVC gets a new warning', () => {
   const db = (container: object) =>

@@ -24,9 +24,14 @@ test.each([
   ['redis:7', 'db:6379', /^warning/],
   ['postgres:16', 'other-db', /^$/],
   ['postgres:16', '/var/lib/db', /^$/],
-])('lint judges the removal of %s when a client had the setting %s', (image, value, expected) => {
-  expect(found({ previous: [...store(image), using(value)], current: [web()] })).toMatch(expected);
-});
+])(
+  'the severity of removing the database %s depends on whether the client setting %s refers to it',
+  (image, value, expected) => {
+    expect(found({ previous: [...store(image), using(value)], current: [web()] })).toMatch(
+      expected,
+    );
+  },
+);
 
 test('a removed database is an error if a remaining client had its address in a Secret', () => {
   const previous = [
@@ -38,7 +43,7 @@ test('a removed database is an error if a remaining client had its address in a 
   expect(found({ previous, current: [] })).toBe('');
 });
 
-test('the PVCs of a removed custom resource are deleted always, with a finalizer, or never, by operator', () => {
+test('the finding for a removed custom resource depends on whether its operator deletes the PVCs', () => {
   const removed = (...previous: ReturnType<typeof object>[]) =>
     found({ previous, current: [web()] });
   const cluster = object('postgresql.cnpg.io/v1 Cluster', 'db');
@@ -62,7 +67,7 @@ test('renaming a custom resource is an error, because it creates a new database'
   );
 });
 
-test('other rules do not repeat the finding', () => {
+test('data-left-behind does not repeat the finding for a removed database that a client still uses', () => {
   const previous = [...store('postgres:16'), using('db')];
   expect(linesOf('data-left-behind')({ previous, current: [web()] })).toBe('');
   expect(linesOf('data-left-behind')({ previous, current: [] })).toMatch(/^warning/);

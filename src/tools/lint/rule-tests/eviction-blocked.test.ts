@@ -8,11 +8,14 @@ test.each([
   [{ minAvailable: '70%' }, 'warning'],
   [{ maxUnavailable: 0 }, 'warning'],
   [{ minAvailable: 2 }, ''],
-])('lint judges whether a PDB with %j blocks all evictions of three pods', (limit, severity) => {
-  const spec = { selector: { matchLabels: { app: 'db' } }, ...limit };
-  const current = [
-    set('db', { spec: { replicas: 3 } }),
-    object('policy/v1 PodDisruptionBudget', 'db', { spec }),
-  ];
-  expect(found({ current }).split(':')[0]).toBe(severity);
-});
+])(
+  'a PDB with %j gets a warning only if it blocks all evictions of three pods',
+  (limit, severity) => {
+    const spec = { selector: { matchLabels: { app: 'db' } }, ...limit };
+    const current = [
+      set('db', { spec: { replicas: 3 } }),
+      object('policy/v1 PodDisruptionBudget', 'db', { spec }),
+    ];
+    expect(found({ current }).split(':')[0]).toBe(severity);
+  },
+);

@@ -13,7 +13,7 @@ test.each([
   ['rm -f -r /data/*', /^warning: .*can delete \/data,/],
   ['rm -rf /data/lost+found /data/db/tmp /tmp', /^$/],
   ['rm -f /data/db', /^$/],
-])('lint judges whether the new script %j can delete data', (script, expected) => {
+])('the new script %j is reported only if it can delete data', (script, expected) => {
   expect(found({ previous: running('true'), current: running(script) })).toMatch(expected);
   expect(found({ previous: running(script), current: running(script) })).toBe('');
 });

@@ -19,13 +19,13 @@ const disk = (allowVolumeExpansion?: boolean) => ({
 });
 const ON_DISK = { storageClassName: 'disk' };
 
-test('a PVC cannot grow without a class that allows it', () => {
+test('expanding a PVC is an error if it has no StorageClass that allows expansion', () => {
   expect(growing(ON_DISK, [disk(false)])).toMatch(/^error: .*1Gi to 5Gi.*class disk does not/);
   expect(growing(ON_DISK, [disk()])).toMatch(/^error: /);
   expect(growing({ storageClassName: '' })).toMatch(/^error: .*no storage class/);
 });
 
-test('a PVC may grow if its class allows expansion, even only from this upgrade on', () => {
+test('expanding a PVC is not reported if its class allows expansion, even only from this upgrade on', () => {
   expect(growing(ON_DISK, [disk(true)])).toBe('');
   expect(growing(ON_DISK, [disk(false)], [disk(true)])).toBe('');
   expect(growing({ ...ON_DISK, volumeName: 'nas' }, [disk(true)])).toBe('');
@@ -45,7 +45,7 @@ test("a PVC without a class is checked against the manifests' default class, whi
   expect(growing({}, [asDefault(disk(false))])).toMatch(/^warning: .*class disk does not/);
 });
 
-test('the same size in other units is no growth', () => {
+test('the same PVC size in other units is not treated as an expansion', () => {
   const of = (size: string) => [claim('db', sized(size, ON_DISK)), disk(false)];
   expect(found({ previous: of('1Gi'), current: of('1024Mi') })).toBe('');
 });

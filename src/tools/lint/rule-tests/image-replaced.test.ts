@@ -23,9 +23,12 @@ test.each([
   ['bitnami/postgresql:16.4.0', 'bitnamilegacy/postgresql:16.4.0', /^$/],
   ['bitnami/postgresql:16.4.0', 'mirror.example/all/postgresql:16.4.0', /^$/],
   ['postgres:16', 'pgvector/pgvector:pg16', /^$/],
-])('lint judges the replacement of the image %s by %s', (from, to, expected) => {
-  expect(found({ previous: of(from), current: of(to) })).toMatch(expected);
-});
+])(
+  'replacing the image %s with %s is reported only if the new image may not find or open the data',
+  (from, to, expected) => {
+    expect(found({ previous: of(from), current: of(to) })).toMatch(expected);
+  },
+);
 
 test('a replaced image is only a warning if a new script moves the files', () => {
   const initContainers = [

@@ -67,12 +67,15 @@ test.each([
   ['rabbitmq:4.3.5', 'rabbitmq:4', ''],
   ['mongo:8.0.1', 'mongo:27.1.0', 'warning'],
   ['app:1', 'app:2', ''],
-])('lint judges whether %s to %s is a major upgrade', (from, to, severity) => {
-  const of = (image: string) => [set('db', { container: { image } })];
-  expect(found({ previous: of(from), current: of(to) }).split(':')[0]).toBe(severity);
-});
+])(
+  'changing the image %s to %s is reported only if the data may be incompatible with the new version',
+  (from, to, severity) => {
+    const of = (image: string) => [set('db', { container: { image } })];
+    expect(found({ previous: of(from), current: of(to) }).split(':')[0]).toBe(severity);
+  },
+);
 
-test('a variable lets Meilisearch convert its data', () => {
+test('with MEILI_UPGRADE_DB, a Meilisearch upgrade from 1.12 or later is a warning instead of an error', () => {
   const env = [{ name: 'MEILI_UPGRADE_DB', value: 'true' }];
   const of = (tag: string) => [set('db', { container: { image: `meilisearch:${tag}`, env } })];
   expect(found({ previous: of('v1.49.0'), current: of('v1.53.0') })).toMatch(/^warning/);
@@ -85,12 +88,17 @@ test.each([
   [{ nfs: { server: 'nas', path: '/pg' } }, '/var/lib/postgresql/data', 'error'],
   [{ hostPath: { path: '/mnt/dumps' } }, '/dumps', ''],
   [{ emptyDir: {} }, '/var/lib/postgresql/data', ''],
-])('lint judges PostgreSQL 16 to 17 with the volume %j at %s', (source, path, severity) => {
-  const pod = { volumes: [{ name: 'data', ...source }] };
-  const of = (image: string) => [deployment('db', { container: { image, ...mountAt(path) }, pod })];
-  const text = found({ previous: of('postgres:16'), current: of('postgres:17') });
-  expect(text.split(':')[0]).toBe(severity);
-});
+])(
+  'upgrading PostgreSQL 16 to 17 with the volume %j at %s is an error only if it persists the data',
+  (source, path, severity) => {
+    const pod = { volumes: [{ name: 'data', ...source }] };
+    const of = (image: string) => [
+      deployment('db', { container: { image, ...mountAt(path) }, pod }),
+    ];
+    const text = found({ previous: of('postgres:16'), current: of('postgres:17') });
+    expect(text.split(':')[0]).toBe(severity);
+  },
+);
 
 test('an application that skips a required version is reported once, even without a PVC', () => {
   const of = (tag: string) =>
@@ -157,7 +165,7 @@ test.each([
   ['other', '6.0.5', '8.0.4', /^warning: .*skips 7.0/],
   ['mariadb', '11.4.2', '10.11.8', /^error/],
 ] as const)(
-  'lint judges the upgrade of a resource of %s from %s to %s',
+  'changing the version in a custom resource (operator: %s) from %s to %s gives the expected finding',
   (operator, from, to, expected) => {
     expect(
       found({ previous: [resource(operator, from)], current: [resource(operator, to)] }),
@@ -174,7 +182,7 @@ test('a major upgrade is only a warning if the operator is configured to convert
   expect(found({ previous, current: [resource('percona', '8.0.4')] })).toMatch(/^warning/);
 });
 
-test('a custom resource that no longer names its version leaves it to the operator', () => {
+test('a custom resource that no longer specifies its database version gets a warning', () => {
   const cluster = (spec: object) => [object('postgresql.cnpg.io/v1 Cluster', 'db', { spec })];
   const after = (spec: object) =>
     linesOf('major-version')({

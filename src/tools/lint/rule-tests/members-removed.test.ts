@@ -15,9 +15,12 @@ test.each([
   ['etcd:3.5', 1, 3, /^$/],
   ['kafka:3.7', 3, 1, /^warning: .*loses the data/],
   ['app:1', 3, 1, /^warning/],
-])('lint judges scaling %s from %i members to %i', (image, from, to, expected) => {
-  expect(shrink({ image }, from, to)).toMatch(expected);
-});
+])(
+  'scaling %s from %i members to %i is reported only if removing members risks data or the quorum',
+  (image, from, to, expected) => {
+    expect(shrink({ image }, from, to)).toMatch(expected);
+  },
+);
 
 test('scaling down voting members is an error, and only a warning if a preStop hook removes the member', () => {
   const env = [{ name: 'KAFKA_PROCESS_ROLES', value: 'broker,controller' }];

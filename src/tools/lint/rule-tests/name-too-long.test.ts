@@ -3,7 +3,7 @@ import { deployment, linesOf, set } from '../manifests.fixture.ts';
 
 const found = linesOf('name-too-long');
 
-test('SS-122: the name of a set has at most 52 characters', () => {
+test('SS-122: a set name longer than 52 characters is an error, or a warning if the set already exists', () => {
   const long = [set('a'.repeat(53))];
   expect(found({ current: long })).toMatch(/^error: .*53 characters/);
   expect(found({ previous: long, current: long })).toMatch(/^warning/);

@@ -4,7 +4,7 @@ import { hook, linesOf, object, secret, secretAs, set } from '../manifests.fixtu
 const found = linesOf('object-missing');
 const user = set('db', { container: secretAs('HOST') });
 
-test('an upgrade never creates a new install hook', () => {
+test('a needed Secret that is a new pre-install hook is an error, because an upgrade never creates it', () => {
   const ofInstallation = hook(secret('a'), 'pre-install');
   expect(found({ previous: [set('db')], current: [user, ofInstallation] })).toMatch(
     /^error: .*never created/,

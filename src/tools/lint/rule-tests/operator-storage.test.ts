@@ -17,10 +17,13 @@ test.each([
   [{ size: '1Ti', storageClass: 'fast' }, /^$/],
   [{ size: '${SIZE}', storageClass: 'fast' }, /^$/],
   [{ size: '10Gi', storageClass: 'slow' }, /^warning: .*leaves the existing PVCs/],
-])("lint judges a change of CloudNativePG's storage to %j", (storage, expected) => {
-  const old = { storage: { size: '10Gi', storageClass: 'fast' } };
-  expect(change('postgresql.cnpg.io/v1 Cluster', old, { storage })).toMatch(expected);
-});
+])(
+  "changing CloudNativePG's storage to %j is reported only if the operator would not apply it",
+  (storage, expected) => {
+    const old = { storage: { size: '10Gi', storageClass: 'fast' } };
+    expect(change('postgresql.cnpg.io/v1 Cluster', old, { storage })).toMatch(expected);
+  },
+);
 
 test('the storage of list items is compared by item name', () => {
   const type = 'postgres-operator.crunchydata.com/v1beta1 PostgresCluster';
@@ -37,7 +40,7 @@ test('the storage of list items is compared by item name', () => {
   );
 });
 
-test('ECK rejects another class, and Strimzi ignores a smaller volume', () => {
+test('a changed StorageClass is an error for ECK, and a smaller volume is a warning for Strimzi', () => {
   const nodes = (name: string) => ({
     nodeSets: [
       {
@@ -55,9 +58,12 @@ test('ECK rejects another class, and Strimzi ignores a smaller volume', () => {
   );
 });
 
-test.each(['MongoDB', 'Cassandra'])("Ordinal's own %s rejects a smaller storage", (kind) => {
-  const to = (storage: string) =>
-    change(`databases.ordinal.dev/v1alpha1 ${kind}`, { storage: '10Gi' }, { storage });
-  expect(to('5Gi')).toMatch(/^error: spec.storage changes from 10Gi to 5Gi. Ordinal's operator/);
-  expect(to('20Gi')).toBe('');
-});
+test.each(['MongoDB', 'Cassandra'])(
+  "reducing spec.storage of Ordinal's own %s kind is an error",
+  (kind) => {
+    const to = (storage: string) =>
+      change(`databases.ordinal.dev/v1alpha1 ${kind}`, { storage: '10Gi' }, { storage });
+    expect(to('5Gi')).toMatch(/^error: spec.storage changes from 10Gi to 5Gi. Ordinal's operator/);
+    expect(to('20Gi')).toBe('');
+  },
+);

@@ -12,7 +12,7 @@ test('a new set that takes over a kept PVC is reported if a rollback would delet
   expect(found({ previous, current: of('Retain') })).toBe('');
 });
 
-test('the rollback of a scale-up deletes the PVCs of the new members', () => {
+test('a scale-up is reported if its rollback would delete the PVCs of the new members', () => {
   const scaleUp = (whenScaled: string) => {
     const of = (replicas: number) => [
       set('db', { spec: { replicas, persistentVolumeClaimRetentionPolicy: { whenScaled } } }),

@@ -10,7 +10,7 @@ import {
 
 const found = linesOf('pvc-deleted-on-uninstall');
 
-test('Helm deletes the PVCs of a release, unless they are kept', () => {
+test('a PVC of a Helm release gets a warning, unless it has the keep annotation', () => {
   expect(found({ current: [claim('db')] })).toMatch(/^warning: /);
   expect(
     found({ current: [annotated(claim('db'), { 'helm.sh/resource-policy': 'keep' }), set('db')] }),
@@ -27,7 +27,7 @@ test('uninstalling a custom resource is reported if its operator deletes the PVC
   expect(of(object('pxc.percona.com/v1 PerconaXtraDBCluster', 'db'))).toBe('');
 });
 
-test('the data on a retained PersistentVolume outlives the release', () => {
+test('a PVC that is bound to a retained PersistentVolume is not reported', () => {
   const current = [
     clusterScopedObject('v1 PersistentVolume', 'nas'),
     claim('db', { volumeName: 'nas' }),

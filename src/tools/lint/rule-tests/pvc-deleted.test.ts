@@ -12,7 +12,7 @@ import {
 
 const found = linesOf('pvc-deleted');
 
-test('a PVC that leaves the release is deleted, unless it is kept or already gone', () => {
+test('removing a PVC from the release is an error, unless it has the keep annotation or is already gone', () => {
   const [previous, current] = [[claim('db')], [set('db')]];
   expect(found({ previous, current })).toMatch(/^error: .*annotate .*resource-policy=keep/);
   const kept = annotated(claim('db'), { 'helm.sh/resource-policy': 'keep' });
@@ -21,7 +21,7 @@ test('a PVC that leaves the release is deleted, unless it is kept or already gon
   expect(found({ previous, current, live: [] })).toBe('');
 });
 
-test('a retained PersistentVolume keeps the data of a deleted PVC, also that of a set', () => {
+test('deleting a PVC, also one of a set, is only a warning if its PersistentVolume is retained', () => {
   const reserved = (name: string) => ({
     ...clusterScopedObject('v1 PersistentVolume', `nas-${name}`),
     spec: { claimRef: { namespace: 'shop', name } },
@@ -38,7 +38,7 @@ test('a retained PersistentVolume keeps the data of a deleted PVC, also that of 
   expect(removing(of(2))).toMatch(/^error: /);
 });
 
-test('a retention policy deletes the PVCs of a removed set, and of removed members', () => {
+test('removing or scaling down a set is an error if its retention policy deletes the PVCs', () => {
   const persistentVolumeClaimRetentionPolicy = { whenDeleted: 'Delete', whenScaled: 'Delete' };
   const of = (replicas: number) => [
     set('db', { spec: { replicas, persistentVolumeClaimRetentionPolicy } }),
@@ -53,7 +53,7 @@ test('a removed custom resource with storage is a warning', () => {
   expect(found({ previous, current: [] })).toMatch(/^warning: .*annotate cluster.example.com\/db/);
 });
 
-test('only the exact annotation keeps a PVC, and no annotation keeps a hook', () => {
+test('a PVC deletion is still an error if the keep annotation is not exact, or if the PVC is a Helm hook', () => {
   const withPolicy = (text: string) => annotated(claim('db'), { 'helm.sh/resource-policy': text });
   expect(found({ previous: [withPolicy('keep ')], current: [] })).toMatch(/^error: /);
   for (const events of ['pre-install,pre-upgrade', 'pre-upgrade']) {
@@ -101,12 +101,15 @@ test("in plain manifests, Argo CD and Flux annotations protect a PVC, and Helm's
 test.for([
   { 'kustomize.toolkit.fluxcd.io/force': 'enabled' },
   { 'argocd.argoproj.io/sync-options': 'Force=true,Replace=true' },
-])('in manifests, %o deletes a PVC whose class changes, but Helm ignores it', (marks) => {
-  const [previous, current = []] = ['slow', 'fast'].map((storageClassName) => [
-    annotated(claim('db', { storageClassName }), marks),
-  ]);
-  expect(found({ release: undefined, previous, current })).toMatch(
-    /^error: .*creates this PVC anew/,
-  );
-  expect(found({ previous, current })).toBe('');
-});
+])(
+  'changing the class of a PVC with %o is reported as a deletion in plain manifests, but not under Helm',
+  (marks) => {
+    const [previous, current = []] = ['slow', 'fast'].map((storageClassName) => [
+      annotated(claim('db', { storageClassName }), marks),
+    ]);
+    expect(found({ release: undefined, previous, current })).toMatch(
+      /^error: .*creates this PVC anew/,
+    );
+    expect(found({ previous, current })).toBe('');
+  },
+);

@@ -20,7 +20,7 @@ test('the fix for a changed immutable field recreates the set without deleting i
   );
 });
 
-test('a default that is spelled out is no change', () => {
+test('setting an immutable field explicitly to its default value is not reported as a change', () => {
   const template = {
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
@@ -57,11 +57,16 @@ test.each([
   ['NAME=db\nkubectl -n shop delete sts "$NAME"', 'warning'],
   ['kubectl delete statefulset other -n $NAMESPACE; echo db', 'error'],
   ['kubectl get statefulset db', 'error'],
-])('lint judges a hook that runs %j before an immutable field changes', (script, severity) => {
-  const job = workload('batch/v1 Job', 'prepare', { container: { command: ['sh', '-c', script] } });
-  const current = [set('db', { spec: { serviceName: 'new' } }), hook(job, 'pre-upgrade')];
-  expect(found({ previous: [set('db')], current }).split(':')[0]).toBe(severity);
-});
+])(
+  'an immutable change is only a warning if the pre-upgrade hook %j deletes the set, else an error',
+  (script, severity) => {
+    const job = workload('batch/v1 Job', 'prepare', {
+      container: { command: ['sh', '-c', script] },
+    });
+    const current = [set('db', { spec: { serviceName: 'new' } }), hook(job, 'pre-upgrade')];
+    expect(found({ previous: [set('db')], current }).split(':')[0]).toBe(severity);
+  },
+);
 
 test("the fix for a hook that becomes a regular object adds Helm's ownership metadata and keep annotation", () => {
   const previous = [hook(claim('db'), 'pre-install')];
@@ -79,7 +84,7 @@ test("the fix for a hook that becomes a regular object adds Helm's ownership met
   expect(found({ previous, current: [overwriting] })).toMatch(/^error: [^;]*$/);
 });
 
-test('a PVC may be given the name of the volume that it has, but not another one', () => {
+test("setting a PVC's volumeName is a warning, and changing it is an error", () => {
   const named = (volumeName?: string) => [claim('data', volumeName ? { volumeName } : {})];
   const after = (from: string | undefined, to: string) =>
     linesOf('upgrade-rejected')({ previous: named(from), current: named(to) });

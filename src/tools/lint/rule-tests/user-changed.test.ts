@@ -20,11 +20,16 @@ test.each([
   ['postgres:15', { runAsUser: 999 }, {}, ''],
   ['app:1', {}, { runAsUser: 1000 }, 'warning'],
   ['app:1', {}, { runAsUser: 1000, fsGroup: 1000 }, ''],
-])('lint judges a change of the user of %s from %j to %j', (image, from, to, severity) => {
-  expect(found({ previous: of(image, from), current: of(image, to) }).split(':')[0]).toBe(severity);
-});
+])(
+  'changing the user of %s from %j to %j is reported only if the files may become inaccessible',
+  (image, from, to, severity) => {
+    expect(found({ previous: of(image, from), current: of(image, to) }).split(':')[0]).toBe(
+      severity,
+    );
+  },
+);
 
-test('fsGroup does not help a database on a host path', () => {
+test('changing the user of a database on a hostPath is an error even with fsGroup', () => {
   const container = { image: 'mysql:8.4', ...mountAt('/var/lib/mysql') };
   const volumes = [{ name: 'data', hostPath: { path: '/mnt/db' } }];
   const as = (user: number) => [
@@ -36,7 +41,7 @@ test('fsGroup does not help a database on a host path', () => {
   expect(found({ previous: as(999), current: as(1001) })).toMatch(/^error: .*No fsGroup applies/);
 });
 
-test('an init container can change the owner only as root', () => {
+test('a chown init container prevents the user-changed error only if it runs as root', () => {
   const upgrade = (securityContext: object) => {
     const initContainers = [
       {

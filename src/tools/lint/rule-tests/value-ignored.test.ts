@@ -3,7 +3,7 @@ import { claim, linesOf } from '../manifests.fixture.ts';
 
 const renamed = { byPrevious: ['durable'], byCurrent: [] };
 
-test('the values that only one chart reads are named', () => {
+test('a value that only the old or only the new chart version reads gets a warning', () => {
   const unreadValues = { byPrevious: ['durable'], byCurrent: ['persistent'] };
   expect(linesOf('value-ignored')({ previous: [], current: [], unreadValues })).toMatch(
     /^warning: .*no longer reads persistent.*\nwarning: .*does not read durable/,

@@ -9,7 +9,7 @@ const owning = (manager: string, ...fields: string[]) => ({
 });
 const managedBy = (...managedFields: object[]) => setWith({}, { managedFields });
 
-test('the fields that a move has changed return to their managers', () => {
+test('after a move, the fields that it overrode are owned by their original field managers again', () => {
   const before = managedBy(owning('helm', 'template', 'replicas'), owning('hpa', 'replicas'));
   const source = managedBy(owning('helm', 'template'), owning('ordinal', 'replicas', 'ordinals'));
   const target = managedBy(owning('ordinal', 'template', 'replicas'));

@@ -29,7 +29,7 @@ test('a member starts at the target only when the source has no pod for it and w
   expect(check(start([1, 2]))).toThrow('member 1 runs in one cluster only');
 });
 
-test('no set may delete PVCs during a move', () => {
+test('the invariant rejects a step that would let a set delete its PVCs during a move', () => {
   expect(check({ type: 'shape', side: 'home', shape: { replicas: 1 } })).toThrow('are retained');
 });
 

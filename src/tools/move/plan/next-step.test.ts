@@ -109,7 +109,7 @@ test('the copy is restarted to include a PVC that has been bound in the meantime
   expect(stepOf(withLogs('Bound', { stopped }), 'away', 'whole').type).toBe('open-copy');
 });
 
-test('PVCs that the old manifest would delete are protected before a member stops', () => {
+test("PVCs that the set's original retention policy would delete are protected before a member stops", () => {
   const own = { replicas: 3, persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' } };
   const view = viewOf({ own, atHome: 2 });
   const claims = view.home.claims.slice(0, 2);
@@ -194,7 +194,7 @@ test('an update never overwrites a template that was adapted to the target', () 
   expect(stepOf(updated({ ...adapted, record }, 'home')).type).toBe('refuse');
 });
 
-test('members that were updated at the target do not return to the old template', () => {
+test('moving members back is refused while the source has an older template than the target', () => {
   const view = updated(viewOf({ atHome: 2 }), 'away');
   expect(stepOf(view, 'home').type).toBe('refuse');
   expect(stepOf(updated(view, 'home'), 'home').type).toBe('note');

@@ -93,7 +93,7 @@ test.each([
   ['unknown', undefined, undefined],
   ['unknown', 'fast', 'fast'],
 ])(
-  'a claim of the class %s, with %s chosen, gets %s and its present size',
+  'a PVC of the class %s, with %s as the chosen class, is created with the class %s and its current size',
   (own, chosen, wanted) => {
     const { spec = {} } = claim('', { storageClassName: own });
     const set = setWith({ volumeClaimTemplates: [{ metadata: { name: 'data' }, spec }] });

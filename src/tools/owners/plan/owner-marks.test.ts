@@ -36,7 +36,7 @@ test.for<[object, string[]]>([
   expect(titles).toEqual(expected);
 });
 
-test('a PVC without an owner may belong to the database that its labels name', () => {
+test('the labels of a PVC without an owner reference give a guess at the database that owns it', () => {
   const marksOf = (labels: Record<string, string>) =>
     ownerMarksOf({
       apiVersion: 'v1',

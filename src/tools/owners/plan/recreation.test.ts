@@ -32,7 +32,7 @@ const stepsOf = (old: AnySet, wanted: AnySet, allowsLaterSteps: boolean) =>
   });
 
 test.each([true, false])(
-  'a PVC in place of an emptyDir is reported before the deletion (later steps: %s)',
+  'replacing an emptyDir with a PVC gives a warning before the step that deletes the set (later steps: %s)',
   (allowsLaterSteps) => {
     const [old, wanted] = [setWith({ emptyDirs: ['d:/data'] }), setWith({ claims: ['d:/data'] })];
     const [warning, deletion] = stepsOf(old, wanted, allowsLaterSteps);
@@ -48,20 +48,26 @@ test.each([
   [{ claims: ['other:/'] }, true],
   [{ claims: ['other:/database'], emptyDirs: ['d:/data'] }, false],
   [{ claims: ['other:/'], emptyDirs: ['d:/data'] }, false],
-])('an emptyDir at /data is replaced by %j: %s', (volumes, isReplaced) => {
-  const warning = emptyDirWarning(setWith({ emptyDirs: ['d:/data'] }), setWith(volumes));
-  expect(warning !== undefined).toBe(isReplaced);
-});
+])(
+  'with the new volumes %j, the warning that a PVC replaces the emptyDir at /data is given: %s',
+  (volumes, isReplaced) => {
+    const warning = emptyDirWarning(setWith({ emptyDirs: ['d:/data'] }), setWith(volumes));
+    expect(warning !== undefined).toBe(isReplaced);
+  },
+);
 
 test.each([
   ['an added template under Helm', ['a:/a', 'b:/b', 'c:/c'], false, true],
   ['an added template with later steps', ['a:/a', 'b:/b', 'c:/c'], true, false],
   ['a removed template under Helm', ['a:/a'], false, false],
-])('the steps for %s stop the pods or keep them', (_, claims, allowsLaterSteps, stopsPods) => {
-  const old = setWith({ claims: ['a:/a', 'b:/b'] });
-  const steps = stepsOf(old, setWith({ claims }), allowsLaterSteps);
-  const commands = steps.flatMap((step) => step.commands ?? []);
-  expect(effectOnSet(commands, old)).toEqual({ deletesSet: true, stopsPods, labels: {} });
-  const namesake = { ...old, metadata: { name: 'db', namespace: 'other' } };
-  expect(effectOnSet(commands, namesake).deletesSet).toBe(false);
-});
+])(
+  'the steps that recreate a set for %s stop its pods only if that is necessary',
+  (_, claims, allowsLaterSteps, stopsPods) => {
+    const old = setWith({ claims: ['a:/a', 'b:/b'] });
+    const steps = stepsOf(old, setWith({ claims }), allowsLaterSteps);
+    const commands = steps.flatMap((step) => step.commands ?? []);
+    expect(effectOnSet(commands, old)).toEqual({ deletesSet: true, stopsPods, labels: {} });
+    const namesake = { ...old, metadata: { name: 'db', namespace: 'other' } };
+    expect(effectOnSet(commands, namesake).deletesSet).toBe(false);
+  },
+);

@@ -8,7 +8,7 @@ const pod = (name: string, phase: string) => ({ metadata: { name }, status: { ph
 const stepWith = (more: object) =>
   nextStep({ old, volume, users: [], ...more } as unknown as ReassignState, REQUEST);
 
-test('finished pods are to be deleted, and running ones to be stopped', () => {
+test('reassign advises deleting finished pods that use the PVC, and scaling down running ones', () => {
   const users = [pod('a', 'Succeeded'), pod('b', 'Failed')];
   expect(stepWith({ users })).toMatchObject({
     problem: 'pod a, b has finished, but keeps PVC old from being deleted',

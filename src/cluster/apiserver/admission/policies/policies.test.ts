@@ -93,7 +93,7 @@ describe('validating admission policies', () => {
     await api.ok(`PATCH ${MAPS}/m`, { metadata: { labels: { a: 'b' } } });
   });
 
-  it('API-931: match conditions, selectors and exclusions narrow a policy down', async () => {
+  it('API-931: match conditions, selectors and exclusions limit the requests that a policy applies to', async () => {
     await policy({
       matchConstraints: {
         ...onMaps,
@@ -142,7 +142,7 @@ describe('validating admission policies', () => {
     expect((await create('abcd')).code).toBe(422);
   });
 
-  it('API-931: failures of an expression deny, unless they are to be ignored', async () => {
+  it('API-931: an expression that fails to evaluate denies the request, unless failurePolicy is Ignore', async () => {
     await policy({ validations: [{ expression: 'object.nothing.here == 1' }] });
     expect((await create('m')).body).toMatchObject({
       code: 422,
@@ -321,7 +321,7 @@ describe('mutating admission policies', () => {
     expect((await create('other', { a: 'x' })).body).not.toHaveProperty('metadata.annotations');
   });
 
-  it('API-931: a patch that fails after its test has passed denies the request', async () => {
+  it('API-931: a JSONPatch is skipped if its test operation fails, and denies the request if a later operation fails', async () => {
     await mutation([
       patch(
         "[JSONPatch{op: 'test', path: '/metadata/name', value: 'm'}, " +
@@ -332,7 +332,7 @@ describe('mutating admission policies', () => {
     expect((await create('other', { a: 'x' })).body).toMatchObject({ kind: 'ConfigMap' });
   });
 
-  it('API-931: an ApplyConfiguration mutation is merged into the object, and lists by their keys', async () => {
+  it('API-931: an ApplyConfiguration mutation is merged into the object, and list items are merged by key', async () => {
     const matchConstraints = {
       resourceRules: [{ ...matchMaps(['CREATE']).resourceRules[0], resources: ['pods'] }],
     };

@@ -85,7 +85,7 @@ describe('validating webhooks', () => {
     });
   });
 
-  it('API-930: refuse with their own status; updates and deletes show the old object', async () => {
+  it('API-930: can deny a request with their own status, and receive oldObject on updates and deletes', async () => {
     await createMap();
     await serve(({ operation }) => ({
       allowed: false,
@@ -135,7 +135,7 @@ describe('validating webhooks', () => {
     });
   });
 
-  it('API-930: match conditions are evaluated first, and one that fails refuses the request', async () => {
+  it('API-930: match conditions are evaluated before the call, and an evaluation error refuses the request', async () => {
     await serve(() => ({ allowed: false }));
     const condition = (expression: string) => ({ matchConditions: [{ name: 'c', expression }] });
     await configure({ name: 'a', webhook: condition("object.metadata.name == 'asked'") });
@@ -299,7 +299,7 @@ describe('webhooks of custom resources', () => {
 });
 
 describe('failing webhooks', () => {
-  it('API-930: a call that fails refuses with 500, unless failures are ignored', async () => {
+  it('API-930: a failed call refuses the request with 500, unless failurePolicy is Ignore', async () => {
     await serve(() => 503);
     await configure({});
     expect((await createMap()).body).toMatchObject({
@@ -318,7 +318,7 @@ describe('failing webhooks', () => {
     expect((await createMap()).code).toBe(201);
   });
 
-  it('API-930: an unreachable webhook is named with its address', async () => {
+  it('API-930: the error for an unreachable webhook includes its name and its address', async () => {
     await serve(() => ({ allowed: true }));
     await configure({});
     const port = server?.port;
@@ -331,7 +331,7 @@ describe('failing webhooks', () => {
     });
   });
 
-  it('API-930: a webhook that does not respond is waited for until its timeoutSeconds', async () => {
+  it('API-930: a call to a webhook that does not respond fails after its timeoutSeconds', async () => {
     await serve(() => {
       // The clock is manual, so advance it past the timeout once the request has arrived.
       setImmediate(() => api.clock.advance(3000));
@@ -412,7 +412,7 @@ describe('failing webhooks', () => {
     await own.store.stop();
   });
 
-  it('API-920: webhooks are informed of a dry run, and must have no side effects then', async () => {
+  it('API-920: webhooks receive the dryRun flag, and a configuration with sideEffects: Some is refused', async () => {
     await serve(() => ({ allowed: true }));
     await expect(configure({ webhook: { sideEffects: 'Some' } })).rejects.toThrow(
       'webhooks[0].sideEffects: Unsupported value: \\"Some\\": ' +
@@ -488,7 +488,7 @@ describe('mutating webhooks', () => {
     expect(spec?.containers[1]).toMatchObject({ imagePullPolicy: 'IfNotPresent' });
   });
 
-  it('API-930: a patch that can’t be applied is an error of the server', async () => {
+  it('API-930: a patch that can’t be applied fails the request with 500', async () => {
     await serve(() => patchWith({ op: 'remove', path: '/nothing/here' }));
     await configure({ kind: 'mutating' });
     expect(await createMap()).toMatchObject({ code: 500 });

@@ -92,7 +92,7 @@ describe('API-207: metrics.k8s.io', () => {
     expect(await names('/pods?fieldSelector=spec.nodeName=elsewhere')).toEqual([]);
   });
 
-  it('answers for one name, or 404', async () => {
+  it('returns the metrics of a single pod by name, and 404 for a pod or node without metrics', async () => {
     const pod = await api.ok<PodMetrics>(`GET ${METRICS}/namespaces/default/pods/web-0`);
     expect(pod).toMatchObject({ kind: 'PodMetrics', metadata: { name: 'web-0' } });
     const missing = await api.fails(`GET ${METRICS}/namespaces/default/pods/starting`);

@@ -209,7 +209,7 @@ describe('proxy of pages', () => {
     expect(await proxied(server, 'https')).toBe('secure');
   });
 
-  test('API-708: a namespace and a pod may be called proxy', async () => {
+  test('API-708: a pod named "proxy" in a namespace named "proxy" gets the correct proxy redirect', async () => {
     await api.ok('POST /api/v1/namespaces', { metadata: { name: 'proxy' } });
     const account = { metadata: { name: 'default' } };
     await api.ok('POST /api/v1/namespaces/proxy/serviceaccounts', account);

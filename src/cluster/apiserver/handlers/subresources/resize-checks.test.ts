@@ -15,7 +15,7 @@ const faults = (pod: Pod, old = podOf([container()])) =>
   resizeCauses(pod, old).map(({ field = '', message = '' }) => `${field}: ${message}`);
 const sized = (resources: Container['resources']) => podOf([container({ resources })]);
 
-test('API-706: CPU and memory may change, other resources and policies may not', () => {
+test('API-706: a resize may change CPU and memory, but not other resources or resizePolicy', () => {
   expect(faults(sized({ requests: { cpu: '1500m' }, limits: { cpu: '3' } }))).toEqual([]);
   const only = 'spec: Forbidden: only cpu and memory resources are mutable';
   const disk = { cpu: '1', 'ephemeral-storage': '1Gi' };
@@ -36,7 +36,7 @@ test('API-706: a resize may not add, remove, rename or reorder containers', () =
   ]);
 });
 
-test('API-706: static pods and pods of Windows are not resized', () => {
+test('API-706: a resize of a static pod or a Windows pod is refused', () => {
   expect(unresizablePodCause(podOf([container()]))).toBeUndefined();
   expect(unresizablePodCause(podOf([container()], { os: { name: 'windows' } }))).toMatchObject({
     message: 'Forbidden: windows pods cannot be resized',

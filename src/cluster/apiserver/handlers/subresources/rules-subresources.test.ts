@@ -85,7 +85,7 @@ describe('eviction', () => {
     expect((await api.ok<Pod>(`GET ${PODS}/p`)).metadata.deletionGracePeriodSeconds).toBe(3);
   });
 
-  test('API-703: a finished pod needs no PDB, an exhausted PDB is 429, and two PDBs are 500', async () => {
+  test('API-703: ignores PDBs for a finished pod, is 429 if the PDB is exhausted, and is 500 if two PDBs match', async () => {
     await runningPod('p');
     await runningPod('over');
     await api.ok(`PATCH ${PODS}/over/status`, { status: { phase: 'Failed' } });
@@ -142,7 +142,7 @@ describe('resize', () => {
 });
 
 describe('finalize and proxy', () => {
-  test('API-708: finalize writes spec.finalizers, and the namespace is deleted with the last one', async () => {
+  test('API-708: finalize writes spec.finalizers, and the namespace is deleted when its last finalizer is removed', async () => {
     await api.ok('POST /api/v1/namespaces', { metadata: { name: 'n', labels: { a: 'b' } } });
     await api.ok('DELETE /api/v1/namespaces/n');
     const going = await api.ok<Namespace>('GET /api/v1/namespaces/n');

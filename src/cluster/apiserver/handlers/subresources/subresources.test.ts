@@ -106,7 +106,7 @@ describe('scale', () => {
     expect(metadata.generation).toBe(2);
   });
 
-  it('SS-742, API-702: a stale version, another uid and a negative number are refused', async () => {
+  it('SS-742, API-702: a stale resourceVersion, a different uid and negative replicas are refused', async () => {
     const scale = await api.ok<Scale>(`GET ${SETS}/web/scale`);
     await api.ok(`PATCH ${SETS}/web/scale`, { spec: { replicas: 5 } });
     expect(await api.fails(`PUT ${SETS}/web/scale`, scale)).toMatchObject({ code: 409 });
@@ -244,7 +244,7 @@ describe('eviction', () => {
     ['nobody is needed', {}, { currentHealthy: 0, desiredHealthy: 0 }, 429],
     ['always allowed', { unhealthyPodEvictionPolicy: 'AlwaysAllow' }, { desiredHealthy: 2 }, 201],
   ])(
-    "SS-964: of an unready pod depends on the PDB's health and policy: %s",
+    "SS-964: evicting an unready pod depends on the PDB's health and unhealthyPodEvictionPolicy: %s",
     async (_, spec, status, code) => {
       await running('False');
       await budget({ ...numbers, ...status }, spec);
@@ -409,7 +409,7 @@ describe('log, exec, attach, port-forward', () => {
 describe('tokens', () => {
   const path = 'POST /api/v1/namespaces/default/serviceaccounts/default/token';
 
-  it('API-707: are issued for the account, bound to a pod', async () => {
+  it('API-707: are issued for a ServiceAccount, and can be bound to a pod', async () => {
     const { metadata } = await pod();
     const boundObjectRef = { kind: 'Pod', apiVersion: 'v1', name: 'p' };
     const reply = await api.ok<TokenRequest>(path, {
@@ -426,7 +426,7 @@ describe('tokens', () => {
     ]);
   });
 
-  it('API-707: a token that is bound to a pod also names its node, and one can be bound to a node', async () => {
+  it("API-707: a token that is bound to a pod also names the pod's node, and a token can be bound to a node", async () => {
     const n1 = await api.ok<Node>('POST /api/v1/nodes', { metadata: { name: 'n1' } });
     await pod({ nodeName: 'n1' });
     const bind = (kind: string, name: string) =>
@@ -448,7 +448,7 @@ describe('tokens', () => {
       'batch/v1, Kind=Job',
     ],
     [{ spec: { boundObjectRef: { kind: 'Pod', name: 'p', uid: 'x' } } }, 409, 'recreated'],
-  ])('API-707: a request for %j is %i', async (body, code, text) => {
+  ])('API-707: the invalid TokenRequest %j is refused with %i', async (body, code, text) => {
     await pod();
     const status = await api.fails(path, body);
     expect(status.code).toBe(code);

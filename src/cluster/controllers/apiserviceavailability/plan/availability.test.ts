@@ -50,7 +50,7 @@ test.each([
   expect(unreachableCondition(registration, { service: found, slices })).toEqual(verdict);
 });
 
-test('a Service with endpoints, or of the type ExternalName, goes on to the discovery check', () => {
+test('an APIService whose Service has ready endpoints, or is an ExternalName, is not reported as unreachable', () => {
   expect(unreachableCondition(registration, { service, slices: [sliceOf(true)] })).toBeUndefined();
   const outside = serviceOf({ type: 'ExternalName', externalName: 'example.com' });
   expect(unreachableCondition(registration, { service: outside, slices: [] })).toBeUndefined();

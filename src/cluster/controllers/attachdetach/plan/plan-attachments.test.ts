@@ -79,7 +79,7 @@ test('a volume is detached when no pod on the node uses it and the node has unmo
   expect(plan({ attachments: [attachment('a', 'by-hand')], nodeOf: unmounted })).toEqual(NOTHING);
 });
 
-test('a volume is detached without waiting from a deleted, out-of-service or long-silent node', () => {
+test('a volume is detached without waiting for an unmount if its node is deleted, out of service or timed out', () => {
   const attachments = [attachment('a')];
   const gone = { ...NOTHING, detach: ['a'] };
   expect(plan({ attachments })).toEqual(gone);

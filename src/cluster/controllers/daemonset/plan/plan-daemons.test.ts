@@ -63,7 +63,7 @@ test('every node gets a pod that is pinned to it', () => {
   expect([pod.spec?.nodeName, nodeOf(pod)]).toEqual([undefined, 'a']);
 });
 
-test('taints and nodeSelector choose the nodes, but NoSchedule removes no running pod', () => {
+test('taints and nodeSelector limit the nodes that get a pod, but a NoSchedule taint removes no running pod', () => {
   const taint = (key: string, effect: string): Taint => ({ key, effect });
   const nodes = [
     nodeNamed('cordoned', [taint('node.kubernetes.io/unschedulable', 'NoSchedule')]),

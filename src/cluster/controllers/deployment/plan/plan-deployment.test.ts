@@ -7,7 +7,7 @@ const rolling = (maxSurge: number | string, maxUnavailable: number | string) => 
   strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge, maxUnavailable } },
 });
 
-test('a new deployment has one replica set, of its size, with revision 1', () => {
+test('a new Deployment gets one ReplicaSet with the same number of replicas and revision 1', () => {
   const world = new DeploymentSimulation();
   expect(world.roll()).toEqual([{ one: 3 }]);
   expect(world.progress()).toBe('NewReplicaSetAvailable');
@@ -66,7 +66,7 @@ test('Recreate ends the old pods before the first new one starts', () => {
   expect(world.sizes()).toEqual({ one: 0, two: 3 });
 });
 
-test('scaling in the middle of an update keeps the proportions', () => {
+test('scaling during a rolling update scales the old and the new ReplicaSet proportionally', () => {
   const world = new DeploymentSimulation({ replicas: 10, ...rolling(3, 2) });
   world.roll();
   world.useImage('two');
@@ -107,7 +107,7 @@ test('a paused Deployment scales but does not roll out, and the pause does not c
   expect(world.progress()).toBe('NewReplicaSetCreated');
 });
 
-test('going back to an earlier template uses its replica set, as the newest revision', () => {
+test('rolling back to an earlier template reuses its ReplicaSet, which becomes the newest revision', () => {
   const world = new DeploymentSimulation();
   world.roll();
   const first = world.sets.map(nameOf);

@@ -112,7 +112,7 @@ describe('the written status', () => {
     ]);
   });
 
-  it('SS-967: allows nothing when the numbers cannot be determined', () => {
+  it('SS-967: has disruptionsAllowed 0 and the reason SyncFailed if the pod counts cannot be computed', () => {
     const status = { currentHealthy: 2, disruptionsAllowed: 2, observedGeneration: 2 };
     const failed = failedStatus(budget({}, status), { message: 'why', nowMs: NOW_MS });
     expect(failed).toMatchObject({

@@ -32,7 +32,7 @@ const b = buildPod('b', '10.0.0.2', 9090);
 const http = { name: 'http', port: 80, targetPort: 'http' };
 const tls = { name: 'tls', port: 443 };
 
-it('ports that lead to the same pods share a subset', () => {
+it('Service ports that resolve to the same pods and port numbers share one Endpoints subset', () => {
   expect(subsets([http, tls], a, b)?.toSorted()).toEqual([
     '10.0.0.1,10.0.0.2: tls 443/TCP',
     '10.0.0.1: http 8080/TCP',
@@ -40,7 +40,7 @@ it('ports that lead to the same pods share a subset', () => {
   ]);
 });
 
-it('a port may be that of a sidecar, which is an init container', () => {
+it('a named targetPort resolves to the port of a sidecar, but not to that of a regular init container', () => {
   const ports = [{ name: 'http', containerPort: 8080 }];
   const withInit = (restartPolicy?: string): Pod => {
     const init = { name: 'proxy', ports, ...(restartPolicy ? { restartPolicy } : {}) };
@@ -74,7 +74,7 @@ it('a pod without the named port of a headless Service is in a slice without por
   expect(slices(balanced)).toEqual([[[8080], ['10.0.0.1']]]);
 });
 
-it('a Service without ports has addresses only', () => {
+it('the Endpoints of a Service without ports have addresses but no ports', () => {
   expect(subsets([], b, a)).toEqual(['10.0.0.1,10.0.0.2: ']);
 });
 

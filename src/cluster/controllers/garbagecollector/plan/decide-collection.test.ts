@@ -46,7 +46,7 @@ describe('decideCollection()', () => {
     });
   });
 
-  it('SS-605: finalizers already on the object decide the propagation', () => {
+  it("SS-605: the object's existing finalizers determine the propagation policy", () => {
     expect(decide(['absent'], true, ['orphan'])).toMatchObject({ propagation: 'Orphan' });
     expect(decide(['absent'], true, ['foregroundDeletion'])).toMatchObject({
       propagation: 'Foreground',

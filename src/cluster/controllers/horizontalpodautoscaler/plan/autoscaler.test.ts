@@ -44,7 +44,7 @@ function sizeFor(millis: readonly (number | undefined)[], more: readonly Pod[] =
   });
 }
 
-test('replicas follow the utilization in proportion, except within the tolerance', () => {
+test('the replica count scales in proportion to utilization, and is unchanged within the tolerance', () => {
   expect(sizeFor([500, 500])).toEqual({
     replicas: 4,
     current: { averageUtilization: 100, averageValue: '500m' },
@@ -53,7 +53,7 @@ test('replicas follow the utilization in proportion, except within the tolerance
   expect(sizeFor([50, 50, 50, 50]).replicas).toBe(1);
 });
 
-test('pods without metrics dampen a change of the replicas', () => {
+test('pods without metrics reduce the size of a scale-up or scale-down', () => {
   expect(sizeFor([500, 500, undefined]).replicas).toBe(4);
   expect(sizeFor([50, 50, undefined]).replicas).toBe(3);
   expect(sizeFor([500, 500], [podOf('new', { phase: 'Pending' })]).replicas).toBe(4);
@@ -102,7 +102,7 @@ test('scaling up is rate-limited, and scaling down waits for the stabilization w
   expect(limit({ current: 8, proposed: 3 }, { history: seen(400) })[0]).toBe(3);
 });
 
-test('scaling policies limit a change by the changes within their period', () => {
+test('scaling policies limit the replica change, and count earlier changes within periodSeconds', () => {
   const policies = [{ type: 'Pods', value: 2, periodSeconds: 60 }];
   const rules = { selectPolicy: 'Max', stabilizationWindowSeconds: 0, policies };
   const behavior = { scaleUp: rules, scaleDown: rules };

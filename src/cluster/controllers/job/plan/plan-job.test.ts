@@ -77,7 +77,7 @@ test('completed indexes are stored as intervals', () => {
   expect(firstMissing(set, { count: 3, completions: 9 })).toEqual([4, 7, 8]);
 });
 
-test('the number of running pods is the missing completions, at most the parallelism', () => {
+test('a Job runs as many pods as it has completions left, up to spec.parallelism', () => {
   expect(decide(jobOf({ completions: 5 }), [])).toMatchObject({ create: 2 });
   const pods = [podOf('a', 'Succeeded'), podOf('b', 'Running')];
   expect(decide(jobOf(), pods)).toMatchObject({ create: 0, remove: [] });
@@ -119,7 +119,7 @@ test('a Job fails when it exceeds backoffLimit or activeDeadlineSeconds', () => 
   expect(decide(jobOf({ activeDeadlineSeconds: 60 }), []).outcome).toBe('DeadlineExceeded');
 });
 
-test('a failure policy ignores failures, or ends the job', () => {
+test('a podFailurePolicy rule can ignore a pod failure, count it, or fail the Job', () => {
   const onExitCodes = { operator: 'In', values: [42] };
   const policy = (action: string) => ({
     backoffLimit: 0,
@@ -161,7 +161,7 @@ test('with podReplacementPolicy: Failed, a terminating pod is not replaced yet',
   expect(decide(jobOf({ podReplacementPolicy: 'Failed' }), pods).create).toBe(1);
 });
 
-test('a finished pod is counted once: by its uid, then as a number after its finalizer is removed', () => {
+test('a finished pod is listed in uncountedTerminatedPods, and counted once after its finalizer is removed', () => {
   const pods = [podOf('a', 'Succeeded'), podOf('b', 'Failed')];
   const view = viewJob(jobOf({ completions: 1 }), pods, NOW_MS);
   const done = { created: 0, removed: [] };

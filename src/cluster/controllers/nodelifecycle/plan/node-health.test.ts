@@ -92,7 +92,7 @@ describe('a node with a status', () => {
     expect(look(9000, object, { lease: lease('2020-01-01T00:00:00Z') }).ready).toBe('True');
   });
 
-  it('SS-941: counts as already unready if it reports Ready=False itself', () => {
+  it('SS-941: is treated as already not ready if its first observed status is Ready=False', () => {
     expect(look(0, node({ status: 'False' }))).toMatchObject({ before: 'False', ready: 'False' });
   });
 });
@@ -111,7 +111,7 @@ describe('a node without a status', () => {
     );
   });
 
-  it('has a new grace period from its first status, or when it lost it', () => {
+  it('gets a new grace period when it first posts a status, and again if that status is removed', () => {
     const { health } = look(0, node());
     const first = look(59, node({}), { known: health });
     expect(first.health.seenMs).toBe(START_MS + 59_000);

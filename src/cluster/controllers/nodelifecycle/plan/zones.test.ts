@@ -23,9 +23,12 @@ describe('the state of a zone', () => {
     [3, 3, 'Normal'],
     [2, 3, 'PartialDisruption'],
     [9, 11, 'PartialDisruption'],
-  ])('SS-941: %i ready and %i lost nodes are %s', (ready, lost, state) => {
-    expect(zoneState(nodes(ready, lost))).toBe(state);
-  });
+  ])(
+    'SS-941: a zone with %i ready and %i not-ready nodes has the state %s',
+    (ready, lost, state) => {
+      expect(zoneState(nodes(ready, lost))).toBe(state);
+    },
+  );
 });
 
 describe('rates of eviction', () => {
@@ -41,7 +44,7 @@ describe('rates of eviction', () => {
     expect(plan([['a', 'Normal']], [['a', nodes(4, 1)]]).rates).toEqual({});
   });
 
-  it('SS-941: a zone that is completely down is evicted, unless all zones are down', () => {
+  it('SS-941: pods are evicted from a zone that is completely down, unless all zones are down', () => {
     const zones: [string, ZoneNodes][] = [
       ['a', nodes(0, 3)],
       ['b', nodes(3, 0)],
@@ -89,7 +92,7 @@ describe('rates of eviction', () => {
 });
 
 describe('zones by labels', () => {
-  it('a zone is identified by the region and zone labels, and the beta labels win', () => {
+  it('a zone is identified by the region and zone labels, and the beta labels take precedence', () => {
     expect(zoneOf(labelled({}))).toBe('');
     const labels = { 'topology.kubernetes.io/zone': 'z', 'topology.kubernetes.io/region': 'r' };
     const other = { ...labels, 'failure-domain.beta.kubernetes.io/zone': 'old' };

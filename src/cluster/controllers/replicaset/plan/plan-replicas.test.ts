@@ -51,7 +51,7 @@ test('missing pods are created, at most 500 in one sync', () => {
   expect(planReplicas({ ...question, replicas: 2000 }).create).toBe(500);
 });
 
-test('a scale-down deletes the least useful pods first', () => {
+test('a scale-down deletes unscheduled, unready, young and restarted pods first, and high pod-deletion-cost last', () => {
   const pods = [
     podOf('old', { readySeconds: 3000 }),
     podOf('costly', { readySeconds: 10, cost: '5' }),

@@ -22,7 +22,7 @@ function plan(of: ResourceQuota, objects: readonly Pod[]) {
   return planStatus(of, evaluator ? [{ evaluator, objects }] : [], NOW_MS);
 }
 
-test('API-931: a new quota gets its limits and what is used', () => {
+test('API-931: a new ResourceQuota gets status.hard and status.used', () => {
   const hard = { pods: '5', 'requests.cpu': '2', 'count/pods': '9' };
   expect(plan(quota(hard), [pod('500m'), pod('1')])).toEqual({
     hard,
@@ -47,7 +47,7 @@ test('API-931: nothing is written when the status is right', () => {
   expect(plan(quota(hard, { hard, used: { pods: '2' } }), [pod('1')])?.used).toEqual({ pods: '1' });
 });
 
-test('API-931: entries that nothing counts any more disappear', () => {
+test('API-931: a resource that is removed from spec.hard is also removed from the status', () => {
   const status = { hard: { pods: '5', secrets: '1' }, used: { pods: '0', secrets: '1' } };
   expect(plan(quota({ pods: '5' }, status), [])).toEqual({
     hard: { pods: '5' },

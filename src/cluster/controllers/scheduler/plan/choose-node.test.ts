@@ -56,7 +56,7 @@ describe('which nodes fit', () => {
     expect(place(buildPod('p', { spec: { tolerations } }), nodes)).toBe('a');
   });
 
-  it('names every resource that is missing', () => {
+  it('the failure message names every resource that the node has too little of', () => {
     const pod = buildPod('p', { requests: { cpu: '5', memory: '9Gi', 'example.com/gpu': '1' } });
     expect(place(pod, [buildNode('a')])).toBe(
       '0/1 nodes are available: 1 Insufficient cpu, 1 Insufficient example.com/gpu, ' +
@@ -167,7 +167,7 @@ describe('pods among each other', () => {
     expect(place(buildPod('other'), [[buildNode('a'), [guard]]])).toBe('a');
   });
 
-  it('required affinity places a pod near matching pods, and the first self-matching pod in any zone', () => {
+  it('required pod affinity places a pod in the zone of matching pods, or in any zone if only the pod itself matches', () => {
     const east = buildNode('a', { labels: { zone: 'east' } });
     const west = buildNode('b', { labels: { zone: 'west' } });
     const nowhere = buildNode('c');
@@ -216,7 +216,7 @@ describe('which of the fitting nodes is best', () => {
     expect(place(buildPod('p'), [buildNode('b'), buildNode('a')])).toBe('a');
   });
 
-  it('follows preferences of the pod and avoids PreferNoSchedule', () => {
+  it('follows preferred node affinity, and avoids nodes with a PreferNoSchedule taint', () => {
     const preferred = {
       weight: 50,
       preference: { matchExpressions: [{ key: 'disk', operator: 'In', values: ['fast'] }] },

@@ -40,7 +40,7 @@ it('preemption spares pods of equal priority and unscheduled ones, and obeys pol
   expect(plan(polite, [placed('x', 1, '4')])).toBeUndefined();
 });
 
-it('prefers nodes without protected pods, then those with pods of low priority', () => {
+it('preemption prefers a node where no PDB is violated, and then the node with the lowest-priority victims', () => {
   expect(plan(high, [placed('db', 1, '4')], [placed('x', 9, '4')])).toBe('b: x');
   expect(plan(high, [placed('x', 9, '4')], [placed('y', 5, '4')])).toBe('b: y');
 });

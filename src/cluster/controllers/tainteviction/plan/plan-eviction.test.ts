@@ -22,7 +22,7 @@ describe('a pod on a node with NoExecute taints', () => {
     expect(plan([tolerates('a'), tolerates('b', -5)])).toEqual({ do: 'evict', tolerated: true });
   });
 
-  it('SS-943: stays for the shortest time that it tolerates one of them', () => {
+  it('SS-943: is evicted after the shortest tolerationSeconds among the tolerations that match the taints', () => {
     const both = [tolerates('a', 300), tolerates('b', 20), tolerates('c', 1)];
     expect(plan(both)).toEqual({ do: 'wait', untilMs: NOW_MS + 20_000 });
     expect(plan(both, NOW_MS - 19_000)).toEqual({ do: 'wait', untilMs: NOW_MS + 1000 });
@@ -30,7 +30,7 @@ describe('a pod on a node with NoExecute taints', () => {
     expect(plan([tolerates('a'), tolerates('b', 7)])).toMatchObject({ untilMs: NOW_MS + 7000 });
   });
 
-  it('SS-943: stays for good if it tolerates them without limit', () => {
+  it('SS-943: is never evicted if it tolerates the taints without tolerationSeconds', () => {
     expect(plan([tolerates('a'), tolerates('b')])).toEqual({ do: 'stay' });
     expect(plan([{ operator: 'Exists' }])).toEqual({ do: 'stay' });
     expect(planEviction({ taints: [], tolerations: [], sinceMs: 1, nowMs: 2 })).toEqual({

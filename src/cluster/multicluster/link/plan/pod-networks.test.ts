@@ -22,6 +22,9 @@ test.for([
   ['10.0.1.5 10.0.1.6', '10.0.1.6', '10.0.1.6'],
   ['fd00:1::/64', 'fd00:1::/56 fd00:1::5', 'fd00:1::/64'],
   ['fd00:1::/64', 'fd00:2::/64', undefined],
-] as const)('the pod networks %s and %s share %s', ([own, other, shared]) => {
-  expect(sharedRange(rangesOf(own), rangesOf(other))).toBe(shared);
-});
+] as const)(
+  'sharedRange() of the pod networks %s and %s returns the overlap %s',
+  ([own, other, shared]) => {
+    expect(sharedRange(rangesOf(own), rangesOf(other))).toBe(shared);
+  },
+);

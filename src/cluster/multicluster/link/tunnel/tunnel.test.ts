@@ -116,7 +116,7 @@ test('the dialling side refuses a server with a certificate of another CA, and r
   expect(near.heard).toEqual([]);
 });
 
-test('a connection that is not admitted reaches no pod, and fails as it would locally', async () => {
+test('a connection that is not admitted reaches no pod, and fails with EHOSTUNREACH or ETIMEDOUT', async () => {
   let clients = 0;
   const pod = await startPod(() => clients++);
   const admit = ({ source }: Flow) => (source === pod.source ? 'unknown' : 'stopped');

@@ -58,7 +58,7 @@ test.each([
   ]);
 });
 
-test('the oldest ServiceExport wins in every cluster, and the Conflict condition names its cluster', () => {
+test('the oldest ServiceExport takes precedence in a conflict, and the Conflict condition names its cluster', () => {
   const sources = [
     sourceOf('a', 2, { sessionAffinity: 'ClientIP' }),
     sourceOf('b', 1, { clusterIP: 'None' }),
@@ -88,7 +88,7 @@ test('ServiceExport conditions that are up to date are not written again', () =>
   expect(exportConditions({ ...wishOf(1), status: { conditions } }, [], 'later')).toBe(conditions);
 });
 
-test('only a ClusterSetIP import gets a derived Service, which owns the slices of all clusters', () => {
+test('only a ClusterSetIP ServiceImport gets a derived Service, with one EndpointSlice per exporting cluster', () => {
   const sources = [sourceOf('a', 1), sourceOf('b', 2)];
   const owner = planImport(place, merged(...sources), serviceOf({ clusterIP: '10.96.0.7' }));
   expect(owner.spec?.ips).toEqual(['10.96.0.7']);

@@ -68,7 +68,7 @@ test.each<[string, Endpoint['conditions'], boolean]>([
   ['starts here', { ready: false }, false],
   ['ends here, and is published all the same', { ready: true, terminating: true }, false],
 ])(
-  "a pod's cluster.local name resolves to another cluster only if it is absent locally: it %s",
+  "a pod's cluster.local name resolves to another cluster only if the pod is absent locally: the pod %s",
   (_what, conditions, leadsThere) => {
     const own = conditions
       ? [sliceOf('', { hostname: 'web-2', addresses: ['10.244.0.2'], conditions })]

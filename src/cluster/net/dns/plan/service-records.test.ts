@@ -90,7 +90,7 @@ describe('the records of a Service', () => {
     ]);
   });
 
-  it('an ExternalName Service is an alias', () => {
+  it('an ExternalName Service has a CNAME record', () => {
     const external = service({ type: 'ExternalName', externalName: 'DB.example.com.' });
     expect(serviceRecords(external, zone)).toEqual([
       { name: 'nginx.shop.svc.cluster.local', type: 'CNAME', target: 'db.example.com' },

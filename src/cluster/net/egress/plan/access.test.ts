@@ -28,7 +28,7 @@ describe('where a connection of a pod goes', () => {
     ['169.254.169.254', 'closed'],
     ['100.100.100.200', 'closed'],
     ['168.63.129.16', 'closed'],
-  ])('the destination %s is connected to or refused as expected', (address, expected) =>
+  ])('the destination %s gets the expected egress decision', (address, expected) =>
     expect(decide(address)).toEqual(expected),
   );
 

@@ -66,11 +66,11 @@ describe('a request', () => {
     ['POST h/', { 'x-who': 'anna' }, 'method'],
     ['POST h/api/v10', {}, 'prefix'],
     ['h/api/v1', {}, 'pattern'],
-  ])('%s with %o goes to %s', (line, headers, service) => {
+  ])('%s with the headers %o is routed to the backend %s', (line, headers, service) => {
     expect(routedServiceOrStatus(site, line, headers)).toBe(service);
   });
 
-  test('belongs to the listener that names its host most exactly', () => {
+  test('is handled by the listener with the most specific matching hostname', () => {
     const route = routeWith({ parentRefs: [{ name: 'front', sectionName: 'l0' }] });
     const planned = plan(gatewayWith({ hostname: '*.test' }, { hostname: 'own.test' }), [route]);
     const answers = ['a.b.test/', 'own.test/', 'test/'].map((url) =>
@@ -79,7 +79,7 @@ describe('a request', () => {
     expect(answers).toEqual(['web', 404, 404]);
   });
 
-  test('of gRPC goes by service and method', () => {
+  test('is routed by service and method if it matches a GRPCRoute', () => {
     const rules = [
       { matches: [{ method: { service: 'shop.Cart' } }], backendRefs: backendRefsTo('cart') },
       {
@@ -121,7 +121,7 @@ describe('a route reports', () => {
     ['Accepted RefNotPermitted', routeWith({ rules: [{ backendRefs: foreign }] })],
     ['UnsupportedValue ResolvedRefs', routeWith({ rules: [broken] })],
     ['Accepted ResolvedRefs UnsupportedValue', routeWith({ rules: [{}, broken] })],
-  ])('%s', (expected, route) => {
+  ])('the condition reasons %s in its status', (expected, route) => {
     const [parent] = plan(gatewayWith({ hostname: '*.test' }), [route]).parents;
     expect(reasons(parent?.conditions)).toBe(expected);
   });
@@ -139,7 +139,7 @@ describe('a route reports', () => {
     );
   });
 
-  test('nothing about third-party Gateways, whose status is kept', () => {
+  test('no status for third-party Gateways, and keeps the status that their controller wrote', () => {
     const theirs = { parentRef: { name: 'theirs' }, controllerName: 'a.b/c', conditions: [] };
     const route = {
       ...routeWith({ parentRefs: [{ name: 'theirs' }] }),
@@ -149,7 +149,7 @@ describe('a route reports', () => {
   });
 });
 
-test('requests of a rule with an unknown filter go to no other rule', () => {
+test('a request that matches a rule with an unknown filter gets 500, and does not fall through to another rule', () => {
   const guarded = {
     matches: [{ path: { value: '/admin' } }],
     filters: [{ type: 'ExtensionRef' }],
@@ -172,12 +172,12 @@ test.each([
     { protocol: 'HTTPS', tls: { certificateRefs: [{ name: 'missing' }] } },
   ],
   ['ProtocolConflict ResolvedRefs Invalid ProtocolConflict', { protocol: 'HTTPS', port: 81 }],
-])('a listener reports %s', (expected, listener) => {
+])("a listener's status has the condition reasons %s", (expected, listener) => {
   const status = gatewayStatus(plan(gatewayWith(listener, { port: 81 }), []).own, opened);
   expect(reasons(status.listeners?.[0]?.conditions)).toBe(expected);
 });
 
-test("a Gateway's status has its own address only if its ports can be opened there", () => {
+test("a Gateway's status lists its dedicated address only if its ports can be opened on that address", () => {
   const { own } = plan(gatewayWith({}), []);
   expect(gatewayPorts(own, opened.ports).map(({ port }) => port)).toEqual([80, 8080]);
   const addresses = (whyClosed: () => string | undefined) =>

@@ -116,7 +116,7 @@ function session(url: string) {
 
 const echo: RequestListener = (asked, answer) => asked.pipe(answer);
 
-test('a pod receives the request with X-Forwarded headers and the changes of the filters', async () => {
+test("a pod receives the request with X-Forwarded headers, and with the changes that the route's filters make", async () => {
   const changes = {
     request: [{ set: [{ name: 'X-Set', value: '1' }], remove: ['X-Secret'] }],
     response: [{ add: [{ name: 'Set-Cookie', value: 'b=2' }] }],
@@ -206,7 +206,7 @@ test('a failed gRPC request is answered with a headers-only response', async () 
   expect([headers['grpc-status'], flags & 1]).toEqual(['5', 1]);
 });
 
-test('a host has the certificate of its Secret, and other hosts get one from the CA', async () => {
+test('a host with a TLS Secret is served that certificate, and other hosts get a certificate from the cluster CA', async () => {
   const certificates = [{ hostname: '*.shop.test', ...withRsaKey('a.shop.test') }];
   const { port } = await proxyFor(echo, { scheme: 'https', certificates });
   const shownTo = async (servername: string) => {
@@ -280,7 +280,7 @@ test('an unknown host gets a 404 page that lists the served hosts, with HTML esc
 });
 
 test.each(['Content-Length: 2', 'X-Length: unknown'])(
-  'response headers are forwarded byte for byte when they follow %s',
+  'response headers are forwarded byte for byte when they follow the header %s',
   async (first) => {
     const headers = [
       'content-disposition: attachment; filename="日本 é.pdf"',
@@ -303,7 +303,7 @@ test.each(['Content-Length: 2', 'X-Length: unknown'])(
   },
 );
 
-test('only requests for local names get the list of served hosts', async () => {
+test('the 404 page lists the served hosts only if the request is for a local host name', async () => {
   const { port } = await proxyFor(echo, { hostname: 'shop.localhost' });
   const answerFor = async (host: string) => (await ask(port, { headers: { host } })).text;
   expect(await answerFor('other.localhost')).toContain('shop.localhost');

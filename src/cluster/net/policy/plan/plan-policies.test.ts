@@ -245,12 +245,12 @@ describe('a pod address', () => {
     expect(holders([running, ended])).toEqual(['10.244.1.2 x/a 10.244.1.1']);
   });
 
-  test('belongs to the pod that the kubelet has given it to, whatever a status says', () => {
+  test("belongs to the pod that the kubelet assigned it to, even if another pod's status still has it", () => {
     const given = new Map([['10.244.1.2', testPod('x/c')]]);
     expect(holders([running], given)).toEqual(['10.244.1.2 x/c 10.244.1.1']);
   });
 
-  test('is not recorded for a hostNetwork pod, or a pod without one', () => {
+  test('is not recorded for a hostNetwork pod, or for a pod that has no IP', () => {
     const spec = { containers: [], hostNetwork: true };
     const ofNode = testPod('x/b', { spec, status: { podIP: '10.244.0.1' } });
     expect(holders([ofNode, testPod('x/c')])).toEqual([]);

@@ -51,7 +51,7 @@ const plan = (spec: Service['spec'], ...slices: EndpointSlice[]) =>
   );
 
 describe('a cluster IP', () => {
-  it('leads to all ready endpoints, each at its own port', () => {
+  it('forwards to all ready endpoints, each at its own port', () => {
     const slices = [
       slice([ready('10.244.0.2'), absent('10.244.0.3')]),
       slice([ready('10.244.0.4')], 9090),
@@ -72,7 +72,7 @@ describe('a cluster IP', () => {
     ]);
   });
 
-  it('leads to terminating endpoints only if there are no ready ones', () => {
+  it('forwards to terminating endpoints only if there are no ready ones', () => {
     expect(plan({}, slice([ready('10.244.0.2'), ending('10.244.0.3')]))).toEqual([
       '10.96.5.5:80 → 10.244.0.2:8080',
     ]);
@@ -81,7 +81,7 @@ describe('a cluster IP', () => {
     ]);
   });
 
-  it('stays known without endpoints, so that connections are refused', () => {
+  it('stays in the plan when the Service has no endpoints, so that connections are refused', () => {
     const { virtual, ports } = planService(service({}), [], surroundings);
     expect(virtual).toEqual(['10.96.5.5']);
     expect(ports).toMatchObject([{ targets: [] }]);
@@ -98,7 +98,7 @@ describe('a cluster IP', () => {
   });
 });
 
-it("with internalTrafficPolicy: Local, leads to the node's own endpoints, even terminating ones", () => {
+it("with internalTrafficPolicy: Local, traffic goes to the endpoints on the client's node, even terminating ones", () => {
   const endpoints = [ready('10.244.0.2'), ending('10.244.1.2', 'node-1')];
   const spec = { internalTrafficPolicy: 'Local' };
   const { ports } = planService(service(spec), [slice(endpoints)], surroundings);
@@ -108,7 +108,7 @@ it("with internalTrafficPolicy: Local, leads to the node's own endpoints, even t
   ]);
 });
 
-it('is not served for a Service with service-proxy-name, or from slices labelled headless', () => {
+it('a Service with the service-proxy-name label and EndpointSlices with the headless label are not proxied', () => {
   const slices = [slice([ready('10.244.0.2')])];
   const labelled = (key: string) => ({ namespace: 'shop', name: 'web', labels: { [key]: '' } });
   const other = labelled('service.kubernetes.io/service-proxy-name');
@@ -120,7 +120,7 @@ it('is not served for a Service with service-proxy-name, or from slices labelled
   ]);
 });
 
-it('has the session affinity timeout of its Service', () => {
+it('a planned Service port has the session affinity timeout of its Service', () => {
   const seconds = (spec: Service['spec']) =>
     planService(service(spec), [], surroundings).ports[0]?.affinitySeconds;
   expect(seconds({})).toBe(undefined);
@@ -132,7 +132,7 @@ it('has the session affinity timeout of its Service', () => {
 describe('other frontends', () => {
   const nodePort = { name: 'http', port: 80, nodePort: 30_080 };
 
-  it('a node port is open on every node and on the machine, to all endpoints', () => {
+  it("a node port is opened on every node and on the machine's loopback, and forwards to all endpoints", () => {
     const spec = { type: 'NodePort', ports: [nodePort] };
     expect(plan(spec, slice([ready('10.244.1.2', 'node-1')]))).toEqual([
       '10.96.5.5:80 → 10.244.1.2:8080',
@@ -141,7 +141,7 @@ describe('other frontends', () => {
     ]);
   });
 
-  it("externalTrafficPolicy: Local sends a client of another node's port to that node's pods", () => {
+  it("with externalTrafficPolicy: Local, a connection to another node's node port goes to that node's pods", () => {
     const spec = { type: 'NodePort', ports: [nodePort], externalTrafficPolicy: 'Local' };
     const slices = [slice([ready('10.244.1.2', 'node-1')])];
     const { ports } = planService(service(spec), slices, surroundings);
@@ -165,7 +165,7 @@ describe('other frontends', () => {
     expect(plan({ ...spec, loadBalancerClass: 'example.com/lb' })).toEqual(['10.96.5.5:80 → ']);
   });
 
-  it('externalIPs lead to the same endpoints as the cluster IP', () => {
+  it('externalIPs forward to the same endpoints as the cluster IP', () => {
     expect(plan({ externalIPs: ['192.0.2.7'] })).toEqual(['10.96.5.5:80 → ', '192.0.2.7:80 → ']);
   });
 });

@@ -55,7 +55,7 @@ const failure = async (promise: Promise<unknown>): Promise<ImagePullError> =>
   )) as ImagePullError;
 
 describe('resolving', () => {
-  test('a tag gives the manifest, configuration and layers, with verified digests', async () => {
+  test('a tag resolves to the manifest, configuration and layers, with verified digests', async () => {
     const { manifest, config, layers } = addImage(registry, 'library/redis', { tags: ['7'] });
     const image = await resolve('redis:7');
     expect(image).toMatchObject({
@@ -77,7 +77,7 @@ describe('resolving', () => {
     });
   });
 
-  test("an index gives the manifest for the platform, and the image keeps the index's digest", async () => {
+  test("an index resolves to the manifest for the platform, and the image keeps the index's digest", async () => {
     const arm = addImage(registry, 'library/redis', { architecture: 'arm64' });
     const amd = addImage(registry, 'library/redis', { architecture: 'amd64' });
     const manifests = [
@@ -96,7 +96,7 @@ describe('resolving', () => {
     );
   });
 
-  test('a digest wins over a tag, and the content must match it', async () => {
+  test('a digest takes precedence over a tag, and the content must match the digest', async () => {
     const { manifest } = addImage(registry, 'library/redis', { tags: ['7'] });
     await resolve(`redis:7@${manifest.digest}`);
     expect(registry.lines()[0]).toBe(`GET /v2/library/redis/manifests/${manifest.digest}`);
@@ -131,7 +131,7 @@ describe('resolving', () => {
     expect((await failure(resolve('redis:7'))).message).toContain('sent more than 4194304 bytes');
   });
 
-  test('the digest that a registry declares may be absent, or of another algorithm', async () => {
+  test('an image resolves even if Docker-Content-Digest is missing or uses another hash algorithm', async () => {
     const { config } = addImage(registry, 'library/redis');
     const manifest = JSON.stringify({ config, layers: [] });
     const sha512 = createHash('sha512').update(manifest).digest('hex');
@@ -219,7 +219,7 @@ describe('failures that the caller can tell apart', () => {
     });
   });
 
-  test('a 403 is reported as denied or nonexistent', async () => {
+  test('a 403 is reported as "pull access denied, repository does not exist or may require authorization"', async () => {
     registry.behave((_, response) => {
       refuse(response, 403, { code: 'DENIED', message: 'requested access\nis denied' });
       return true;
@@ -402,7 +402,7 @@ mirrors:
   const me = { username: 'me', password: 'geheim', source: 'a file' };
   const keyring = keyringOf({ 'docker.io': [me] });
 
-  test('come first, learn which registry they mirror, and never see the logins of other hosts', async () => {
+  test("are tried first, get the original registry in the ns parameter, and are never sent other hosts' credentials", async () => {
     addImage(mirror, 'hub/redis', { tags: ['7'] });
     mirror.behave(({ headers }, response) => {
       if (headers.authorization) return false;
@@ -443,7 +443,7 @@ mirrors:
     expect(mirror.requests).toHaveLength(2);
   });
 
-  test('decide that an image is missing if the registry itself is unreachable', async () => {
+  test('that lack an image make the pull fail as not found if the registry itself is unreachable', async () => {
     const routes = { 'mirror.lan': mirror.url };
     const error = await failure(resolve('redis:7', { client: open({ registries, routes }) }));
     expect(error).toMatchObject({ kind: 'missing', notFound: true });

@@ -67,7 +67,7 @@ describe('pull secrets', () => {
     });
   });
 
-  test('that are malformed are named without their content', async () => {
+  test('that are malformed are reported by name, without revealing their content', async () => {
     const keyring = secretKeyring([secret('a', '{"auths": geheim}'), secret('b', '[]')]);
     expect((await lookup(keyring)).notes).toEqual([
       'secret default/a is not valid JSON',
@@ -157,16 +157,19 @@ describe('credential helpers', () => {
     ],
     ['leaky', `${echo}; exit 1`, 'docker-credential-leaky failed: no reason given'],
     ['odd', 'echo geheim', 'docker-credential-odd did not return valid JSON'],
-  ])('%s: the pull continues, with a note', async (name, script, fault) => {
-    if (script !== undefined) await helper(name, script);
-    const login = { auth: base64('me:x') };
-    const text = JSON.stringify({ credsStore: name, auths: { 'docker.io': login } });
-    const path = await write('.docker/config.json', text);
-    expect(await lookup(user())).toEqual({
-      logins: [`me of ${path}`],
-      notes: [`${fault} (configured in ${path})`],
-    });
-  });
+  ])(
+    'the failing helper "%s" causes a note, and the other credentials are still used',
+    async (name, script, fault) => {
+      if (script !== undefined) await helper(name, script);
+      const login = { auth: base64('me:x') };
+      const text = JSON.stringify({ credsStore: name, auths: { 'docker.io': login } });
+      const path = await write('.docker/config.json', text);
+      expect(await lookup(user())).toEqual({
+        logins: [`me of ${path}`],
+        notes: [`${fault} (configured in ${path})`],
+      });
+    },
+  );
 
   test('a helper that has no credentials causes no note', async () => {
     await helper('empty', 'echo "credentials not found in native keychain"; exit 1');

@@ -62,7 +62,7 @@ describe("which logins are for an image, by the kubelet's rules", () => {
     'https://index.docker.io/v1/',
     'https://registry-1.docker.io/v2/',
     'http://docker.io/v1',
-  ])('Docker Hub is also called %s', (key) => {
+  ])('the key %s matches images on Docker Hub', (key) => {
     expect(loginsFor('docker.io/library/redis', config(key))).toHaveLength(1);
   });
 

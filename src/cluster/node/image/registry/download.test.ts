@@ -136,13 +136,13 @@ describe('a blob', () => {
     ['damaged part', Buffer.alloc(100_000), ['bytes=100000-', undefined]],
     ['damaged whole', Buffer.alloc(content.length), [undefined]],
     ['file too long', Buffer.alloc(content.length + 1), [undefined]],
-  ])('is downloaded again where there is a %s', async (_, part, expected) => {
+  ])('is downloaded again if the existing file is unusable: %s', async (_, part, expected) => {
     await writeFile(file, part);
     await download();
     expect(ranges()).toEqual(expected);
   });
 
-  test('resumes after each break', async () => {
+  test('resumes each time the connection breaks', async () => {
     answer(breakAfter(250_000), fail(503), breakAfter(0), breakAfter(20_000));
     await download();
     const starts = ranges().map(startOf);
@@ -183,7 +183,7 @@ describe('a blob', () => {
     expect((await stat(file)).size).toBe(0);
   });
 
-  test('longer than announced is refused', async () => {
+  test('is refused if it is longer than its declared size', async () => {
     answer(sendAll(Buffer.concat([content, content])));
     expect((await failure(download())).message).toContain('sent more than the 300000 bytes');
   });
@@ -282,7 +282,7 @@ describe('other places for a blob', () => {
   });
 });
 
-test('any sequence of faults ends with the right file or an error that says why', async () => {
+test('any sequence of download faults ends in success, or in an error of the kind "failing" or "invalid"', async () => {
   const bytes = fc.integer({ min: 0, max: content.length });
   const fault = fc.oneof(
     bytes.map(breakAfter),

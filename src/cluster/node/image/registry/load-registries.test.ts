@@ -13,7 +13,7 @@ test.each([
   ['in a closed folder', LOGIN, 0o644, 0o700, 0],
   ['without a login', TLS, 0o644, 0o755, 0],
 ])(
-  'registries.yaml gets a warning only if other users can read its logins: a file %s',
+  'registries.yaml gets a warning only if other users can read its credentials: a file %s',
   async (_, text, mode, folderMode, count) => {
     const folder = mkdtempSync(join(tmpdir(), 'ordinal-registries-'));
     onTestFinished(() => rmSync(folder, { recursive: true }));

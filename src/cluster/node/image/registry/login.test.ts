@@ -180,7 +180,7 @@ describe('plain logins', () => {
     expect(registry.requests.at(-1)?.headers.authorization).toBe(basic);
   });
 
-  test('several are tried in turn, each once', async () => {
+  test('are tried in turn, once each, until the registry accepts one', async () => {
     demand([basic], 'Basic realm="registry"');
     const old = { ...me, password: 'old', source: 'secret default/old' };
     const image = await pull([old, { ...old, source: 'a file' }, me]);

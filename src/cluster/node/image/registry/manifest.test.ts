@@ -71,7 +71,7 @@ describe('manifests', () => {
       { config: { ...config, mediaType: 'application/vnd.cncf.helm.config.v1+json' }, layers: [] },
       OCI_MANIFEST,
     ],
-  ])('refused: %s', (message, document, type) => {
+  ])('an invalid manifest is refused with the message: %s', (message, document, type) => {
     expect(() => parse(document, type)).toThrow(message);
   });
 
@@ -120,7 +120,7 @@ describe('choosing a manifest from an index', () => {
     );
   });
 
-  test('takes one without a platform only if none names a matching one', () => {
+  test('takes a manifest without a platform only if no manifest has a matching platform', () => {
     expect(choose(entry('a'))).toBe(digest('a'));
     expect(choose(entry('a'), entry('b', 'linux/386'))).toBe(digest('b'));
   });

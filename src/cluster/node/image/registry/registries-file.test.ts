@@ -48,7 +48,7 @@ mirrors:
     expect(places(file, 'quay.io/a')).toEqual(['https://quay.io/v2/a']);
   });
 
-  test('the registry with its port written out counts as a mirror, so rewrites work on it', () => {
+  test("the registry's own URL with an explicit port counts as a mirror, so rewrites apply to it", () => {
     const file = `
 mirrors:
   docker.io: {endpoint: ["https://registry-1.docker.io:443"], rewrite: {"^bitnami/": "bitnamilegacy/"}}
@@ -114,7 +114,7 @@ configs:
 });
 
 describe('registries.yaml', () => {
-  test('gives logins and certificate files, and keeps numeric passwords as strings', () => {
+  test('is parsed into credentials and certificate paths, and numeric passwords stay strings', () => {
     const file = `
 configs:
   "reg.lan:5000":
@@ -179,7 +179,7 @@ configs:
     expect(() => readRegistriesFile(cut)).toThrow('the file is damaged; save it as UTF-8');
   });
 
-  test('no message shows a login', () => {
+  test('no error message for an invalid file reveals a password', () => {
     const files = [
       'configs:\n  a:\n    auth: {auth: geheim!}',
       'configs:\n  a:\n    auth: {password: {geheim: 1}}',

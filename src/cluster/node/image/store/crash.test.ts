@@ -55,7 +55,7 @@ afterAll(async () => {
 });
 
 test(
-  `a pull that is killed ${ROUNDS * LOADERS} times leaves nothing half done`,
+  `killing pulls ${ROUNDS * LOADERS} times leaves no incomplete image or import in the store`,
   { timeout: TIMEOUT_MS },
   async () => {
     const random = seededRandom(SEED);
@@ -95,7 +95,9 @@ shift
 "$@" 2>&1
 find "$disk" -path '*/files/*'`;
 
-test('a full disk ends the load at once, and nothing stays on it', async ({ skip }) => {
+test('loading an image onto a full disk fails with ORD_IMAGE_STORE_FULL, and leaves no files behind', async ({
+  skip,
+}) => {
   const disk = join(directory, 'disk');
   mkdirSync(disk);
   const file = join(directory, 'large');

@@ -128,7 +128,7 @@ test('removing the last name of an image removes the image and its digests', asy
   expect(left).toEqual([]);
 });
 
-test('an image that is used again is kept longer', async () => {
+test('using an image updates its last-used time, which delays its garbage collection', async () => {
   const clock = new ManualClock(1_000_000);
   const { store } = await newBench({ clock });
   const [old, used] = [await imageWith('old'), await imageWith('used')];
@@ -173,7 +173,7 @@ testImage('two imports of one image at once', async () => {
   expect(await namesOfImage(bench, stored[0])).toEqual(['a', 'b', 'c']);
 });
 
-test('a partial download is resumed by only one later import', async () => {
+test('a partial download is handed to exactly one of two later imports, which can resume it', async () => {
   const { store } = await newBench();
   const digest = digestOf('blob');
   const first = store.beginImport();

@@ -107,7 +107,7 @@ describe('loading an archive of docker save', () => {
   });
 });
 
-test('adds a given name to the tags of the only image', async () => {
+test("loading an archive with one image adds the requested name to that image's tags", async () => {
   const file = join(bench.directory, 'named.tar');
   writeFileSync(file, await dockerArchive([image], [['mine:2']]));
   await load(file, { name: 'docker.io/library/given:1' });
@@ -175,13 +175,13 @@ describe('loading an OCI layout', () => {
     );
   });
 
-  test('a blob with other bytes is refused', async () => {
+  test('a blob whose content does not match its digest is refused', async () => {
     const bad = { digest: manifest.digest, content: Buffer.from('{}') };
     const files = ociFiles([...blobs, bad], [{ digest: manifest.digest }]);
     await expect(load(Readable.from([await archive(files)]))).rejects.toThrow(/is damaged: sha256/);
   });
 
-  test('a manifest that is a list too is refused, CVE-2021-41190', async () => {
+  test('a document that is both a manifest and a manifest list is refused (CVE-2021-41190)', async () => {
     const both = blobOf({ manifests: [], layers: [], config: {} });
     const files = ociFiles([both], [{ digest: both.digest }]);
     await expect(load(Readable.from([await archive(files)]))).rejects.toThrow(/both a list and/);

@@ -41,7 +41,7 @@ test('unused images are collected after the maximum age', () => {
   expect(planGarbage(snapshot, { inUse: [], unusedMs: 8 }).images).toEqual(['a', 'c']);
 });
 
-test('disk pressure never collects a loaded image, because it cannot be pulled again', () => {
+test('disk pressure never collects a manually loaded image, because it cannot be pulled again', () => {
   const images = snapshot.images.map((image) => ({ ...image, isLoaded: image.id === 'a' }));
   const loaded = { ...snapshot, images };
   const plan = planGarbage(loaded, { inUse: [], bytes: 10_000 });

@@ -50,7 +50,7 @@ test('an image that a container of any cluster uses is kept until that cluster i
   expect(readdirSync(join(store.directory, 'users'))).toHaveLength(1);
 });
 
-test('an image that is a volume of a pod stays, also if only a part is mounted', async () => {
+test('an image that a pod uses as a volume is not garbage-collected, even if only a subpath is mounted', async () => {
   const [layer = ''] = store.list()[0]?.lowerDirectories ?? [];
   recordContainer(register('here'), undefined, [`${layer}/etc`]);
   expect(await store.collectGarbage(ALL)).toMatchObject({ images: [] });

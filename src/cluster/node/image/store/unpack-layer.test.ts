@@ -47,13 +47,16 @@ const refused: readonly (readonly [string, Layer, RegExp])[] = [
 ];
 
 describe('archives that are refused', () => {
-  test.each(refused)('%s', async (_, entries, message) => {
-    await expect(bench.imageOf(entries)).rejects.toThrow(message);
-    expect(readFileSync(victim, 'utf8')).toBe('untouched');
-    expect(readdirSync(join(bench.directory, 's/imports'))).toEqual([]);
-  });
+  test.each(refused)(
+    'unpacking fails and writes nothing outside the layer: %s',
+    async (_, entries, message) => {
+      await expect(bench.imageOf(entries)).rejects.toThrow(message);
+      expect(readFileSync(victim, 'utf8')).toBe('untouched');
+      expect(readdirSync(join(bench.directory, 's/imports'))).toEqual([]);
+    },
+  );
 
-  test('links to the outside are kept, but never followed outside', async () => {
+  test('symlinks that point outside the layer are kept, but unpacking never writes through them to the host', async () => {
     const evil = [`l -> ${outside}`, 'l', `m -> ${bench.directory}`, 'm/victim', `n -> ${victim}`];
     const image = await bench.imageOf([
       ...evil,

@@ -34,7 +34,7 @@ test('system calls run in order, and later calls can use the results of earlier 
   expect(run(list, 'seven\n\n')).toEqual({ status: 7, stdout: 'seven\n\n', stderr: '' });
 });
 
-test('a failure ends the program with its message and the kernel’s reason', () => {
+test('a failed system call ends the program with its failure message and the errno text', () => {
   const list = new SyscallList({ errors: 2, errorMark: 'failed' });
   list.call('chdir', [list.text('/no/such')], { failure: 'way in' });
   list.exit(0);
@@ -46,15 +46,18 @@ test('a failure ends the program with its message and the kernel’s reason', ()
 test.for([
   [0, 0, ''],
   [-2, 125, 'way in: no such file or directory'],
-] as const)('the kernel reply %i makes the program exit with %i', ([answer, code, text]) => {
-  const list = new SyscallList({ errors: 2 });
-  const bytes = Buffer.from([0, 0, 0, 0, 1, 2, 3, 4]); // others may follow the number
-  bytes.writeInt32LE(answer);
-  list.check({ word: list.bytes(bytes) }, 'way in');
-  list.exit(0);
-  const { status, stderr } = run(list);
-  expect([status, stderr.trim()]).toEqual([code, text]);
-});
+] as const)(
+  'a kernel reply with the result code %i makes the program exit with %i',
+  ([answer, code, text]) => {
+    const list = new SyscallList({ errors: 2 });
+    const bytes = Buffer.from([0, 0, 0, 0, 1, 2, 3, 4]); // others may follow the number
+    bytes.writeInt32LE(answer);
+    list.check({ word: list.bytes(bytes) }, 'way in');
+    list.exit(0);
+    const { status, stderr } = run(list);
+    expect([status, stderr.trim()]).toEqual([code, text]);
+  },
+);
 
 test('a call list can branch on an error, on zero and on a positive result', () => {
   const list = new SyscallList({ errors: 2 });

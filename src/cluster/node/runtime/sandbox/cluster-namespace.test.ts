@@ -170,7 +170,7 @@ describe.skipIf(skip)('cluster namespace', () => {
     expect(all).not.toContain(join(dir, 'listener'));
   });
 
-  test('a stale holder record (another process with that pid) makes a new namespace', () => {
+  test('a new namespace is created if the recorded PID of the holder process now belongs to another process', () => {
     run(['true']);
     const file = join(dir, 'ns/holder');
     const holder = clusterNamespaceHolder(join(dir, 'ns'));
@@ -193,7 +193,7 @@ describe.skipIf(skip)('cluster namespace', () => {
 });
 
 describe('probe', () => {
-  test('reports its notes as sentences, and leaves no files behind', async () => {
+  test('probeSandbox() ends each of its notes with a full stop, and leaves no files behind', async () => {
     const dir = temporaryDirectory();
     const abilities = await probeSandbox({ scratchDir: dir });
     expect(abilities.runtime.notes.every((note) => note.endsWith('.'))).toBe(true);

@@ -117,7 +117,7 @@ describe.skipIf(refusal !== undefined && process.env['NOTHING_MISSING'] !== 'tru
       expect(await reached(agentAddress(plan, 1), [c, d])).not.toContain(a);
     });
 
-    test('node 0 is isolated too, although it has an address of the machine', async () => {
+    test('node 0 can also be partitioned, although it shares its address with the host', async () => {
       await partitionNodePods(runner, plan, 0);
       await expectOnly(a, [a, b]);
       await expectOnly('0.0.0.0', served);

@@ -7,7 +7,7 @@ test.each([
   [5, 5000],
   [200, 30_000],
 ])(
-  'a mount list that takes %i ms to read is cached for %i ms, without the mounts of pods',
+  'a mount list that takes %i ms to read is cached for %i ms, and excludes the mounts of pods',
   (readMs, keptMs) => {
     let [nowMs, reads] = [0, 0];
     const mounts = recentMounts({ now: () => nowMs } as Clock, () => {

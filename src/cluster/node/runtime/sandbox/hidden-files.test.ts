@@ -11,7 +11,7 @@ const mounts = await commandRunner(SPACE).run(['mount', '-t', 'tmpfs', 'none', '
 const isRefused = process.getuid?.() !== 0 || mounts.exitCode !== 0;
 
 test.skipIf(isRefused)(
-  'concurrent nodes and a restarted server share one complete layer of hidden files',
+  'concurrent nodes and a restarted server share one complete overlay layer that hides root-only host files',
   async () => {
     const [command = '', ...args] = SPACE;
     // Other tests create root-only files in /var/tmp, which would rightly change the layer.

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { programMounts } from './machine-root.ts';
 
-test('a container gets the file systems that hold programs, but not the volumes of pods', () => {
+test('programMounts() returns the host mounts that may hold programs, but not the volumes of pods', () => {
   const paths = [
     '/',
     '/usr/local',

@@ -7,7 +7,7 @@ import { formatFstab, lockedOptions } from './fstab.ts';
 import { groupFile, hostsFile, passwdFile, resolvConf } from './identity-files.ts';
 import { podConfig } from '../testing/runtime-test-kit.ts';
 
-test('parseIdentity() reads past any command name and rejects torn lines', () => {
+test('parseIdentity() handles spaces and parentheses in the command name, and rejects incomplete lines', () => {
   const fields = Array.from({ length: 50 }, (_, index) => index + 3);
   const line = `boot-id 77 (a) b (c) S ${fields.slice(1).join(' ')}`;
   expect(parseIdentity(line)).toEqual({ bootId: 'boot-id', pid: 77, startTicks: 22 });
@@ -30,7 +30,7 @@ test('lockedOptions() returns the options of the mount that contains the path', 
   expect(lockedOptions('/homework', mounts)).toEqual(['relatime']);
 });
 
-test('containerCapabilities(): add, drop and ALL as in Kubernetes', () => {
+test('containerCapabilities() applies add, drop and ALL as Kubernetes does', () => {
   const available = capabilitiesOfMask('1ff');
   expect(available.has('SETPCAP')).toBe(true);
   expect(available.has('LINUX_IMMUTABLE')).toBe(false);
@@ -41,7 +41,7 @@ test('containerCapabilities(): add, drop and ALL as in Kubernetes', () => {
   expect(of(['ALL'], []).length).toBe(9);
 });
 
-test('SS-901: hostsFile() has the short name without a subdomain, then host aliases', () => {
+test('SS-901: hostsFile() of a pod without a subdomain lists its short name, followed by the hostAliases', () => {
   const hostAliases = [{ ip: '1.2.3.4', hostnames: ['foo', 'bar'] }];
   const config = podConfig({ fullyQualifiedName: undefined, hostAliases });
   expect(hostsFile(config, '10.244.0.2', '')).toMatch(

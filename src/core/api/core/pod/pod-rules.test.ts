@@ -299,7 +299,7 @@ describe('validation of containers', () => {
 });
 
 describe('volumes and mounts', () => {
-  test('a volume has a name and one source', () => {
+  test('a volume must have a name and exactly one source', () => {
     expect(errorsOf({ volumes: [{ emptyDir: {} }] })).toEqual([
       'spec.volumes[0].name: Required value',
     ]);
@@ -324,7 +324,7 @@ describe('volumes and mounts', () => {
     ]);
   });
 
-  test('mounts name volumes of the pod, each path once', () => {
+  test('a volumeMount must name a volume of the pod, and have a unique mountPath and a subPath without ".."', () => {
     const volumeMounts = [
       { name: 'v', mountPath: '/a', subPath: '../x' },
       { name: 'v', mountPath: '/a' },

@@ -77,7 +77,7 @@ describe('updates of pods', () => {
     });
   });
 
-  test('a terminated container only runs again if its policy says so', () => {
+  test('a status update may restart a terminated container only if the restart policy allows it', () => {
     const status = (state: object) => ({
       containerStatuses: [
         { name: 'c', image: 'i', imageID: '', ready: false, restartCount: 0, state },

@@ -42,7 +42,7 @@ describe('addresses', () => {
     ['fe80::1', 'may not be in the link-local range (169.254.0.0/16, fe80::/10)'],
     ['224.0.0.9', 'may not be in the link-local multicast range (224.0.0.0/24, ff02::/10)'],
     ['ff02::1', 'may not be in the link-local multicast range (224.0.0.0/24, ff02::/10)'],
-  ])('%s cannot be an endpoint', (text, message) => {
+  ])('%s is refused as an endpoint address', (text, message) => {
     expect(texts(validateEndpointIp(text, PATH))).toEqual([message]);
   });
 

@@ -124,7 +124,7 @@ describe('changed services', () => {
     ]);
   });
 
-  test('node ports left out are kept by the name of the port', () => {
+  test('an update that omits a nodePort keeps the one of the port with the same name', () => {
     const { object } = change((spec) => (spec.ports = [{ port: 81 }]), {
       type: 'NodePort',
       ports: [{ port: 80, nodePort: 30080 }],

@@ -62,7 +62,7 @@ describe('claims', () => {
       },
     ).errors;
 
-  test('SS-874, API-925: a bound claim may grow, a pending one not', () => {
+  test('SS-874, API-925: the storage request of a bound PVC may be raised, but not that of a pending PVC', () => {
     expect(resize('3Gi', 'Bound')).toEqual([]);
     expect(resize('3Gi', 'Pending')[0]).toMatch(
       /^spec: Forbidden: spec is immutable after creation except resources.requests and volumeA/,
@@ -78,7 +78,7 @@ describe('claims', () => {
     expect(resize('1Gi', 'Bound', '1Gi', 'ControllerResizeInfeasible')).toEqual([]);
   });
 
-  test('SS-874, API-925: volumeName and class are set once', () => {
+  test('SS-874, API-925: volumeName and storageClassName cannot change once they are set', () => {
     const set = (field: 'volumeName' | 'storageClassName', stored: string | undefined) =>
       update<PersistentVolumeClaim>(CLAIMS, claim(), ({ spec }) => (spec![field] = 'b'), {
         old: ({ spec }) => {
@@ -131,7 +131,7 @@ describe('volumes', () => {
     ]);
   });
 
-  test('the source never changes', () => {
+  test('the volume source is immutable', () => {
     const { errors } = update<PersistentVolume>(
       VOLUMES,
       volume(),

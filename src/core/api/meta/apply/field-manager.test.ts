@@ -94,7 +94,7 @@ const keys = (...names: string[]) => ({
 });
 
 describe('updates', () => {
-  test('API-645: a create owns what it sets, an update what it changes', () => {
+  test('API-645: a create owns the fields that it sets, and an update owns the fields that it changes', () => {
     const subject = new Subject().update('a', { x: '1', y: '1' });
     expect(subject.owners).toEqual({ 'a Update': keys('.', 'x', 'y') });
     subject.update('b', { x: '2', y: '1', z: '1' });
@@ -125,7 +125,7 @@ describe('updates', () => {
     }
   });
 
-  test('API-647: a list that is not valid is ignored, a valid one replaces the owners', () => {
+  test('API-647: invalid managedFields in a request are ignored, and valid ones replace the stored managers', () => {
     const subject = new Subject().update('a', { x: '1' });
     const entry = { manager: 'n', operation: 'Apply', apiVersion: 'v1', fieldsType: 'FieldsV1' };
     subject.update('b', { x: '1' }, [{ ...entry, fieldsType: 'Other' }]);
@@ -142,7 +142,7 @@ describe('updates', () => {
     expect(Object.keys(subject.owners)).toEqual(['a Update', 'b Update']);
   });
 
-  test('API-645: more than ten updaters: the oldest become ancient-changes', () => {
+  test('API-645: with more than ten Update managers, the oldest are merged into ancient-changes', () => {
     const subject = new Subject();
     const data: Record<string, string> = {};
     for (let index = 0; index < 12; index++) {
@@ -176,7 +176,7 @@ describe('applies', () => {
     expect(subject.owners).toEqual({ 'u Update': keys('.', 'x') });
   });
 
-  test('API-641: an apply that changes no value has no time of its own', () => {
+  test('API-641: an apply that changes no value gets a managedFields entry without a time', () => {
     const subject = new Subject().update('u', { x: '1' }).apply('a', { x: '1' });
     expect(subject.timeOf('a')).toBeUndefined();
     subject.apply('a', { x: '1', y: '1' });

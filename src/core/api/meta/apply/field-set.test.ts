@@ -58,7 +58,7 @@ describe('field sets', () => {
     expect(fieldsMatching(set, pattern)).toEqual(fieldSetOf([...item, 'f:r', 'f:cpu'], item));
   });
 
-  test('hasField(), below() and sameFields() inspect a set', () => {
+  test("hasField(), fieldsBelow() and sameFields() report a set's members, subtrees and equality", () => {
     const set = fieldSetOf(ab, abc);
     expect([hasField(set, a), hasField(set, ab), hasField(set, abc)]).toEqual([false, true, true]);
     expect(fieldsBelow(set, 'f:a')).toEqual({ 'f:b': { '.': {}, 'f:c': {} } });

@@ -70,7 +70,7 @@ describe('compareTyped', () => {
     });
   });
 
-  test('duplicates of an item count as one value', () => {
+  test('duplicate list items with the same key are compared as one value', () => {
     const env = (...values: string[]) =>
       podOf({ containers: [{ name: 'c', env: values.map((value) => ({ name: 'A', value })) }] });
     const item = '.spec.containers[name="c"].env[name="A"]';
@@ -140,7 +140,7 @@ describe('mergeTyped', () => {
 });
 
 describe('fieldsOf and removeFields', () => {
-  test('API-642: leaves, items and empty maps are fields; parents are not', () => {
+  test('API-642: fieldsOf() lists leaf values, list items and empty maps, but not their parents', () => {
     const value = podOf({ securityContext: {}, containers: [container('a', { env: [] })] });
     expect(paths(fieldsOf(pod, value))).toEqual([
       '.apiVersion',

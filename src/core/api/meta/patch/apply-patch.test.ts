@@ -19,7 +19,7 @@ function apply(live: JsonObject, before: JsonObject, manifest: JsonObject): Json
   return applyStrategicMerge(live, patch, { type: 'Pod', model: builtinTypes });
 }
 
-test('fields that left the manifest are removed, and fields that others have set stay', () => {
+test('fields that were removed from the manifest are deleted, and fields that other clients set are kept', () => {
   const before = podOf([container('a', ['X', 'Y']), container('b', [])], { labels: { l: '1' } });
   const live = podOf(
     [container('a', ['X', 'Y', 'OTHER']), container('b', []), container('c', [])],
@@ -43,7 +43,7 @@ test('lists take the order of the manifest', () => {
   );
 });
 
-test('changes are named by field, and by the names of items', () => {
+test('changedFields() reports the path of each changed field, with list items identified by name', () => {
   const names = (from: object, to: object) => changedFields(from, to).map(({ field }) => field);
   const live = podOf([container('a', ['X'])], { resourceVersion: '1' });
   expect(names(live, podOf([container('a', ['X'])], { resourceVersion: '2' }))).toEqual([]);

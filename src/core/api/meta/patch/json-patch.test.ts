@@ -84,7 +84,7 @@ describe('applyJsonPatch (recorded)', () => {
       'a prototype through the constructor',
       { op: 'add', path: '/constructor/prototype/x', value: 1 },
     ],
-  ])('API-602: %s is 422', (_, operation) => {
+  ])('API-602: %s is refused with 422', (_, operation) => {
     expect(() => apply(operation)).toThrow(
       expect.objectContaining({
         code: 422,
@@ -95,14 +95,14 @@ describe('applyJsonPatch (recorded)', () => {
     expect('polluted' in {}).toBe(false);
   });
 
-  it('API-602: a patch that is not a list of operations is 400', () => {
+  it('API-602: a patch that is not a list of operations is refused with 400', () => {
     expect(() => applyJsonPatch(cm, { op: 'add' })).toThrow(
       'error decoding patch: json: cannot unmarshal object into Go value of type []handlers.jsonPatchOp',
     );
     expect(() => apply('x')).toThrow(expect.objectContaining({ code: 400 }));
   });
 
-  it('API-112: more than ten thousand operations are 413', () => {
+  it('API-112: a patch with more than 10,000 operations is refused with 413', () => {
     const test = { op: 'test', path: '/data/a', value: '1' };
     expect(() => apply(...Array.from({ length: 10_001 }, () => test))).toThrow(
       'Request entity too large: The allowed maximum operations in a JSON patch is 10000, got 10001',
@@ -110,7 +110,7 @@ describe('applyJsonPatch (recorded)', () => {
     expect(data(...Array.from({ length: 10_000 }, () => test))).toEqual({ a: '1', b: '2' });
   });
 
-  it('API-602: a later operation may reach into an earlier value; the patch stays as it was', () => {
+  it('API-602: an operation can change a value that an earlier one added, without mutating the patch', () => {
     const value = { x: 1 };
     expect(
       apply({ op: 'add', path: '/n', value }, { op: 'add', path: '/n/y', value: 2 })['n'],

@@ -79,7 +79,7 @@ function failure(act: () => unknown): { code: number; reason: string; message: s
 }
 
 describe('maps', () => {
-  it('API-620: members merge, null deletes, scalars replace', () => {
+  it('API-620: a patch merges map fields, deletes those set to null, and replaces scalars', () => {
     expect(podSpec({ nodeSelector: { b: null, c: '3' } })['nodeSelector']).toEqual({
       a: '1',
       c: '3',
@@ -99,7 +99,7 @@ describe('maps', () => {
     expect(JSON.stringify(map)).toBe('{"data":{"a":"1","__proto__":"x"}}');
   });
 
-  it('API-621: $patch replaces and deletes', () => {
+  it('API-621: the $patch directive replaces or deletes a map', () => {
     expect(podSpec({ nodeSelector: { $patch: 'replace', z: '1' } })['nodeSelector']).toEqual({
       z: '1',
     });
@@ -181,7 +181,7 @@ describe('lists of objects', () => {
     expect(names(container({ env: [] })['env'])).toEqual(['A', 'B', 'C']);
   });
 
-  it('API-622: $setElementOrder orders, with and without changes', () => {
+  it('API-622: $setElementOrder reorders a list, whether or not the patch changes its items', () => {
     const moved = podSpec({ '$setElementOrder/volumes': [{ name: 'v2' }, { name: 'v1' }] });
     expect(names(moved['volumes'])).toEqual(['v2', 'v1']);
     const order = [{ name: 'c3' }, { name: 'new' }, { name: 'c1' }];

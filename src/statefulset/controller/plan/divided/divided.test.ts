@@ -96,7 +96,7 @@ test.each<[string[], string, Record<string, UnreachableCluster>, string[]]>([
   [['0-2', '3-4'], 'a', { b: { ...LOST, forMs: 59_999 } }, []],
   [['0-2', '3-4'], 'a', { b: { ...LOST, cause: 'Refuses' } }, []],
 ])(
-  'OS-707: with the ordinal ranges %j, cluster %s, which cannot reach %j, fences %j',
+  'OS-707: with the ordinal ranges %j, if cluster %s cannot reach %j, it fences the clusters %j',
   (ranges, self, silent, fenced) => {
     const division = divisionOf(...ranges);
     const set = setOf(
@@ -107,7 +107,7 @@ test.each<[string[], string, Record<string, UnreachableCluster>, string[]]>([
   },
 );
 
-test('OS-706: a copy of the set becomes the home only when every other cluster is reachable or fenced', () => {
+test("OS-706: a cluster takes over as the set's home cluster only when every other one is reachable or fenced", () => {
   const division = divisionOf('0-1', '2-3', '4');
   const roleWith = (fenced: string, silent: Record<string, UnreachableCluster>) => {
     const clusters = division.clusters.map((one) => ({

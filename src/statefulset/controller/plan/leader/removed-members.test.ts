@@ -62,7 +62,7 @@ describe('OS-321: the PVCs of a member that is removed', () => {
     expect(decided.status.leader?.departing).toEqual([WEB_3]);
   });
 
-  it('are not used to recall a member that was removed while no member led', () => {
+  it('are recorded as dismissed if the member is deleted while there is no leader', () => {
     const set = buildDatabase([]);
     const decided = leaderless(set, [buildMember(set, 0), buildMember(set, 3)]);
     expect(actionTexts(decided)).toEqual(['delete web-3 (condemned)']);
@@ -79,12 +79,12 @@ describe('OS-321: the PVCs of a member that is removed', () => {
     expect(after.status.leader?.departing).toBeUndefined();
   });
 
-  it('are released before a member that has left is created again', () => {
+  it('are released for deletion before a member that has completed its leave is recreated', () => {
     const set = buildDatabase([{ ...WEB_3, left: true }], wantedAgain);
     expect(actionTexts(led(set, [leading(buildMember(set, 0))]))).toEqual(['update-claims web-3']);
   });
 
-  it('OS-308: are kept if the member is wanted again, and has not left', () => {
+  it('OS-308: are kept if the spec includes the member again before it has left', () => {
     const set = buildDatabase([WEB_3], wantedAgain);
     const decided = led(set, [leading(buildMember(set, 0))]);
     expect([actionTexts(decided), claimOwners(decided)]).toEqual([['create web-3'], {}]);
@@ -99,7 +99,7 @@ describe('OS-321: the PVCs of a member that is removed', () => {
     }
   });
 
-  it('stay on record while the member is wanted again but has no pod yet', () => {
+  it('stay in status.leader.departing while the spec includes the member again but it has no pod yet', () => {
     const set = buildDatabase([WEB_3], { replicas: 4 });
     const decided = leaderless(set, [buildMember(set, 0, { state: 'unready' })]);
     expect(decided.status.leader?.departing).toEqual([{ name: 'web-3' }]);

@@ -69,7 +69,7 @@ describe('OS-307: whenScaled: Delete', () => {
     },
   );
 
-  it('gives the PVC to the pod after the leave hook, also if the member is wanted again', () => {
+  it('makes the pod the owner of its PVC after the leave hook, even if the spec includes the member again', () => {
     for (const one of [set, setOf()]) {
       const decided = planOf(
         one,
@@ -111,7 +111,7 @@ describe('OS-308: a member that is wanted again', () => {
     ]);
   });
 
-  it('comes back as leaving when its pod is lost, and does not join', () => {
+  it('is recreated as a leaving member when its pod is lost, and does not run the join hook', () => {
     const recorded = setOf({}, '2');
     const decided = planOf(recorded);
     expect(createdPods(decided)[0]?.metadata.annotations).toMatchObject({
@@ -123,7 +123,7 @@ describe('OS-308: a member that is wanted again', () => {
     ).toEqual([]);
   });
 
-  it('is a new member when its PVC is gone too', () => {
+  it('is recreated as a new member, not a leaving one, if both its pod and its PVC are gone', () => {
     const decided = planOf(setOf({}, '2'), undefined, CLAIMS.slice(0, 2));
     expect(createdPods(decided)[0]?.metadata.annotations?.[LEAVING_ANNOTATION]).toBeUndefined();
     expect(decided.status.leavingMembers).toBeUndefined();
@@ -158,7 +158,7 @@ describe('OS-308: a member that is wanted again', () => {
   });
 });
 
-it('OS-303: a set is not Complete while a member is to be removed or to join', () => {
+it('OS-303: a set is not Complete while a member still has to be removed or to join', () => {
   const smaller = setOf({ replicas: 2 });
   expect(planOf(smaller, marked(smaller, BEGUN)).status.conditions).toMatchObject([
     {
@@ -202,7 +202,7 @@ describe('OS-307: a removed member that has not left', () => {
     });
   });
 
-  it('OS-336: is given up by an annotation for this generation, and keeps its PVC', () => {
+  it('OS-336: skips its leave hook if an annotation names it and the current generation, and keeps its PVC', () => {
     const decided = planOf(skipping('2@1'), marked(set, BEGUN));
     expect([actionTexts(decided), decided.status.startedMembers]).toEqual([
       ['delete web-2 (condemned)'],

@@ -78,11 +78,14 @@ it.each([
     'some of its members',
   ],
   [[budgetOf({}), budgetOf({}, {}, 'second')], 'BudgetsOverlap', 'of-chart and second'],
-])('OS-333: the condition says what protects the quorum (%#)', (budgets, reason, text) => {
-  const report = reportOnBudgets({ set, pods: members(set, READY), budgets });
-  expect(report?.reason).toBe(reason);
-  expect(report?.message).toContain(text);
-});
+])(
+  'OS-333: the condition about third-party PDBs has the expected reason and message (case %#)',
+  (budgets, reason, text) => {
+    const report = reportOnBudgets({ set, pods: members(set, READY), budgets });
+    expect(report?.reason).toBe(reason);
+    expect(report?.message).toContain(text);
+  },
+);
 
 it('OS-333: of two sets with the same selector, only the second by name gives up its PDB', () => {
   const madeFor = (name: string) => {

@@ -205,7 +205,7 @@ describe('OS-312: scaling down', () => {
     expect(inTurn(set, members(set, ['unready', 'unready', 'ready', 'ready'])).after).toEqual([]);
   });
 
-  it('counts a member as broken after 30 s, or if it has been unready since a future time', () => {
+  it('counts a member as broken after 30 s unready, or if its Ready condition has a future transition time', () => {
     const set = buildOrdinalSet({ replicas: 3 });
     const unreadySince = (ms: number) => {
       const pods = members(set, ['ready', 'unready', 'ready', 'ready']);

@@ -96,17 +96,17 @@ describe('OS-319: sets of one rollout group', () => {
     const broken = members(b, ['ready', 'ready', 'unready'], 'web-old');
     const worked = { ...b, status: planForPods(b, pods, { group }).status };
 
-    it('keep the revision of a member that has worked', () => {
+    it('keep a broken member at its old revision if it was healthy before', () => {
       expect(actionTexts(planForPods(worked, broken, { group }))).toEqual([]);
       const recreated = createdPods(planForPods(worked, pods.slice(0, 2), { group }));
       expect(recreated.map(revisionOf)).toEqual(['web-old']);
     });
 
-    it('repair a member that has been broken all along', () => {
+    it('update a broken member that has never been healthy', () => {
       expect(actionTexts(planForPods(b, broken, { group }))).toEqual(['delete b-2 (update)']);
     });
 
-    it('repair a member that had worked once the other set is available again', () => {
+    it('update a broken member that was healthy before, once the other set is available again', () => {
       const decided = planForPods(worked, broken, { group: [zone('a', { rollout })] });
       expect(actionTexts(decided)).toEqual(['delete b-2 (update)']);
     });

@@ -107,7 +107,7 @@ describe('plan(): Recreate', () => {
     expect(statusDiffers({ ...going, status: { ...done, conditions: [] } }, done)).toBe(true);
   });
 
-  it('SS-500: with the gate off the set is refused, not rolled', () => {
+  it('SS-500: with the feature gate off, the plan has no actions and reports FeatureGateDisabled', () => {
     const set = buildSet(recreate);
     const off = { ...OPTIONS, recreate: false };
     const decided = decide(set, members(set, ['ready', 'ready', 'ready']), off);

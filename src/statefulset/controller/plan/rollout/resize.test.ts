@@ -144,7 +144,7 @@ describe('OS-317: a member is replaced instead of resized', () => {
         ...withPolicy('RestartContainer'),
       },
     ],
-  ])('%s', (_what, wanted, before) => {
+  ])('its pod is deleted %s', (_what, wanted, before) => {
     expect(textsOn(setWith(wanted), before)).toEqual(REPLACED);
   });
 

@@ -122,7 +122,7 @@ describe('updates', () => {
   const old = (set: AnySet, states: Parameters<typeof members>[1]) =>
     members(set, states, 'web-old');
 
-  it('OS-301: a paused set updates nothing, and a lost pod comes back as it was', () => {
+  it('OS-301: a paused set updates no pod, and recreates a lost pod at its previous revision', () => {
     const set = buildOrdinalSet({ paused: true });
     const decided = planForPods(set, old(set, ['ready', 'ready', 'ready']));
     expect(actionsOf(decided)).toEqual([]);
@@ -255,7 +255,7 @@ describe('hooks', () => {
     }
   });
 
-  it('OS-313, OS-314: a new member joins once, before the next one is made', () => {
+  it('OS-313, OS-314: a new member runs the join hook once, before the next member is created', () => {
     const set = buildOrdinalSet({ hooks: { join: { command: ['join'] } } });
     const [first, second] = members(set, ['ready', 'unready']) as [Pod, Pod];
     expect(plannedActionTexts(set, [first])).toEqual(['hook join in web-0']);
@@ -410,7 +410,7 @@ describe('hooks', () => {
       expect(actionsOf(after(30_000))).toMatchObject([{ type: 'delete-pod', name: 'web-1' }]);
     });
 
-    it('hands over to a member that is about to go offline, if it is itself wanted again', () => {
+    it('hands over to a member that is about to go offline, if the spec includes the leader again', () => {
       const set = buildOrdinalSet({ hooks, leader, replicas: 2, ordinals: { offline: [0] } });
       const [first, second] = led(set, 1, ['ready', 'ready']) as [Pod, Pod];
       const leaving = marked(second, { [LEAVING_ANNOTATION]: 'true' });
@@ -442,7 +442,7 @@ describe('hooks', () => {
     });
   });
 
-  it('OS-306: the leader is updated alone, however many may be unavailable', () => {
+  it('OS-306: the leader is updated alone, whatever maxUnavailable allows', () => {
     const rollingUpdate = { maxUnavailable: 3 };
     const updateStrategy = { type: 'RollingUpdate', rollingUpdate };
     const set = buildOrdinalSet({ leader, updateStrategy, ...parallel });
@@ -460,7 +460,7 @@ describe('hooks', () => {
     ]);
   });
 
-  it('OS-309: the leader hands over before it is updated; others are not asked', () => {
+  it('OS-309: the hand-over hook runs in the leader before its update, and in no other member', () => {
     const set = buildOrdinalSet({ hooks, leader, replicas: 2 });
     const [pod, other] = [buildMember(set, 0, { revision: 'web-old' }), buildMember(set, 1)];
     expect(plannedActionTexts(set, [pod, other])).toEqual(['delete web-0 (update)']);

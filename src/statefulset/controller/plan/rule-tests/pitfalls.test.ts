@@ -91,7 +91,7 @@ describe('rollouts', () => {
     expect(planForPods(set, pods).status.updatedReplicas).toBe(0);
   });
 
-  it('SS-1014: a revision label that was written by hand is believed', () => {
+  it('SS-1014: a pod whose revision label was edited by hand counts as having that revision', () => {
     const set = buildSet();
     const pods = members(set, ['ready', 'ready', 'ready'], 'web-old');
     for (const pod of pods) Object.assign(pod.metadata.labels ?? {}, { [REVISION]: 'web-new' });
@@ -144,7 +144,7 @@ describe('scaling', () => {
   });
 });
 
-it('SS-1015: references of the retention policy block the deletion of their owner', () => {
+it('SS-1015: PVC owner references from the retention policy set controller and blockOwnerDeletion', () => {
   // Whoever writes them needs `update` on the finalizers of sets and pods where that is checked.
   const policy = { whenScaled: 'Delete', whenDeleted: 'Delete' };
   const set = buildSetWithClaims({ replicas: 1, persistentVolumeClaimRetentionPolicy: policy });

@@ -98,7 +98,7 @@ describe('the update revision', () => {
     expect(belongs).toEqual([true, true, false]);
   });
 
-  it('SS-519: equal means the same data, whatever the order of keys, names or labels', () => {
+  it('SS-519: is an existing revision with the same data, whatever its name, labels or key order', () => {
     const set = buildSet();
     const data = revisionData(set)['spec'] as { template: object };
     const turned = Object.fromEntries(Object.entries(data.template).toReversed());
@@ -121,7 +121,7 @@ describe('the update revision', () => {
     expect(decision).toMatchObject({ type: 'raise', to: 4, revision: { metadata: { name: 'y' } } });
   });
 
-  it('SS-522, SS-523: reuses the newest revision if its data changes nothing, but not an older one', () => {
+  it('SS-522, SS-523: reuses a revision whose data leaves the template unchanged only if it is the newest', () => {
     const set = withImage('a');
     if (set.spec) templateDefaults(set.spec.template);
     const empty: ControllerRevision = { ...stored(set, 1), data: { spec: {} } };

@@ -44,7 +44,7 @@ describe('slots', () => {
     ]);
   });
 
-  it('SS-305: availability is judged only by the time of the snapshot', () => {
+  it("SS-305: minReadySeconds is measured against the time in the planner's input, not the system clock", () => {
     const set = buildSet({ replicas: 2, minReadySeconds: 30 });
     const pods = members(set, [{ readySeconds: 29 }]);
     const { nowMs } = buildSnapshot(set, pods);
@@ -61,7 +61,7 @@ describe('slots', () => {
     expect(plannedActionTexts(set, [pod])).toEqual([]);
   });
 
-  it('SS-310, SS-339: ordered work waits for a terminating pod, however long', () => {
+  it('SS-310, SS-339: OrderedReady waits for a terminating pod without a time limit', () => {
     const set = buildSet({ replicas: 2 });
     const [pod] = members(set, ['terminating']) as [Pod];
     pod.metadata.deletionTimestamp = '2025-01-01T00:00:00Z';
@@ -196,7 +196,7 @@ describe('scale-down', () => {
     expect(mixed(parallel, 3)).toEqual(['delete web-2 (condemned)', 'delete web-1 (update)']);
   });
 
-  it('SS-807: every deletion names the uid of the pod that it was decided on', () => {
+  it('SS-807: every deletion carries the uid of the pod that the plan observed', () => {
     const set = buildSet({ ...parallel, replicas: 2 });
     const pods = [
       buildMember(set, 0, { state: 'failed' }),

@@ -56,7 +56,7 @@ describe('counts', () => {
     expect(status).toMatchObject({ readyReplicas: 1, availableReplicas: 1 });
   });
 
-  it('SS-545: pods of a revision count unless they terminate', () => {
+  it('SS-545: currentReplicas and updatedReplicas exclude terminating pods', () => {
     const set = buildSet({ replicas: 4 });
     const pods = [
       ...members(set, ['ready', 'unready', 'terminating'], 'web-old'),
@@ -98,7 +98,7 @@ describe('counts', () => {
     }
   });
 
-  it('SS-555, SS-606: a set that is being deleted is still counted, and left alone', () => {
+  it('SS-555, SS-606: a set that is being deleted still gets its status counts, but no other action', () => {
     const set = buildSet();
     set.metadata.deletionTimestamp = '2026-01-01T00:00:00Z';
     const decided = planForPods(
@@ -145,7 +145,7 @@ describe('writing', () => {
     expect(statusDiffers(theirs, stored)).toBe(false);
   });
 
-  it('SS-549: counts that are absent are zero', () => {
+  it('SS-549: absent status counts equal zero, and cause no write', () => {
     const empty = { ...buildSet(), status: { observedGeneration: 2, replicas: 0 } };
     const zero = { ...stored, replicas: 0, readyReplicas: 0, availableReplicas: 0 };
     const none = {

@@ -75,7 +75,7 @@ describe('revision of a new pod', () => {
     },
   );
 
-  it('SS-425, SS-444: a lost old pod comes back at the revision of its side of the partition', () => {
+  it('SS-425, SS-444: a lost pod is recreated at the current revision below the partition, else at the update revision', () => {
     const lost = (partition: number, ordinal: number) => {
       const set = buildSet({ replicas: 3, ...rolling({ partition }) });
       const pods = members(set, ['ready', 'ready', 'ready'], 'web-old');
@@ -126,7 +126,7 @@ describe('rolling update, one by one', () => {
     expect(deletedFor(spec, ['ready', 'ready', 'ready'])).toEqual(['delete web-2 (update)']);
   });
 
-  it('SS-474: minReadySeconds holds creation under OnDelete too', () => {
+  it('SS-474: minReadySeconds also delays pod creation under OnDelete', () => {
     const set = buildSet({ minReadySeconds: 30, updateStrategy: { type: 'OnDelete' } });
     expect(plannedActionTexts(set, members(set, [{ readySeconds: 29 }]))).toEqual([]);
     expect(plannedActionTexts(set, members(set, [{ readySeconds: 30 }]))).toEqual(['create web-1']);
@@ -172,7 +172,7 @@ describe('maxUnavailable', () => {
     ['unready', 'unready'],
     ['terminating', 'terminating'],
     ['ready for too short', { readySeconds: 1 }],
-  ])('SS-452: a pod that is %s uses the budget', (_, state) => {
+  ])('SS-452: a pod that is %s counts against maxUnavailable', (_, state) => {
     const spec = { ...limited(2), minReadySeconds: 30 };
     const states: PodCondition[] = [state, 'ready', 'ready'];
     expect(deletedFor(spec, states, { options: GATE_136, updated: [0] })).toEqual([
@@ -180,7 +180,7 @@ describe('maxUnavailable', () => {
     ]);
   });
 
-  it('SS-453: the highest outdated pods are deleted, up to the remaining budget', () => {
+  it('SS-453: the outdated pods with the highest ordinals are deleted, as many as maxUnavailable still allows', () => {
     const ready = Array<PodCondition>(5).fill('ready');
     expect(deletedFor(limited(2), ready, { options: GATE_136 })).toEqual([
       'delete web-4 (update)',
@@ -196,7 +196,7 @@ describe('maxUnavailable', () => {
     ]);
   });
 
-  it('SS-446: pods below the partition use the budget as well', () => {
+  it('SS-446: unavailable pods below the partition also count against maxUnavailable', () => {
     const states: PodCondition[] = ['unready', 'ready', 'ready', 'ready'];
     for (const options of [GATE_136, OPTIONS_137]) {
       const removed = (max: number) =>
@@ -206,7 +206,7 @@ describe('maxUnavailable', () => {
     }
   });
 
-  it('SS-454: an ordered rollout starts a wave only when all are available', () => {
+  it('SS-454: under OrderedReady, the next batch of updates starts only when all pods are available', () => {
     const spec = rolling({ partition: 0, maxUnavailable: 2 });
     const wave = (states: PodCondition[]) =>
       deletedFor(spec, states, { options: GATE_136, updated: [2, 3] });
@@ -217,7 +217,7 @@ describe('maxUnavailable', () => {
     ]);
   });
 
-  it('SS-456, SS-455: in 1.37, broken outdated pods are deleted regardless of the budget', () => {
+  it('SS-456, SS-455: in 1.37, broken outdated pods are deleted regardless of maxUnavailable', () => {
     const states: PodCondition[] = ['ready', 'unready', 'unready', 'ready'];
     expect(deletedFor(limited(1), states, { options: GATE_136 })).toEqual([]);
     expect(deletedFor(limited(1), states, { options: OPTIONS_137 })).toEqual([

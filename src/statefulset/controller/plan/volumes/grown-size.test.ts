@@ -26,7 +26,7 @@ it.each([
   ['no more than the limit', { volumeGrowth: { limit: '30Gi' } }, '30Gi'],
   ['no size that only an override asks for', { volumeGrowth, overrides }, '20Gi'],
   ['the size of its template without volumeGrowth', {}, '1Gi'],
-])('OS-415: a new PVC gets %s', (_title, spec, size) => {
+])('OS-415: the PVC of a new member requests %s', (_title, spec, size) => {
   const set = buildOrdinalSet({ volumeClaimTemplates: [claimTemplate('data')], ...spec });
   const claim = claimsIn([sized('data-web-0', '50Gi'), sized('data-web-1', '20Gi')]);
   const { create } = claimChanges(buildSnapshot(set, [], { claim }), 2, undefined);

@@ -76,13 +76,16 @@ describe('OS-401: a larger size in the claim template', () => {
     ['ready', 'ready', 'unready'],
     ['ready', 'unready', 'ready'],
     ['pending', 'ready', 'ready'],
-  ])('is applied at once to the PVCs of unhealthy members: %s, %s, %s', (...states) => {
-    const set = buildOrdinalSet();
-    const broken = states.findIndex((state) => state !== 'ready');
-    const { actions, reason } = grown(set, members(set, states), { claims: small });
-    expect(actions).toContain(`grow-claims web-${broken}`);
-    expect(reason).toBe('Updating');
-  });
+  ])(
+    'is applied at once to the PVC of an unhealthy member (member states: %s, %s, %s)',
+    (...states) => {
+      const set = buildOrdinalSet();
+      const broken = states.findIndex((state) => state !== 'ready');
+      const { actions, reason } = grown(set, members(set, states), { claims: small });
+      expect(actions).toContain(`grow-claims web-${broken}`);
+      expect(reason).toBe('Updating');
+    },
+  );
 
   it('is Complete only when all volumes have the new capacity', () => {
     const set = buildOrdinalSet(parallel);

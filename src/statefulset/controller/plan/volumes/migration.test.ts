@@ -75,7 +75,7 @@ it('OS-404: a member migrates only with volumeMigration, and not if the set is p
   expect(planned(all, withSnapshots)).toEqual([]);
 });
 
-it('OS-404: the member comes back when its data are copied and its claim has the new volume', () => {
+it('OS-404: a migrated member is recreated once its data is copied and its PVC has the new volume', () => {
   const claims = [...slow, next()];
   expect(planned(withoutLast, claims)).toEqual(['copy data-web-2']);
   expect(waitTexts(planForPods(set, withoutLast, { claim: claimsIn(claims) }))[0]).toBe(

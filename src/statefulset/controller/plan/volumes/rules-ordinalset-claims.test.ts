@@ -20,7 +20,7 @@ import {
 } from '../testing/rules-test-kit.ts';
 
 describe('claims', () => {
-  it('OS-324: lose the pod as their owner when it is wanted again, even while a lower pod blocks', () => {
+  it('OS-324: lose their pod owner reference when the set is scaled up again, even if a lower pod is unready', () => {
     const set = buildOrdinalSet({
       persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete', whenDeleted: 'Retain' },
       volumeClaimTemplates: [claimTemplate('data')],

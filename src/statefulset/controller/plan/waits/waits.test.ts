@@ -43,7 +43,7 @@ const rolling = (rollingUpdate: object) => ({
 });
 
 describe('waits of slots', () => {
-  it('SS-838: a settled set waits for nothing', () => {
+  it('SS-838: a set whose pods are all ready and up to date reports no waits', () => {
     const set = buildSet();
     expect(decide(set, members(set, ['ready', 'ready', 'ready'])).waits).toEqual([]);
   });
@@ -57,7 +57,7 @@ describe('waits of slots', () => {
     expect(waitTexts(decide(set, []))).toEqual([`Pod/web-1…999 EarlierSlot: Pod/web-0 ${READY}`]);
   });
 
-  it('SS-322: existing pods after the blocking one report their own state, and missing ones the blocker', () => {
+  it('SS-322: above an unready pod, missing pods are reported as waiting for it, and existing pods with their own state', () => {
     const set = buildSet({ replicas: 5 });
     const pods = [0, 1, 3].map((ordinal) =>
       buildMember(set, ordinal, { state: ordinal === 1 ? 'ready' : 'unready' }),
@@ -163,13 +163,13 @@ describe('waits of condemned pods', () => {
     ]);
   });
 
-  it('SS-330: lower ones wait for the condemned pod with the highest ordinal', () => {
+  it('SS-330: condemned pods with lower ordinals wait for the one with the highest ordinal', () => {
     expect(waitTexts(decide(set, members(set, ['ready', 'ready', 'ready', 'ready'])))).toEqual([
       'Pod/web-1…2 HigherCondemned: Pod/web-3 metadata.uid = absent',
     ]);
   });
 
-  it('SS-332: an unhealthy one waits to be ready if it is not the first unavailable pod', () => {
+  it('SS-332: an unhealthy condemned pod waits to be ready unless it is the first unavailable pod', () => {
     expect(waitTexts(decide(set, members(set, ['ready', 'unready', 'unready'])))).toEqual([
       `Pod/web-2 NotFirstUnavailable: Pod/web-2 ${READY}`,
       'Pod/web-1 HigherCondemned: Pod/web-2 metadata.uid = absent',

@@ -13,24 +13,27 @@ const blocker = { metadata: { namespace: 'shop' }, spec: { affinity } } as unkno
 test.for([
   ['is deleted at the second try', {}, ['1', '2']],
   ['stays if it has been scheduled', { nodeName: 'a' }, ['1']],
-] as const)('a pending pod that has changed since the list %s', async ([, spec, tried]) => {
-  const ownerReferences = [{ kind: 'ReplicaSet', controller: true }];
-  const metadata = { name: 'web', uid: 'uid', labels, ownerReferences };
-  const versions = [
-    { metadata: { ...metadata, resourceVersion: '1' }, spec: {} },
-    { metadata: { ...metadata, resourceVersion: '2' }, spec },
-  ];
-  const deletions: string[] = [];
-  const api = {
-    list: async () => ({ metadata: {}, items: [versions.shift()] }),
-    async delete(
-      _name: unknown,
-      { preconditions }: { preconditions: { resourceVersion: string } },
-    ) {
-      if (deletions.push(preconditions.resourceVersion) === 1)
-        throw conflict(pods, 'web', 'changed');
-    },
-  };
-  await replacePendingPods({ resource: () => api } as unknown as Client, [blocker]);
-  expect(deletions).toEqual(tried);
-});
+] as const)(
+  'a pending pod whose deletion conflicts because it changed after it was listed %s',
+  async ([, spec, tried]) => {
+    const ownerReferences = [{ kind: 'ReplicaSet', controller: true }];
+    const metadata = { name: 'web', uid: 'uid', labels, ownerReferences };
+    const versions = [
+      { metadata: { ...metadata, resourceVersion: '1' }, spec: {} },
+      { metadata: { ...metadata, resourceVersion: '2' }, spec },
+    ];
+    const deletions: string[] = [];
+    const api = {
+      list: async () => ({ metadata: {}, items: [versions.shift()] }),
+      async delete(
+        _name: unknown,
+        { preconditions }: { preconditions: { resourceVersion: string } },
+      ) {
+        if (deletions.push(preconditions.resourceVersion) === 1)
+          throw conflict(pods, 'web', 'changed');
+      },
+    };
+    await replacePendingPods({ resource: () => api } as unknown as Client, [blocker]);
+    expect(deletions).toEqual(tried);
+  },
+);

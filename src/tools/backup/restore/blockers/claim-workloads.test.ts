@@ -39,12 +39,15 @@ test.for<[string, object[], Pod[], (string | undefined)[]]>([
     [pod({ labels, ownerReferences: of('db.example.com/v1', 'Db') })],
     ['Db web-1 creates its pods'],
   ],
-])('the obstacle to blocking the pods of %s is reported', ([, live, pods, obstacles]) => {
-  const found = claimWorkloads(['files'], { live: live as Pod[], stored: [], pods });
-  expect(found.map(blockerObstacle)).toEqual(obstacles);
-});
+])(
+  'blockerObstacle() reports why a restore cannot block the pods of %s, if there is a reason',
+  ([, live, pods, obstacles]) => {
+    const found = claimWorkloads(['files'], { live: live as Pod[], stored: [], pods });
+    expect(found.map(blockerObstacle)).toEqual(obstacles);
+  },
+);
 
-test('the blocker of a set selects only the members whose PVCs are restored, and no helper', () => {
+test("a set's blocker pod selects only the member pods whose PVCs are restored, and no helper pod", () => {
   const set = object('StatefulSet apps/v1', {
     template: { metadata: { labels } },
     volumeClaimTemplates: [{ metadata: { name: 'data' } }],

@@ -48,7 +48,7 @@ test.for([
   ['wiki', 'wiki/uploads', false],
   ['', 'blog', false],
 ] as const)(
-  'for an application with the subPath %j, whether the subPath %j is a separate part of the volume: %s',
+  'if an application mounts the subPath %j, the subPath %j counts as a separate part of the volume: %s',
   ([own, other, expected]) => {
     const podWith = (subPath: string) => ({
       apiVersion: 'v1',

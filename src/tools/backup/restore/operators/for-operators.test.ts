@@ -32,7 +32,7 @@ test.each([
   ['DbRestore.example.com', {}, false],
   ['DbBackup.example.com', { spec: { schedule: '@daily' }, status: { phase: 'Done' } }, false],
   ['ClickHouseInstallation.example.com', { status: { status: 'Completed' } }, false],
-])('whether a restore skips a %s with %j: %s', (type, content, isLeftOut) => {
+])('a %s with %j is skipped by a restore: %s', (type, content, isLeftOut) => {
   expect(!!plan(withoutClusterFields(make(type, content)))[0]!.skipped).toBe(isLeftOut);
 });
 
@@ -57,7 +57,7 @@ test('a Kafka stays paused if the backup has no status', () => {
   expect(caveat).toContain('--subresource status');
 });
 
-test('a Cluster is not created without its PVC, and creates its own pods', () => {
+test('a CloudNativePG Cluster is not restored without its PVC, and its pods are left to the operator', () => {
   const cluster = make(CLUSTER);
   const claim = make('PersistentVolumeClaim', {}, cluster);
   expect(dependsOnMissing(cluster, claim, [cluster, claim])).toBe(true);

@@ -20,7 +20,7 @@ test.each([
   ['6.0,6.3,7.0', '7.0/8.0', true],
   ['', '7.0', false],
 ])(
-  'whether a MongoDB version that supports the FCVs "%s" is refused for data with the FCV %s: %s',
+  'a MongoDB version that supports the FCVs "%s" is refused for data with the FCV %s: %s',
   (supported, fcv, isRefused) => {
     const claims = [annotated('feature-compatibility-version', fcv)];
     expect(fcvObstacle(annotated('supported-fcvs', supported), claims) !== undefined).toBe(

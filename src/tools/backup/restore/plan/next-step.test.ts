@@ -101,7 +101,7 @@ test.for<[string, ClassifiedMember, number[]]>([
   ['is being deleted', member('terminating'), []],
   ['is half overwritten', member('incomplete'), []],
 ])(
-  'lackingMembers() chooses the members to restore if one lacks its PVC and the other %s',
+  'lackingMembers() picks the members to restore when one member lacks its PVC and the other member %s',
   ([, other, expected]) => {
     const all = [member('missing'), other];
     expect(lackingMembers(all, 'nightly').map((one) => all.indexOf(one))).toEqual(expected);
@@ -151,10 +151,13 @@ test.for<[string, Partial<ClaimProgress>[], string, string[]?]>([
   ['waits before it fills', [{}, { live: deleted }], 'wait', ['1']],
   ['fills only what is left', [{ live: claim(RESTORED) }, { fills: 2 }], 'fill', ['1']],
   ['gives up on a PVC that is deleted each time', [{ fills: 3 }], 'give-up', ['0']],
-])('the next step is chosen so that a restore %s', ([, all, action, claims]) => {
-  const step = nextStep(
-    all.map((one, index) => facts({ ...one, name: `${index}` })),
-    'nightly',
-  );
-  expect(step).toEqual({ do: action, claims });
-});
+])(
+  'nextStep() picks the right restore step for the state of the PVCs: the restore %s',
+  ([, all, action, claims]) => {
+    const step = nextStep(
+      all.map((one, index) => facts({ ...one, name: `${index}` })),
+      'nightly',
+    );
+    expect(step).toEqual({ do: action, claims });
+  },
+);

@@ -54,7 +54,7 @@ test.for([
   ['none of another namespace', [volume('wiki', { namespace: 'blog', uid: 'x' })], undefined],
   ['none that is being reclaimed', [volume('wiki', { uid: 'old' }, {}, 'Delete')], undefined],
 ] as const)(
-  'ownVolumeOf() picks the PersistentVolume for a PVC with a volumeName: %s',
+  'ownVolumeOf() finds only the PersistentVolume that belongs to a PVC with a volumeName: %s',
   ([, volumes, name]) => {
     expect(ownVolumeOf(withNamedVolume(claim()), volumes)?.metadata.name).toBe(name);
   },

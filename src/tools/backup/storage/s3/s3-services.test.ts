@@ -49,15 +49,18 @@ it.for<[string, Record<string, string>, boolean]>([
   ['GLACIER_IR', {}, false],
   ['INTELLIGENT_TIERING', {}, false],
   ['INTELLIGENT_TIERING', { 'x-amz-archive-status': 'ARCHIVE_ACCESS' }, true],
-])('a backup whose large files alone are in %s with %j: archived is %s', async (row) => {
-  const [storageClass, more, isArchived] = row;
-  for (const name of [OLD, NEW]) await write(name);
-  const headers = { 'x-amz-storage-class': storageClass, ...more };
-  const part = { content: Buffer.alloc(200_000), modified: '', headers };
-  server.objects.set(`${OLD}/volumes/shop/data.tar.gz.000000`, part);
-  expect(await place.isArchived?.(OLD)).toBe(isArchived);
-  expect(await place.isArchived?.(NEW)).toBe(false);
-});
+])(
+  "if only a backup's large files have the storage class %s and the headers %j, isArchived() returns %s",
+  async (row) => {
+    const [storageClass, more, isArchived] = row;
+    for (const name of [OLD, NEW]) await write(name);
+    const headers = { 'x-amz-storage-class': storageClass, ...more };
+    const part = { content: Buffer.alloc(200_000), modified: '', headers };
+    server.objects.set(`${OLD}/volumes/shop/data.tar.gz.000000`, part);
+    expect(await place.isArchived?.(OLD)).toBe(isArchived);
+    expect(await place.isArchived?.(NEW)).toBe(false);
+  },
+);
 
 it.for(['a+b', '100%'])(
   'listing works with an S3 service that does not URL-encode the prefix %s',
@@ -77,13 +80,16 @@ it('a listing that cannot be continued is an error, because it lacks the newest 
   await expect(place.list()).rejects.toThrow('only part of a listing');
 });
 
-it.for(['my_backups', 'MyBackups', 'tenant:backups'])('a bucket may be called %s', async (name) => {
-  const other = await startS3Server(name);
-  onTestFinished(() => other.stop());
-  ({ place } = await openLocation(`s3://${name}/shop`, other.environment));
-  await write(OLD);
-  expect(await place.list()).toEqual([OLD]);
-});
+it.for(['my_backups', 'MyBackups', 'tenant:backups'])(
+  'a backup can be written to and listed in a bucket named %s',
+  async (name) => {
+    const other = await startS3Server(name);
+    onTestFinished(() => other.stop());
+    ({ place } = await openLocation(`s3://${name}/shop`, other.environment));
+    await write(OLD);
+    expect(await place.list()).toEqual([OLD]);
+  },
+);
 
 it('a deletion that the bucket refuses is reported, and the next backup succeeds', async () => {
   await write(OLD);

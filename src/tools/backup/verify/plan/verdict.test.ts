@@ -120,12 +120,15 @@ it.for<[string, Partial<MemberResult>, Partial<ContainerStatus>]>([
   ['inconclusive', exit(6, 'Could not resolve host: mail'), RUNNING],
   ['inconclusive', exit(1), restarted(137, 'OOMKilled')],
   ['inconclusive', { exitCode: 0 }, restarted(137, 'OOMKilled')],
-])('the result is %s after the command %j', ([result, command, after]) => {
-  const members = [{ member: 'db-0', output: '', ...command }];
-  expect(judge({ pod: podWith(after) }, { working: [podWith(RUNNING)], members }).result).toBe(
-    result,
-  );
-});
+])(
+  'the verification result is %s if the verification command ends with %j',
+  ([result, command, after]) => {
+    const members = [{ member: 'db-0', output: '', ...command }];
+    expect(judge({ pod: podWith(after) }, { working: [podWith(RUNNING)], members }).result).toBe(
+      result,
+    );
+  },
+);
 
 it('a server that has crashed and then worked passes only if the crash had another cause', () => {
   const pod = podWith(restarted());

@@ -35,7 +35,7 @@ test('the empty-disk scenario is skipped if a shard has no replica', () => {
 });
 
 test.each(['empty-disk', 'pause', 'old-disk', 'corrupt'] as const)(
-  '%s begins with the leader, and is skipped for a single member',
+  'the %s scenario targets the leader first, and is skipped for a single member',
   (name) => {
     const plan = (replicas: number) =>
       planScenario(name, { layout: layoutOf(replicas), isChart: true });
@@ -57,7 +57,7 @@ test('a seed determines the random schedule, which never cuts the power of all m
   expect(losses.map(({ target }) => target)).not.toContainEqual({ role: 'all' });
 });
 
-test('shrinking ends with just the steps that the failure needs', () => {
+test('shrinking reduces a failing fault schedule to the steps that the failure needs', () => {
   let schedule: Schedule = [1, 2, 3, 4, 5, 6].map((ms) => ({ do: 'wait', ms }));
   const needed = [schedule[1]!, schedule[4]!];
   const fails = (candidate: Schedule) => needed.every((step) => candidate.includes(step));

@@ -43,7 +43,7 @@ test.each<[string, Partial<Container>]>([
   ['files', { image: 'clickhouse/clickhouse-server:25', ...port(5432) }],
   ['files', { image: 'opensearchproject/opensearch-dashboards:3' }],
   ['files', { image: 'postgres:17', command: ['sh', '-c', 'pg_dump >/data/dump; sleep 1d'] }],
-])('the workload is %s for %j', (workload, container) => {
+])('the workload %s is detected for the container %j', (workload, container) => {
   expect(workloadsOf([store('db', [container])])).toEqual([workload]);
 });
 

@@ -3,7 +3,7 @@ import { httpEntriesOf } from './http-entries.ts';
 
 const entry = { write: 'PUT /items/$ID', read: 'GET /items' };
 
-test('a request is a line or a mapping, whose body may be written as YAML', () => {
+test('an http entry accepts a request as a single line or as a mapping with a YAML body', () => {
   const write = { request: 'post  /items', body: { name: 'item $ID' }, status: 201 };
   expect(httpEntriesOf({ ...entry, write, port: '8080', password: 1234 })).toMatchObject([
     {

@@ -105,7 +105,7 @@ test('watch reports which member of a set is next, and what it waits for', () =>
   ]);
 });
 
-test('a wait keeps its identity when the affected pods change', () => {
+test('watch treats a problem as the same one when only the affected pods change', () => {
   const owner = build<Deployment>('Deployment', 'api');
   const status = { state: { waiting: { reason: 'ErrImagePull' } } };
   const waits = (...names: string[]) => {

@@ -170,7 +170,7 @@ describe('forecast steps', () => {
   });
 });
 
-it('a pod that no node can hold ends the update, and says why', () => {
+it('the forecast stops at an updated pod that fits on no node, and reports the reason', () => {
   const resources = { requests: { cpu: '100' } };
   const template = { ...NEXT, spec: { containers: [{ name: 'c', image: 'b', resources }] } };
   const { rollout } = forecast(web, { template });
@@ -264,7 +264,7 @@ it.each([
   },
 );
 
-it('a restart only for changed labels or annotations is reported', () => {
+it('the forecast notes if pods would restart only because their labels or annotations change', () => {
   const metadata = { labels: { app: 'web' }, annotations: { checksum: 'x' } };
   const template = { ...web.spec?.template, metadata };
   expect(forecast(web, { template }).notes[0]).toContain(

@@ -27,20 +27,23 @@ test('a stalled object needs attention, also after the warning event has expired
 test.each([
   ['MemberLost', 'describe'],
   ['InvalidSpec', 'edit'],
-])('a stalled object with the reason %s gets the advice to %s it', (reason, verb) => {
-  const conditions = [
-    { ...joining, reason },
-    { type: 'Stalled', status: 'True' },
-  ];
-  const object = {
-    apiVersion: 'example.com/v1',
-    kind: 'Db',
-    metadata: { name: 'shop' },
-    status: { conditions },
-  };
-  const { waits } = explainCustom(object, { pods: [] } as unknown as ClusterFacts);
-  expect(waits[0]?.opens[0]?.commands.map(({ args }) => args[0])).toEqual([verb]);
-});
+])(
+  'for a stalled custom resource with the reason %s, the suggested command is kubectl %s',
+  (reason, verb) => {
+    const conditions = [
+      { ...joining, reason },
+      { type: 'Stalled', status: 'True' },
+    ];
+    const object = {
+      apiVersion: 'example.com/v1',
+      kind: 'Db',
+      metadata: { name: 'shop' },
+      status: { conditions },
+    };
+    const { waits } = explainCustom(object, { pods: [] } as unknown as ClusterFacts);
+    expect(waits[0]?.opens[0]?.commands.map(({ args }) => args[0])).toEqual([verb]);
+  },
+);
 
 test('other false conditions become notes, unless False is the healthy value, as for Degraded', () => {
   const others = ['Repaired', 'Degraded'].map((type) => ({

@@ -77,7 +77,7 @@ describe('a Service', () => {
     [{ port: 80 }, 'down: NoSuchPort'],
     [{ port: 80, targetPort: 'http' }, 'down: NoSuchPort'],
     [{ port: 8080, protocol: 'UDP' }, 'down: NoSuchPort'],
-  ])('with the port %j is %s', (port, verdict) => {
+  ])('with the port %j gets the verdict "%s"', (port, verdict) => {
     expect(verdictOn(service({ ports: [port] }), { pods })).toBe(verdict);
   });
 
@@ -117,7 +117,7 @@ describe('NetworkPolicies', () => {
     [[{ ingress: [{ ports: [{ port: 8000, endPort: 9000 }] }] }], 'well'],
     [[from('shop')], 'well'],
     [[from('nobody')], 'down: PolicyStops'],
-  ])('%j leave a Service %s', (specs, verdict) => {
+  ])('with the specs %j give a Service the verdict "%s"', (specs, verdict) => {
     expect(verdictOn(service(), { pods, networkPolicies: specs.map(policy) })).toBe(verdict);
   });
 
@@ -177,7 +177,7 @@ describe('an Ingress', () => {
     ['down: NoAddress', ingress('front', 80, {}, 'nginx'), facts],
     ['well', secured, facts],
     ['degraded: SecretNotFound', secured, { ...facts, unfitSecrets }],
-  ])('is %s', (verdict, object, parts) => {
+  ])('gets the verdict "%s"', (verdict, object, parts) => {
     expect(verdictOn(object, parts)).toBe(verdict);
   });
 });

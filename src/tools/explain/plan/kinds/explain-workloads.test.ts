@@ -113,9 +113,12 @@ describe('a Job', () => {
     ['well', job(ended('Complete')), [failed]],
     ['degraded: Suspended', job({}, { suspend: true }), []],
     ['down: NoParallelism', job({}, { parallelism: 0 }), []],
-  ])('is %s', (verdict, object, pods) => {
-    expect(verdictOn(object, { pods })).toBe(verdict);
-  });
+  ])(
+    'gets the verdict "%s" from its spec, its conditions and its pods',
+    (verdict, object, pods) => {
+      expect(verdictOn(object, { pods })).toBe(verdict);
+    },
+  );
 
   test('names the limit at which it gave up', () => {
     const late = job(ended('Failed', 'DeadlineExceeded'), { activeDeadlineSeconds: 5 });

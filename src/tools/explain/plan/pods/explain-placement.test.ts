@@ -99,7 +99,7 @@ describe('claims', () => {
       ({ reason }) => reason,
     );
 
-  it('are reported before any reason about nodes', () => {
+  it('that are missing, unbound or lost are reported as the cause before any node problem', () => {
     const fast = { storageClassName: 'fast' };
     expect(reasonFor(undefined)).toEqual(['ClaimMissing']);
     expect(reasonFor(claim())).toEqual(['NoDefaultClass']);

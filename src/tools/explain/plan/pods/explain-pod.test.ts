@@ -275,7 +275,7 @@ describe('pods that are deleted', () => {
     return { ...pod, metadata };
   };
 
-  it('stop within their grace period, then wait for finalizers, then for their node', () => {
+  it('are reported as stopping during the grace period, and later as held by a finalizer or as not gone', () => {
     const reasonOf = (pod: Pod) => explain(pod).map(({ reason }) => reason);
     expect(reasonOf(dying({}, NOW_MS + 20_000))).toEqual(['PodStops']);
     expect(reasonOf(dying({ finalizers: ['x.io/y'] }, NOW_MS))).toEqual(['Finalizer']);

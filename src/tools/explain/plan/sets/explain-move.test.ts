@@ -14,7 +14,7 @@ function reasonWith(annotations: Record<string, string>) {
     .waits[0];
 }
 
-test('the source of a move names the stopped member and the command that resumes the move', () => {
+test('in the source cluster of a move, why names the stopped member and the command that resumes the move', () => {
   const stopped = { ordinals: [1], nodes: [] };
   const record = { to: '--x', awayUid: 'b', own: { replicas: 3 }, atHome: 2, shared: [], stopped };
   const reason = reasonWith({ [MOVE_ANNOTATION]: JSON.stringify(record) });

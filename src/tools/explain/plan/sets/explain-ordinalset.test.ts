@@ -34,7 +34,7 @@ const marked = (pod: Pod, marks: Partial<Pod['metadata']>): Pod => ({
   metadata: { ...pod.metadata, ...marks, labels: { ...pod.metadata.labels, ...marks.labels } },
 });
 
-it('OS-328: names the member that is being verified, and its failure', () => {
+it("OS-328: why names the member whose verify hook is pending, and reports the hook's failure", () => {
   const set = setOf({ replicas: 2, hooks: { verify: hook } }, { currentRevision: 'web-old' });
   const [old, updated] = [memberOf(set, 0, { revision: 'web-old' }), memberOf(set, 1)];
   expect(memberSummaryLines(set, { pods: [old, updated] })).toEqual([
@@ -77,7 +77,7 @@ it('OS-326: why reports that a scale-down waits for an election if the status sh
   expect(memberSummaryLines(set, { pods })).toEqual(['web-0 ready', 'web-1 ready: LeaderBroken']);
 });
 
-it('OS-105: reports the error of a sync that keeps failing', () => {
+it('OS-105: why reports the error of a sync that keeps failing', () => {
   const conditions = [{ type: 'SyncFailed', status: 'True', message: 'it is forbidden' }];
   const { waits } = explainSet(setOf({ replicas: 0 }, { conditions }), buildFacts());
   expect(waits).toMatchObject([

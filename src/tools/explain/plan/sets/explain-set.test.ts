@@ -70,7 +70,7 @@ describe('members', () => {
     expect(explained).toMatchObject({ summary: '3 of 3 ready', waits: [], isSettled: true });
   });
 
-  it('wait for the one before them, which has its own reason', () => {
+  it('are reported as waiting for the previous ordinal, which is reported with its own reason', () => {
     const pods = members('ready', 'unready');
     expect(memberSummaryLines(web, { pods })).toEqual([
       'web-0 ready',
@@ -173,13 +173,13 @@ describe('a pod that can not be made', () => {
     ['Internal error occurred: failed calling webhook "guard.io": timeout', 'WebhookFails'],
     ['error looking up service account shop/x: serviceaccount "x" not found', 'NoServiceAccount'],
     ['pods "web-2" is forbidden: violates PodSecurity "restricted"', 'CreationRefused'],
-  ])('because of %s', (cause, reason) => {
+  ])('is reported with the reason that matches the error: %s', (cause, reason) => {
     const message = `create Pod web-2 in StatefulSet web failed error: ${cause}`;
     const events = [warningAbout(web, 'FailedCreate', message)];
     expect(memberSummaryLines(web, { pods, events })[1]).toBe(`web-2 missing: ${reason}`);
   });
 
-  it('because no controller runs', () => {
+  it('because no controller runs is reported as ControllerSilent, unless the set is new', () => {
     expect(memberSummaryLines(web, { pods })[1]).toBe('web-2 missing: ControllerSilent');
     const fresh = { ...web, metadata: { ...web.metadata, creationTimestamp: formatTime(NOW_MS) } };
     expect(memberSummaryLines(fresh, { pods })[1]).toBe('web-2 missing: AboutToBeCreated');

@@ -28,7 +28,7 @@ function adviceFor(storage: string, conditions: object[] = []) {
   return explainFullClaim(claim, 'it', facts)[0]?.opens[0]?.commands[0]?.args.join(' ');
 }
 
-test('the advice for a full volume moves on with each step that the user takes', () => {
+test('the advice for a full volume is to expand the PVC, then to check the resize, then to delete the pod', () => {
   expect(adviceFor('64Mi')).toContain('"storage":"128Mi"');
   expect(adviceFor('1Gi')).toBe('describe persistentvolumeclaim/data -n shop');
   const pending = { type: 'FileSystemResizePending', status: 'True' };

@@ -20,7 +20,7 @@ const setOf = (generators: object[], name: string, path: string, more: object = 
   };
 };
 
-test('a folder that is renamed under a git generator loses its PVC, and one that moves does not', async (context) => {
+test('under a git generator, renaming a folder gives pvc-deleted, but moving it under the same name does not', async (context) => {
   const git = { repoURL: OWN_URL, directories: [{ path: 'apps/*/*' }] };
   const set = setOf([{ git }], '{{path.basename}}', '{{ path }}');
   const files = {

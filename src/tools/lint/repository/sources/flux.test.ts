@@ -45,7 +45,7 @@ const TREE = {
   'disk/pvc.yaml': pvc('${APP}', '${SIZE:=1Gi}'),
 };
 
-test('a variable reaches a component through a patch of the parent, and affects only its users', async (context) => {
+test("a changed variable is traced through the parent's patch, and only applications that use it are linted", async (context) => {
   const { edit, lint } = createRepositoryFixture(context, TREE);
   edit({ 'apps/settings.yaml': settings({}) });
   expect(await lint()).toMatchObject({
@@ -54,7 +54,7 @@ test('a variable reaches a component through a patch of the parent, and affects 
   });
 });
 
-test('an application that is switched off or archived is removed, although its files stay', async (context) => {
+test('an application that is no longer referenced counts as removed, even if its files remain', async (context) => {
   const { edit, lint, commit } = createRepositoryFixture(context, TREE);
   edit({ 'apps/kustomization.yaml': { resources: ['settings.yaml', 'db.yaml'] } });
   expect((await lint()).errors).toEqual(['pvc-deleted default/wiki']);
@@ -65,7 +65,7 @@ test('an application that is switched off or archived is removed, although its f
   expect(await lint()).toMatchObject({ errors: [], examined: [], unread: ['apps/wiki.yaml'] });
 });
 
-test('each cluster has its own variables, and its folder may be renamed', async (context) => {
+test("each cluster is rendered with its own variables, and renaming a cluster's folder is not an error", async (context) => {
   const cluster = (name: string, size: string) => ({
     [`${name}/sync.yaml`]: fluxFolder('flux-system', name),
     [`${name}/db.yaml`]: [
@@ -108,7 +108,7 @@ test('a finding that depends on an encrypted or external value is a warning', as
   });
 });
 
-test('a HelmRelease is affected by its chart, its values and its source in other folders', async (context) => {
+test('a HelmRelease is linted when its chart, its values or its source change in another folder', async (context) => {
   const workshop = createRepositoryFixture(context, {});
   const { url } = await chartServer(workshop, context);
   const { commit, edit, lint } = workshop;
@@ -145,7 +145,7 @@ test('a HelmRelease is affected by its chart, its values and its source in other
   expect((await lint()).reasons).toEqual([expect.stringContaining('needs a Helm plugin')]);
 });
 
-test('a folder is followed through an ArtifactGenerator and an artifact of a subfolder', async (context) => {
+test('lint finds a changed folder that is deployed through an ArtifactGenerator', async (context) => {
   const generator = {
     apiVersion: 'source.extensions.fluxcd.io/v1beta1',
     kind: 'ArtifactGenerator',
@@ -165,7 +165,7 @@ test('a folder is followed through an ArtifactGenerator and an artifact of a sub
   });
 });
 
-test('a post-renderer and a ResourceSet change what is deployed', async (context) => {
+test('lint detects changes that come from a post-renderer or from the inputs of a ResourceSet', async (context) => {
   const set = (inputs: object[]) => ({
     apiVersion: 'fluxcd.controlplane.io/v1',
     kind: 'ResourceSet',

@@ -40,7 +40,7 @@ other: {{ .Values | get "a.b" "none" }}
     'releases: [{name: wiki, namespace: shop, chart: ../../chart, values: [{size: {{ .Values.given }} }]}]',
 };
 
-test('the releases of the changed environment are those that helmfile renders', async (context) => {
+test('lint examines only the changed environment, and renders its releases as helmfile does', async (context) => {
   const { edit, lint, cwd, tools } = createRepositoryFixture(context, FILES, ['helmfile']);
   edit({ 'deploy/prod.yaml': 'size: 8Gi' });
   const { examined, errors, revisions } = await lint();
