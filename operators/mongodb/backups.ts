@@ -1,7 +1,7 @@
 // Takes the VolumeSnapshots of `spec.backup`, from a member that clients do not depend on.
 import { findCondition, keepSnapshots, type JobTimes, type Waiting } from 'ordinalset';
-import { byLastWrite, primaryOf, type ObservedReplicaSet } from './facts.ts';
-import { secondsOf } from './member-report.ts';
+import { membersByLastWrite, primaryOf, type ObservedReplicaSet } from './facts.ts';
+import { opTimeSeconds } from './member-report.ts';
 import { claimName, labelsOf, memberType } from './names.ts';
 import type { MongoDBContext, MemberSessions } from './observe.ts';
 
@@ -13,8 +13,8 @@ export function backupSource(facts: ObservedReplicaSet): number | undefined {
   if (!latest) return undefined;
   const { members, hidden } = facts.mongodb.spec;
   const state = members + hidden === 1 ? 'PRIMARY' : 'SECONDARY';
-  const candidates = byLastWrite(facts)
-    .filter(({ lastWrite }) => secondsOf(latest) - secondsOf(lastWrite) <= MAX_LAG_SECONDS)
+  const candidates = membersByLastWrite(facts)
+    .filter(({ lastWrite }) => opTimeSeconds(latest) - opTimeSeconds(lastWrite) <= MAX_LAG_SECONDS)
     .map(({ ordinal }) => ordinal)
     .filter((ordinal) => memberType(ordinal) !== 'delayed')
     .filter((ordinal) => facts.reports.get(ordinal)?.state === state);

@@ -67,7 +67,7 @@ export function wasInitiated(facts: ObservedReplicaSet): boolean {
 }
 
 /** The members that have data, starting with the one that has the latest write. */
-export function byLastWrite({
+export function membersByLastWrite({
   reports,
 }: ObservedReplicaSet): { ordinal: number; lastWrite: OpTime }[] {
   return [...reports]

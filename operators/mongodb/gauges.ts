@@ -1,7 +1,7 @@
 // The metrics of a MongoDB, from what a reconciliation has observed anyway.
 import { databaseGauges, type Condition } from 'ordinalset';
 import { primaryOf, type ObservedReplicaSet } from './facts.ts';
-import { isHealthy, secondsOf } from './member-report.ts';
+import { isHealthy, opTimeSeconds } from './member-report.ts';
 import { desiredOrdinals, memberType, podName } from './names.ts';
 import type { ReconcileOutcome } from './status.ts';
 
@@ -26,6 +26,8 @@ function memberHealth(facts: ObservedReplicaSet, ordinal: number) {
   const latest = primaryOf(facts)?.lastWrite;
   const delaySeconds = memberType(ordinal) === 'delayed' ? mongodb.spec.delaySeconds : 0;
   const lagSeconds =
-    latest && lastWrite && Math.max(0, secondsOf(latest) - secondsOf(lastWrite) - delaySeconds);
+    latest &&
+    lastWrite &&
+    Math.max(0, opTimeSeconds(latest) - opTimeSeconds(lastWrite) - delaySeconds);
   return { name: podName(mongodb, ordinal), state, isUp: isHealthy(state), lagSeconds };
 }

@@ -78,10 +78,14 @@ export const replicaSetIdIn = ({ config }: MemberReport) =>
   config?.settings?.replicaSetId?.bytes.toString('hex');
 
 /** A timestamp has the seconds in its upper 32 bits and a counter in the lower. */
-export const secondsOf = ({ ts }: OpTime) => ts.bytes.readUInt32LE(4);
+export const opTimeSeconds = ({ ts }: OpTime) => ts.bytes.readUInt32LE(4);
 
 /** False if what `report` says of the host is older than `uptimeSeconds`, or is not good. */
-export function hasReached({ peers, date }: MemberReport, host: string, uptimeSeconds: number) {
+export function hasRecentHeartbeatFrom(
+  { peers, date }: MemberReport,
+  host: string,
+  uptimeSeconds: number,
+) {
   const peer = peers?.find(({ name }) => name === host);
   if (!date || !peer?.lastHeartbeat) return true;
   const ageMs = date.bytes.readBigInt64LE() - peer.lastHeartbeat.bytes.readBigInt64LE();
@@ -151,7 +155,9 @@ export async function hasOplogEntry(run: RunCommand, entry: OpTime): Promise<boo
 /** True if the oplog begins after this write, so that a member cannot continue from there. */
 export async function hasOplogMovedPast(run: RunCommand, write: OpTime): Promise<boolean> {
   const oldest = await findInOplog(run, { sort: { $natural: 1 } });
-  return oldest !== undefined && secondsOf(write) > 0 && secondsOf(oldest) > secondsOf(write);
+  return (
+    oldest !== undefined && opTimeSeconds(write) > 0 && opTimeSeconds(oldest) > opTimeSeconds(write)
+  );
 }
 
 async function findInOplog(run: RunCommand, query: object): Promise<OpTime | undefined> {

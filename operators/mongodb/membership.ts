@@ -45,7 +45,7 @@ export function newMember(
 }
 
 /** The most urgent safe change. If none is safe, the most urgent unsafe one. */
-export function nextChange(membership: Membership): MembershipChange | undefined {
+export function nextMembershipChange(membership: Membership): MembershipChange | undefined {
   const targets = targetsOf(membership);
   // Votes are granted before any are taken away.
   const changes = [

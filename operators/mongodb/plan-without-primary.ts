@@ -1,7 +1,7 @@
 // Plans for a replica set that has no primary: it is new, restored, electing or without a majority.
 import { needsAction } from 'ordinalset';
 import {
-  byLastWrite,
+  membersByLastWrite,
   describeProblems,
   failingOrdinals,
   type ObservedReplicaSet,
@@ -110,7 +110,7 @@ function planRepair(
  */
 function forcedReconfiguration(facts: ObservedReplicaSet): ReconcileStep['action'] {
   const { mongodb, reports } = facts;
-  const [latest] = byLastWrite(facts);
+  const [latest] = membersByLastWrite(facts);
   const config = latest && reports.get(latest.ordinal)?.config;
   if (!latest || !config) return undefined;
 

@@ -3,8 +3,8 @@ import { findCondition, isPodUpToDate, needsAction, ordinalsOf } from 'ordinalse
 import { raiseTerm } from './election-term.ts';
 import { configuredOrdinals, describeProblems, failingOrdinals, primaryOf } from './facts.ts';
 import type { ObservedReplicaSet, Primary, ReconcileStep } from './facts.ts';
-import { hasReached, isHealthy, type MemberReport } from './member-report.ts';
-import { nextChange, type MembershipChange } from './membership.ts';
+import { hasRecentHeartbeatFrom, isHealthy, type MemberReport } from './member-report.ts';
+import { nextMembershipChange, type MembershipChange } from './membership.ts';
 import {
   desiredOrdinals,
   HEALTHY_READINESS_GATE,
@@ -32,7 +32,7 @@ export function isMemberReady({ pods, reports }: ObservedReplicaSet, ordinal: nu
   const { name = '', uptime = Infinity } = report?.peers?.find(({ self }) => self) ?? {};
   const gate = findCondition(pods.get(ordinal)?.status?.conditions, HEALTHY_READINESS_GATE);
   if (gate?.status === 'True' || uptime >= REACH_SECONDS_MAX) return true;
-  return [...reports.values()].every((other) => hasReached(other, name, uptime));
+  return [...reports.values()].every((other) => hasRecentHeartbeatFrom(other, name, uptime));
 }
 
 /**
@@ -134,7 +134,7 @@ function planMembership({ mongodb, reports, diverged }: ObservedReplicaSet, prim
     .filter(([, report]) => !report.config || report.state === 'REMOVED')
     .map(([ordinal]) => ordinal)
     .filter((ordinal) => !diverged.has(ordinal));
-  return nextChange({
+  return nextMembershipChange({
     mongodb,
     members: config.members,
     primaryHost: peers.find(({ self }) => self)?.name ?? '',
