@@ -15,7 +15,7 @@ import {
   injectFaults,
   findObjectsWithFaults,
   healTarget,
-  targetsOf,
+  parseFaultTargets,
   formatTarget,
   type BrokenObject,
   type FaultTarget,
@@ -36,7 +36,7 @@ export async function breakObjects(words: readonly string[], options: BreakOptio
   const { client, namespace } = openCluster(options);
   const wanted = selectedBreakages(options);
   if (asksForVolumeDamage(options)) {
-    const targets = targetsOf(words, namespace);
+    const targets = parseFaultTargets(words, namespace);
     return (
       await damageVolume(client, targets, { ...options, hasOtherFaults: wanted.length > 0 })
     ).forEach(say);
@@ -44,7 +44,7 @@ export async function breakObjects(words: readonly string[], options: BreakOptio
   if (words.length === 0 && wanted.length === 0) {
     return printBroken(await findObjectsWithFaults(client), options);
   }
-  const targets = targetsOf(words, namespace);
+  const targets = parseFaultTargets(words, namespace);
   await injectFaults(client, targets, wanted);
   const what = wanted.map((breakage) => FAULT_DESCRIPTIONS[breakage]).join(' and ');
   const lasts = wanted.some((breakage) => breakage !== 'kill');
@@ -65,7 +65,7 @@ export async function healObjects(
   const targets =
     words.length === 0
       ? (await findObjectsWithFaults(client)).map(({ target }) => target)
-      : targetsOf(words, namespace);
+      : parseFaultTargets(words, namespace);
   if (targets.length === 0) say('no faults are injected');
   for (const target of targets) {
     const wasBroken = await healTarget(client, target);

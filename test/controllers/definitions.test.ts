@@ -4,13 +4,13 @@ import type { CustomResourceDefinition } from '../../src/core/api/generated/type
 import { nameOf } from '../../src/core/api/meta/object.ts';
 import { customResourceDefinitions } from '../../src/core/api/other-resources.ts';
 import { isAlreadyExists } from '../../src/core/api/meta/status-error.ts';
-import { definitionsFor, updateDefinition } from '../../src/cluster/embedded/defaults.ts';
+import { bundledCrdsFor, updateBundledCrd } from '../../src/cluster/embedded/defaults.ts';
 import { ADMIN_USER_AGENT } from '../../src/cluster/embedded/in-process-transport.ts';
 import { useCluster } from './control-plane.ts';
 
 const cluster = useCluster();
 const MARK = 'apps.ordinal.dev/definition';
-const all = definitionsFor({
+const all = bundledCrdsFor({
   controllers: new Set(['ordinalset', 'gateway', 'serviceimport']),
   snapshotBackend: {},
 });
@@ -36,11 +36,11 @@ test.each(all.map((definition) => [nameOf(definition), definition] as const))(
   'the built-in CRD %s is updated once from an older version',
   async (_name, definition) => {
     const read = await makeOlder(definition, ADMIN_USER_AGENT);
-    await updateDefinition(cluster.client, definition);
+    await updateBundledCrd(cluster.client, definition);
     const updated = await read();
     expect(columnsOf(updated)).toBe(columnsOf(definition));
     expect(columnsOf(updated)).toBeGreaterThan(0);
-    await updateDefinition(cluster.client, definition);
+    await updateBundledCrd(cluster.client, definition);
     expect((await read()).metadata.resourceVersion).toBe(updated.metadata.resourceVersion);
   },
 );
@@ -51,7 +51,7 @@ test.each(['httproutes', 'serviceimports'])(
     const definition = all.find((one) => nameOf(one).startsWith(`${plural}.`));
     if (!definition) throw new Error('there is one');
     const read = await makeOlder(definition, ADMIN_USER_AGENT);
-    await updateDefinition(cluster.client, definition);
+    await updateBundledCrd(cluster.client, definition);
     const { apiVersion, kind, spec } = definition;
     const annotations = { 'gateway.networking.k8s.io/bundle-version': 'v9.0.0' };
     const versions = spec.versions.map((version) => ({ ...version, additionalPrinterColumns: [] }));
@@ -68,6 +68,6 @@ test('a built-in CRD that somebody else has changed or installed is not updated'
   const [definition] = all;
   if (!definition) throw new Error('there are definitions');
   const read = await makeOlder(definition, 'kubectl-edit');
-  await updateDefinition(cluster.client, definition);
+  await updateBundledCrd(cluster.client, definition);
   expect(columnsOf(await read())).toBe(0);
 });

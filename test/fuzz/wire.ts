@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { connect, type TLSSocket } from 'node:tls';
 import {
   createHeaderCodec,
-  encodePairs,
+  encodeHeaderBlock,
 } from '../../src/cluster/apiserver/streaming/spdy-headers.ts';
 import { controlFrame, dataFrame } from '../../src/cluster/apiserver/streaming/spdy-frames.ts';
 import type { Random } from '../../src/core/base/random.ts';
@@ -96,7 +96,7 @@ async function spdyFrames(random: Random): Promise<Buffer[]> {
     const block = chance(random, 85)
       ? await codec.encode(headers)
       : chance(random, 50)
-        ? encodePairs(headers)
+        ? encodeHeaderBlock(headers)
         : randomBytes(random, random.integer(200));
     const flags = chance(random, 80) ? 0 : random.integer(256);
     const payload = channelPayload(random);

@@ -3,7 +3,11 @@
 // be killed between any two steps.
 import type { Random } from '../../src/core/base/random.ts';
 import { LiveRecords } from '../../src/cluster/storage/kept-records.ts';
-import { FrameEncoder, MARK_BYTES, readFrame } from '../../src/cluster/storage/log-format.ts';
+import {
+  FrameEncoder,
+  FRAME_MARKER_BYTES,
+  readFrame,
+} from '../../src/cluster/storage/log-format.ts';
 import {
   EMPTY_HEAD,
   type CommitGroup,
@@ -13,7 +17,7 @@ import {
 } from '../../src/cluster/storage/store-engine.ts';
 import type { World } from './world.ts';
 
-const MARK = Buffer.alloc(MARK_BYTES, 'sim');
+const MARK = Buffer.alloc(FRAME_MARKER_BYTES, 'sim');
 
 export interface DiskOptions {
   readonly world: World;

@@ -13,6 +13,10 @@ export async function loadTypeDocs(): Promise<TypeDocs> {
 }
 
 /** The text of a field, if it has one. */
-export function fieldText(docs: TypeDocs, type: string, field: string): string | undefined {
+export function fieldDocumentation(
+  docs: TypeDocs,
+  type: string,
+  field: string,
+): string | undefined {
   return docs[type]?.[field];
 }

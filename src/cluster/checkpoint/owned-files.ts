@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { OrdinalError } from '../../core/base/errors.ts';
 import type { DataDirectory } from '../host/directory/data-directory.ts';
-import { machineImages } from '../host/image/place-images.ts';
+import { imageStoreOptions } from '../host/image/place-images.ts';
 import { sandboxAbilities } from '../host/machine/known-abilities.ts';
 import { IS_LINUX } from '../host/process/known-process.ts';
 import { commandRunner, type CommandRunner } from '../node/runtime/command-runner.ts';
@@ -31,7 +31,7 @@ const FROM_OFFSET = 'dd bs=1 skip="$1" count=0 2>/dev/null && shift && exec "$@"
 export async function createPodFileArchiver(directory: DataDirectory): Promise<PodFileArchiver> {
   const probed = IS_LINUX ? await sandboxAbilities(directory) : undefined;
   const abilities = probed?.refusal === undefined ? probed : undefined;
-  const runner = commandRunner(abilities ? machineImages(directory, abilities).prefix : []);
+  const runner = commandRunner(abilities ? imageStoreOptions(directory, abilities).prefix : []);
   const owners = abilities?.ids === 'single' ? ['--no-same-owner'] : [];
   return {
     abilities,

@@ -11,12 +11,12 @@ import { changeIfExists, listObjects } from '../apiserver/registry/object-store.
 import { systemClock } from '../../core/base/clock.ts';
 import { silentLogger } from '../../core/base/logger.ts';
 import { formatTime } from '../../core/base/pure/time.ts';
-import { announceStoredShutdown } from '../host/lifecycle/announce-shutdown.ts';
+import { markStoredPodsForShutdown } from '../host/lifecycle/announce-shutdown.ts';
 import { lockIdentities } from '../host/process/known-process.ts';
 import { HOST_IMAGE } from '../node/plan/choose-root.ts';
 import { createDiskStore } from '../storage/disk-store.ts';
 import type { Store } from '../storage/store.ts';
-import { podNotReady, workloadNotReady } from './plan/not-ready.ts';
+import { podMarkedNotReady, workloadNotReady } from './plan/not-ready.ts';
 
 const WORKLOADS = [
   statefulSets,
@@ -37,11 +37,11 @@ export async function prepareStore(directory: string): Promise<PreparedStore> {
   await store.start();
   try {
     const now = formatTime(systemClock.now());
-    await announceStoredShutdown(listObjects<Pod>(store, pods, ''), {
+    await markStoredPodsForShutdown(listObjects<Pod>(store, pods, ''), {
       store,
       logger: silentLogger,
     });
-    await changeAll(store, pods, (pod) => podNotReady(pod, now));
+    await changeAll(store, pods, (pod) => podMarkedNotReady(pod, now));
     for (const resource of WORKLOADS) await changeAll(store, resource, workloadNotReady);
     // Delete the Secrets of links to other clusters. With their keys, the copy could act as the
     // original cluster.

@@ -23,7 +23,7 @@ import { whilePaused } from './pause.ts';
 import { savedOptions } from './plan/saved-options.ts';
 import { classifyVolumeFiles } from './plan/volume-files.ts';
 import { prepareStore } from './prepare-store.ts';
-import { findImages, storeKindOf } from './saved-images.ts';
+import { findImages, describeImageStore } from './saved-images.ts';
 import { withStaging, type Staging } from './staging.ts';
 
 export interface SaveOptions {
@@ -152,7 +152,7 @@ async function addImages(
   if (layers.length === 0) return undefined;
   const files = await staging.files();
   const part = await writer.addPart((descriptor) => files.pack(descriptor, folder, layers));
-  return { ...part, list, storeKind: storeKindOf(files.abilities) };
+  return { ...part, list, storeKind: describeImageStore(files.abilities) };
 }
 
 /**

@@ -21,7 +21,7 @@ interface SavedImage {
 }
 
 export interface SavedImages {
-  /** See `storeKindOf`. */
+  /** See `describeImageStore`. */
   readonly storeKind: string;
   readonly list: readonly SavedImage[];
 }
@@ -30,7 +30,7 @@ export interface SavedImages {
  * Describes the architecture and file ownership of this machine's image store, such as `x64, as
  * root`.
  */
-export function storeKindOf(abilities: SandboxAbilities | undefined): string {
+export function describeImageStore(abilities: SandboxAbilities | undefined): string {
   if (!abilities) return 'a machine without images';
   const ids = abilities.ids === 'all' ? 'with' : 'without';
   return `${process.arch}, ${abilities.rootless ? `as a user ${ids} subordinate ids` : 'as root'}`;

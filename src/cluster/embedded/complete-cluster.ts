@@ -20,7 +20,7 @@ import type { Client } from '../../core/client/client.ts';
 import { createAvailabilityController } from '../controllers/apiserviceavailability/availability-controller.ts';
 import { clusterIpRangeOf, type Api } from './create-api.ts';
 import { createControllers } from './controllers.ts';
-import { createDefaultObjects, definitionsFor, updateDefinition } from './defaults.ts';
+import { createDefaultObjects, bundledCrdsFor, updateBundledCrd } from './defaults.ts';
 import type { EmbeddedOptions } from './embedded-options.ts';
 import { createIngress } from './http-routing.ts';
 import { measureVolumesViaNodes, runInPodViaNodes } from './hooks.ts';
@@ -28,7 +28,7 @@ import { applyNodeLabelsAndTaints } from './lay-out-nodes.ts';
 import { createLinks } from './links.ts';
 import { createServiceProxying, createNetworkPolicyEnforcement } from './network.ts';
 import {
-  attachToMachines,
+  createExclusiveDiskAttacher,
   machineFaultBackend,
   type Machine,
   createMachines,
@@ -65,7 +65,7 @@ export interface ClusterCore {
  * Calls `onDefaults` when the default objects exist. Resolves with the controllers and the
  * kubelets, which are started last.
  */
-export async function completeCluster(
+export async function finishClusterStartup(
   options: EmbeddedOptions,
   core: ClusterCore,
   onDefaults: () => void,
@@ -122,8 +122,8 @@ async function bootstrapServices(options: EmbeddedOptions): Promise<void> {
 /** Updates the data of a previous server: outdated CRDs, absent nodes and moved volume paths. */
 async function settleOldData(options: EmbeddedOptions, client: Client): Promise<void> {
   await relocateVolumes(options);
-  const definitions = definitionsFor(options);
-  await Promise.all(definitions.map((definition) => updateDefinition(client, definition)));
+  const definitions = bundledCrdsFor(options);
+  await Promise.all(definitions.map((definition) => updateBundledCrd(client, definition)));
   const started = new Set(options.nodes.map(({ name }) => name));
   await markAbsentNodesNotReady({ client, clock: options.clock, started });
 }
@@ -163,7 +163,7 @@ function createComponents(
     runInPod: runInPodViaNodes(connections),
     measureVolumes: measureVolumesViaNodes(connections),
     breakageBackend: machineFaultBackend(machines, options.volumeDisks),
-    attachDisk: attachToMachines(machines),
+    attachDisk: createExclusiveDiskAttacher(machines),
     rootCa: certificates.ca,
     signCertificate: createCertificateSigner(
       { certificate: certificates.ca, key: certificates.caKey },

@@ -79,7 +79,7 @@ export async function createDefaultObjects(options: DefaultObjects): Promise<voi
   const hasAccounts = options.controllers.has('serviceaccount');
   const hasNodes = options.nodes.length > 0;
   const dns = options.podListen && lacksDnsService(options) ? [dnsObjects()] : [];
-  const definitions = definitionsFor(options);
+  const definitions = bundledCrdsFor(options);
   // Concurrent writes are batched into one disk write.
   await Promise.all([
     ...create(customResourceDefinitions, definitions),
@@ -133,7 +133,7 @@ function lacksDnsService({ store }: DefaultObjects): boolean {
 }
 
 /** The bundled CRDs, each with its version annotation. */
-export function definitionsFor({
+export function bundledCrdsFor({
   controllers,
   snapshotBackend,
   operators = [],
@@ -161,7 +161,7 @@ export function definitionsFor({
  * Updates a CRD that another release stored, which may lack newer fields. A CRD that the user has
  * installed or changed is left alone.
  */
-export async function updateDefinition(
+export async function updateBundledCrd(
   client: Client,
   { metadata, spec }: CustomResourceDefinition,
 ): Promise<void> {

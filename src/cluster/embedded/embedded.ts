@@ -21,7 +21,7 @@ import type { ControllerContext } from '../../core/client/controller-context.ts'
 import { createClient } from '../../core/client/create-client.ts';
 import { createInformerFactory } from '../../core/client/informer-factory.ts';
 import { createApi, createApiServer, type Api } from './create-api.ts';
-import { completeCluster, type ClusterCore } from './complete-cluster.ts';
+import { finishClusterStartup, type ClusterCore } from './complete-cluster.ts';
 import type { EmbeddedOptions } from './embedded-options.ts';
 import { createDns } from './network.ts';
 import { createInProcessTransport, ADMIN_USER_AGENT } from './in-process-transport.ts';
@@ -68,7 +68,7 @@ export async function startEmbedded(options: EmbeddedOptions): Promise<Embedded>
     const defaults = promised<void>();
     const beforeServing = () => defaults.promise;
     const { core, server, dns } = await startCore(options, { state, start, beforeServing });
-    const controllers = new Set(await completeCluster(options, core, defaults.resolve));
+    const controllers = new Set(await finishClusterStartup(options, core, defaults.resolve));
     const stopControllers = () =>
       stopAll(started.splice(0, started.findLastIndex((part) => controllers.has(part)) + 1));
     state.isReady = true;

@@ -425,7 +425,7 @@ export function machineFaultBackend(
  * Returns an attacher that revokes a cloud disk from all other nodes. Only one node at a time can
  * then use the disk, whatever the API shows.
  */
-export function attachToMachines(machines: ReadonlyMap<string, Machine>): DiskAttacher {
+export function createExclusiveDiskAttacher(machines: ReadonlyMap<string, Machine>): DiskAttacher {
   return async (volume, nodeName) => {
     for (const [name, machine] of machines) if (name !== nodeName) await machine.revokeDisk(volume);
   };

@@ -4,7 +4,7 @@ import { lstatSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'n
 import { join, resolve } from 'node:path';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import { cacheDirectory } from '../host/directory/cache-directory.ts';
-import { serverFlags } from '../host/lifecycle/process-settings.ts';
+import { serverV8Flags } from '../host/lifecycle/process-settings.ts';
 import { programBuildHash, programPath } from '../host/program-path.ts';
 import { envtestScripts, SCRIPT_MARK } from './scripts.ts';
 import { readEnvtestVariables } from './variables.ts';
@@ -32,7 +32,7 @@ export async function writeAssets(chosenFolder: string | undefined): Promise<str
   }
   const scripts = envtestScripts({
     etcd: [process.execPath, programPath('envtest-etcd')],
-    apiServer: [process.execPath, ...serverFlags(), programPath('envtest-api-server')],
+    apiServer: [process.execPath, ...serverV8Flags(), programPath('envtest-api-server')],
   });
   const build = programBuildHash('envtest-api-server');
   const folder = resolve(chosenFolder ?? cacheFolder({ scripts, variables, build }));

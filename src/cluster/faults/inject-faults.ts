@@ -47,7 +47,7 @@ export class FaultRefused extends OrdinalError {
 }
 
 /** Parses targets such as `pod/web-1`, `node ordinal-1`. Throws OrdinalError `ORD_OBJECT`. */
-export function targetsOf(words: readonly string[], namespace: string): FaultTarget[] {
+export function parseFaultTargets(words: readonly string[], namespace: string): FaultTarget[] {
   return parseObjectArguments(words, RESOURCES).map((object) => placed(object, namespace));
 }
 

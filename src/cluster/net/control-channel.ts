@@ -5,11 +5,11 @@ import type { Readable } from 'node:stream';
 import type { DnsRecord } from './dns/plan/record.ts';
 import type { TrafficPlan } from './services/plan/traffic.ts';
 import type { TrafficByOwner } from './services/traffic-feeder.ts';
-import type { AccessPolicy } from './egress/plan/access.ts';
+import type { EgressAccessPolicy } from './egress/plan/access.ts';
 
 /** The full configuration. Its DNS records and Service traffic replace all earlier ones. */
 export interface NetworkConfig {
-  readonly policy: AccessPolicy;
+  readonly policy: EgressAccessPolicy;
   /** `cluster.local` */
   readonly domain: string;
   readonly names: readonly (readonly [owner: string, records: readonly DnsRecord[]])[];

@@ -8,7 +8,7 @@ import type { Runnable } from '../../core/base/runnable.ts';
 import { isUnderPressure, type FreeSpace } from './plan/node-pressure.ts';
 import { planEviction, type PodResourceUsage, type ScarceResource } from './plan/plan-eviction.ts';
 import type { PodFailure } from './plan/pod-snapshot.ts';
-import { exceededStorage, hasStorageLimits } from './plan/storage-limits.ts';
+import { storageLimitFailure, hasStorageLimits } from './plan/storage-limits.ts';
 import type { PodEventSink } from './pod-events.ts';
 import type { ContainerRuntime } from './runtime/runtime.ts';
 import { runningContainers, storageUse, type StorageUseOptions } from './storage-use.ts';
@@ -93,7 +93,7 @@ export class EvictionManager implements Runnable {
       limited.map(({ pod }) => pod),
     );
     for (const [index, use] of uses.entries()) {
-      const verdict = exceededStorage(use.pod, use);
+      const verdict = storageLimitFailure(use.pod, use);
       if (verdict) limited[index]?.evict(verdict);
     }
   }

@@ -34,7 +34,7 @@ import type { DnsSettings } from './plan/pod-dns.ts';
 import type { ContainerRuntime } from './runtime/runtime.ts';
 import { commandRunner } from './runtime/command-runner.ts';
 import { StatusManager } from './status-manager.ts';
-import { nodeStorage } from './node-storage.ts';
+import { measureNodeStorage } from './node-storage.ts';
 import { CloudDisks } from './volume/cloud-disks.ts';
 import { createObjectReader } from './volume/object-reader.ts';
 import { createTokenSource } from './volume/token-source.ts';
@@ -134,7 +134,7 @@ export function createNodeAgent(options: NodeAgentOptions): NodeAgent {
     clock,
     logger,
     claimsOf: (uid) => workers.claimsOf(uid),
-    storage: () => nodeStorage(shared.storage, stateDir, ownPods.lister.list()),
+    storage: () => measureNodeStorage(shared.storage, stateDir, ownPods.lister.list()),
     probes: () => shared.probes.counts(),
     known: life.known,
     findPod: (name) => {

@@ -7,7 +7,7 @@ import { memorySpace } from './node-facts.ts';
 import { storageUse, type StorageUseOptions } from './storage-use.ts';
 
 /** Measures the disk that holds `directory`. */
-export async function nodeStorage(
+export async function measureNodeStorage(
   options: StorageUseOptions,
   directory: string,
   pods: readonly Pod[],

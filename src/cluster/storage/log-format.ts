@@ -21,9 +21,9 @@ export const FORMAT_VERSION = 2;
 
 const MAGIC = 'ORDS';
 const TYPES = ['put', 'delete'] as const;
-export const MARK_BYTES = 8;
+export const FRAME_MARKER_BYTES = 8;
 export const SEGMENT_HEADER_BYTES = 32;
-const FRAME_HEADER_BYTES = MARK_BYTES + 14;
+const FRAME_HEADER_BYTES = FRAME_MARKER_BYTES + 14;
 const BODY_HEADER_BYTES = 22;
 const RECORD_HEADER_BYTES = 19;
 export const REVISION_BYTES = 6;
@@ -177,7 +177,7 @@ export function sequenceAt(bytes: Buffer, at: number): number {
  */
 export function readFrame(bytes: Buffer, at: number, mark: Buffer): ReadFrame | undefined {
   if (at + FRAME_HEADER_BYTES + BODY_HEADER_BYTES > bytes.length) return undefined;
-  if (mark.compare(bytes, at, at + MARK_BYTES) !== 0) return undefined;
+  if (mark.compare(bytes, at, at + FRAME_MARKER_BYTES) !== 0) return undefined;
   const end = at + FRAME_HEADER_BYTES + bytes.readUInt32BE(at + 12);
   if (end > bytes.length || crc32(bytes.subarray(at + 12, end)) !== bytes.readUInt32BE(at + 8)) {
     return undefined;

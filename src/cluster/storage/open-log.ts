@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { systemErrorCode } from '../../core/base/errors.ts';
 import type { Random } from '../../core/base/random.ts';
 import { readLegacyStore } from './legacy-store.ts';
-import { encodeSegmentHeader, FrameEncoder, MARK_BYTES } from './log-format.ts';
+import { encodeSegmentHeader, FrameEncoder, FRAME_MARKER_BYTES } from './log-format.ts';
 import type { Frame } from './log-format.ts';
 import { replay } from './replay.ts';
 import { readLog, segmentNumbers, segmentPath, type LogState } from './read-log.ts';
@@ -94,7 +94,10 @@ async function createLog(
  * the next.
  */
 export function* encodeLog(contents: StoreContents, random: Random): Generator<Buffer> {
-  const mark = Buffer.from(random.uuid().replaceAll('-', ''), 'hex').subarray(0, MARK_BYTES);
+  const mark = Buffer.from(random.uuid().replaceAll('-', ''), 'hex').subarray(
+    0,
+    FRAME_MARKER_BYTES,
+  );
   const encoder = new FrameEncoder(mark);
   yield encodeSegmentHeader({ mark, number: 1, sequenceBefore: 0 });
   for (const frame of framesOf(contents)) yield* encoder.encode(frame);

@@ -3,7 +3,7 @@ import { Command, Option } from 'commander';
 import { OPERATOR_NAMES } from '../../core/api/ordinal/operator-names.ts';
 import { loggerAt } from '../../core/base/console-logger.ts';
 import { DEFAULT_HELPER_IMAGE } from '../../core/volume-copy/plan/helper-pod.ts';
-import { assertGatesExist } from '../../cluster/host/lifecycle/feature-gates.ts';
+import { assertFeatureGatesExist } from '../../cluster/host/lifecycle/feature-gates.ts';
 import {
   durationOption,
   gatesOption,
@@ -52,7 +52,7 @@ export function controllerCommand(): Command {
     .addOption(versionOption())
     .addOption(logLevelOption())
     .action(async (options) => {
-      assertGatesExist(options.featureGates, options.emulatedVersion);
+      assertFeatureGatesExist(options.featureGates, options.emulatedVersion);
       const { controller } = await import('../controller/controller.ts');
       process.exit(await controller(options, loggerAt(options.logLevel)));
     });

@@ -8,7 +8,7 @@ import type { ImageUser } from '../../cluster/node/runtime/images-in-use.ts';
 import { dataDirectory } from '../../cluster/host/directory/data-directory.ts';
 import { findImage } from './image-list.ts';
 import { openExistingImageStore } from '../../cluster/host/image/place-images.ts';
-import { sharedImages } from '../../cluster/host/image/share-images.ts';
+import { sharedImagesDirectory } from '../../cluster/host/image/share-images.ts';
 import { prunePushed } from '../../cluster/host/registry/prune-pushed.ts';
 import { PushedImages } from '../../cluster/host/registry/pushed-images.ts';
 
@@ -58,7 +58,7 @@ export async function pruneImages(dataDir: string, all: boolean): Promise<void> 
     [...present.store.users().values()].flat().flatMap(({ image }) => namesInRegistry(image)),
   );
   const pushed = new PushedImages(
-    existsSync(directory.images) ? directory : { images: sharedImages(process.env) },
+    existsSync(directory.images) ? directory : { images: sharedImagesDirectory(process.env) },
   );
   const pushedBytes = await prunePushed(pushed, { used, all, nowMs: Date.now() });
   const more = pushedBytes > 0 ? `, and ${formatBytes(pushedBytes)} from the local registry` : '';

@@ -6,7 +6,7 @@ import { systemClock } from '../../core/base/clock.ts';
 import { silentLogger } from '../../core/base/logger.ts';
 import { systemRandom } from '../../core/base/random.ts';
 import { loadKubeconfig } from '../../core/client/connection/kubeconfig.ts';
-import { injectFaults, healTarget, targetsOf } from '../../cluster/faults/inject-faults.ts';
+import { injectFaults, healTarget, parseFaultTargets } from '../../cluster/faults/inject-faults.ts';
 import { startTemporaryCluster } from '../../cluster/host/lifecycle/tied-cluster.ts';
 import { startLesson, type Lesson } from './lesson.ts';
 import { MANIFESTS } from './manifests.ts';
@@ -33,7 +33,7 @@ export async function startLessonCluster(runtime: string): Promise<RunningLesson
     const kubeconfigPath = join(folder, 'kubeconfig');
     writeFileSync(kubeconfigPath, tied.kubeconfig, { mode: 0o600 });
     for (const [name, text] of Object.entries(MANIFESTS)) writeFileSync(join(folder, name), text);
-    const targets = (node: string) => targetsOf([`node/${node}`], '');
+    const targets = (node: string) => parseFaultTargets([`node/${node}`], '');
     const cluster: LessonCluster = {
       client,
       connection: loadKubeconfig({ path: kubeconfigPath }),

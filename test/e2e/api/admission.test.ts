@@ -2,7 +2,7 @@
 // quotas, limit ranges and pod security levels.
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import {
-  patchWith,
+  allowWithPatch,
   startWebhookServer,
 } from '../../../src/cluster/apiserver/testing/webhook-server.ts';
 import type { WebhookServer } from '../../../src/cluster/apiserver/testing/webhook-server.ts';
@@ -65,7 +65,7 @@ describeWithKubectl('kubectl and admission', () => {
     webhook = await startWebhookServer(({ object }, path) => {
       const { name } = (object ?? {})['metadata'] as { name: string };
       if (path === '/mutate') {
-        return patchWith({ op: 'add', path: '/metadata/labels', value: { seen: 'yes' } });
+        return allowWithPatch({ op: 'add', path: '/metadata/labels', value: { seen: 'yes' } });
       }
       const allowed = !name.startsWith('bad');
       return { allowed, warnings: ['looked at'], status: { message: 'that name is taken' } };

@@ -8,7 +8,7 @@ import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { Pod, TokenRequest } from '../../../src/core/api/generated/types.ts';
 import {
-  patchWith,
+  allowWithPatch,
   startWebhookServer,
 } from '../../../src/cluster/apiserver/testing/webhook-server.ts';
 import { ordinalEnvtest, startEtcd, temporaryFolder } from './envtest-plane.ts';
@@ -135,7 +135,7 @@ test('kube-apiserver calls webhooks, and honours or reports every other flag', a
     status: { userInfo: { username: 'ann', groups: ['a', 'b', 'system:authenticated'] } },
   });
 
-  const label = patchWith({ op: 'add', path: '/metadata/labels', value: { seen: 'yes' } });
+  const label = allowWithPatch({ op: 'add', path: '/metadata/labels', value: { seen: 'yes' } });
   const hook = await startWebhookServer(() => label);
   onTestFinished(() => hook.stop());
   const rules = [{ apiGroups: [''], apiVersions: ['v1'], resources: ['pods'], operations: ['*'] }];

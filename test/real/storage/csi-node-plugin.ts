@@ -14,7 +14,7 @@ import {
 import { handler, serveGrpc } from '../../../src/cluster/node/csi/testing/grpc-server.ts';
 import {
   protoIntegerField,
-  message,
+  protoMessageCodec,
   repeatedMessageField,
   protoStringField,
 } from '../../../src/cluster/node/grpc/message-codec.ts';
@@ -33,8 +33,8 @@ const usage = {
 };
 const NODE_GET_VOLUME_STATS = {
   path: '/csi.v1.Node/NodeGetVolumeStats',
-  request: message({ volumeId: protoStringField(1), volumePath: protoStringField(2) }),
-  reply: message({ usage: repeatedMessageField(1, message(usage)) }),
+  request: protoMessageCodec({ volumeId: protoStringField(1), volumePath: protoStringField(2) }),
+  reply: protoMessageCodec({ usage: repeatedMessageField(1, protoMessageCodec(usage)) }),
 };
 
 const isMounted = (path: string) => spawnSync('mountpoint', ['-q', path]).status === 0;

@@ -24,7 +24,7 @@ import { errorMessage } from '../../../core/base/errors.ts';
 import { loadSchemaCompilers } from '../custom-resources/load-engines.ts';
 import { getObject } from '../registry/object-store.ts';
 import type { AdmissionRequest } from './admission-request.ts';
-import { matchedRequest } from './webhooks/review.ts';
+import { reviewRequestAttributes } from './webhooks/review.ts';
 import type { ConvertedRequest } from './match-request.ts';
 
 /** An expression could not be compiled, or failed. */
@@ -112,7 +112,7 @@ export function expressionScopeOf(
   const values = {
     object: object ? celValue(object) : null,
     oldObject: oldObject ? celValue(oldObject) : null,
-    request: matchedRequest(request, matched),
+    request: reviewRequestAttributes(request, matched),
     params: null,
     namespaceObject: namespaceObject(request),
     variables: new LazyMap({}),

@@ -19,14 +19,14 @@ export interface HasMatchConditions {
 /**
  * True if all conditions hold. Throws 403 if one fails to evaluate and failures are not ignored.
  */
-export function meetsConditions(
+export function requestMeetsMatchConditions(
   request: AdmissionRequest,
   matched: ConvertedRequest,
   conditional: HasMatchConditions,
 ): boolean {
   if ((conditional.matchConditions ?? []).length === 0) return true;
   try {
-    return conditionsHold(expressionScopeOf(request, matched), conditional);
+    return evaluateMatchConditions(expressionScopeOf(request, matched), conditional);
   } catch (error) {
     if (!(error instanceof ExpressionError)) throw error;
     throw forbidden(request.target.resource, matched.subject.name, error.message);
@@ -37,7 +37,7 @@ export function meetsConditions(
  * True if all conditions hold. A false condition takes precedence over errors in the others.
  * Otherwise an error throws ExpressionError, unless the failure policy is Ignore.
  */
-export function conditionsHold(
+export function evaluateMatchConditions(
   scope: ExpressionScope,
   { matchConditions = [], failurePolicy }: HasMatchConditions,
 ): boolean {

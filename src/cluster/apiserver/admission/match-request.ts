@@ -71,7 +71,7 @@ export function matchRequest(
 }
 
 /** Returns a promise only if it calls a conversion webhook. Throws 500 if that fails. */
-export function convertMatched(
+export function convertMatchedRequest(
   { operation, object, old }: AdmissionRequest,
   { form, subject }: MatchedRequest,
 ): ConvertedRequest | Promise<ConvertedRequest> {

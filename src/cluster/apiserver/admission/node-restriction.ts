@@ -28,7 +28,7 @@ import {
   type AdmissionRequest,
   type AdmissionStep,
 } from './admission-request.ts';
-import { audiencesOf } from './token-audiences.ts';
+import { podTokenAudiences } from './token-audiences.ts';
 
 const LEASES_NAMESPACE = 'kube-node-lease';
 const RESTRICTED_DOMAIN = 'node-restriction.kubernetes.io';
@@ -309,7 +309,7 @@ function checkAudience(request: AdmissionRequest, pod: Pod, audiences: readonly 
     throw admissionForbiddenError(request, 'node may only request 0 or 1 audiences');
   const [audience = ''] = audiences;
   const { context, target } = request;
-  if (audiencesOf(context.store, pod).includes(audience)) return;
+  if (podTokenAudiences(context.store, pod).includes(audience)) return;
   const { user } = target.request;
   const allowed = context.authorizer.decide(user, {
     verb: 'request-serviceaccounts-token-audience',

@@ -7,7 +7,11 @@ import {
 } from '../custom-resources/definitions.fixture.ts';
 import type { Widget } from '../custom-resources/definitions.fixture.ts';
 import { createTestApi } from '../testing/test-api.ts';
-import { patchWith, startWebhookServer, type WebhookReply } from '../testing/webhook-server.ts';
+import {
+  allowWithPatch,
+  startWebhookServer,
+  type WebhookReply,
+} from '../testing/webhook-server.ts';
 
 const GROUP = '/apis/admissionregistration.k8s.io/v1';
 const V2 = '/apis/example.com/v2/namespaces/default/widgets';
@@ -102,7 +106,7 @@ test.each([true, false])(
 );
 
 test('API-932: the patch of a mutating webhook is converted back', async () => {
-  const double = patchWith({ op: 'replace', path: '/spec/size', value: 6 });
+  const double = allowWithPatch({ op: 'replace', path: '/spec/size', value: 6 });
   const { api, hooks, addHook, create } = await setUp({
     admit: (_request, path) => (path === '/mutating' ? double : { allowed: true }),
   });
@@ -114,7 +118,7 @@ test('API-932: the patch of a mutating webhook is converted back', async () => {
 });
 
 test('API-932: without a conversion webhook, fields of the other version are kept', async () => {
-  const label = patchWith({ op: 'add', path: '/metadata/labels', value: { seen: 'yes' } });
+  const label = allowWithPatch({ op: 'add', path: '/metadata/labels', value: { seen: 'yes' } });
   const { addHook, create } = await setUp({ byWebhook: false, admit: () => label });
   await addHook('mutating');
   expect((await create(3)).body).toMatchObject({
@@ -178,7 +182,9 @@ test('API-932: the change of a mutating policy is converted back', async () => {
 });
 
 test('API-930: a webhook that accepts only v1beta1 reviews receives one', async () => {
-  const { patch } = patchWith({ op: 'add', path: '/spec/size', value: 7 }) as { patch: string };
+  const { patch } = allowWithPatch({ op: 'add', path: '/spec/size', value: 7 }) as {
+    patch: string;
+  };
   // Such a response needs neither a uid nor a patch type.
   const { addHook, create } = await setUp({ admit: () => ({ allowed: true, uid: '', patch }) });
   await addHook('mutating', { admissionReviewVersions: ['v1beta1'] });

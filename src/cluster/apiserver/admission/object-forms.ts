@@ -69,8 +69,8 @@ function customForms(request: AdmissionRequest, own: CustomResource): Convertibl
         withDefaults(object as unknown as Json, resource.custom.schema) as unknown as typeof object;
       return {
         resource,
-        to: (object) => convertCustom(request, object, resource),
-        from: (object) => convertCustom(request, defaulted(object), own),
+        to: (object) => convertCustomObject(request, object, resource),
+        from: (object) => convertCustomObject(request, defaulted(object), own),
       };
     });
 }
@@ -99,7 +99,7 @@ const conversions = new WeakMap<AdmissionRequest, Map<string, Promise<Kubernetes
  * this version lacks must still be there when the object is converted back. Throws 500 if the
  * conversion webhook fails.
  */
-export function convertCustom(
+export function convertCustomObject(
   request: AdmissionRequest,
   object: KubernetesObject,
   resource: CustomResource,

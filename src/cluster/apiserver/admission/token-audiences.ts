@@ -13,7 +13,7 @@ import type { Store } from '../../storage/store.ts';
 import { getObject } from '../registry/object-store.ts';
 
 /** Returns the audiences for the pod. The empty string stands for the API server. */
-export function audiencesOf(store: Store, pod: Pod): string[] {
+export function podTokenAudiences(store: Store, pod: Pod): string[] {
   const volumes = pod.spec?.volumes ?? [];
   const projected = volumes.flatMap((volume) => volume.projected?.sources ?? []);
   const inline = volumes.flatMap(({ csi }) => csi?.driver ?? []);

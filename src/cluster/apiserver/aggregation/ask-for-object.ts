@@ -10,7 +10,7 @@ import { groupVersion } from '../../../core/api/resource-definition.ts';
 import type { Clock } from '../../../core/base/clock.ts';
 import { asSynthesizedObject } from '../api-request.ts';
 import type { ApiRequest, ApiResponse, ApiWatchEvent, WatchResponse } from '../api-request.ts';
-import { failureText } from '../wire/connection-failure.ts';
+import { connectionErrorText } from '../wire/connection-failure.ts';
 import { withDeadline } from '../wire/deadline.ts';
 import { requestTimeoutMs } from '../wire/request-limit.ts';
 import type { RequestInfo } from '../request-info.ts';
@@ -50,7 +50,7 @@ export async function requestRemoteObject(
     return await withDeadline({ clock, limitMs, signal: request.signal() }, ask);
   } catch (error) {
     if (error instanceof StatusError) throw error;
-    const why = `error trying to reach service: ${failureText(error)}`;
+    const why = `error trying to reach service: ${connectionErrorText(error)}`;
     throw statusError('ServiceUnavailable', why);
   }
 }

@@ -3,7 +3,7 @@
 import { STATUS_CODES, type IncomingMessage } from 'node:http';
 import { pipeline, type Duplex, type Writable } from 'node:stream';
 import type { UserInfo } from '../api-request.ts';
-import { failureText } from '../wire/connection-failure.ts';
+import { connectionErrorText } from '../wire/connection-failure.ts';
 import type { HttpExchange } from '../wire/exchange.ts';
 import { proxyRequestHeaders, proxiedHeaders } from '../wire/forwarded-headers.ts';
 import { sendText } from '../wire/reply.ts';
@@ -49,7 +49,7 @@ export async function forwardToRemote(
   try {
     return await client.send(api, endpoint, call);
   } catch (error) {
-    const why = `error trying to reach service: ${failureText(error)}`;
+    const why = `error trying to reach service: ${connectionErrorText(error)}`;
     if (!exchange.reply.headersSent) await sendText(exchange, UNAVAILABLE, `${why}\n`);
     return undefined;
   }

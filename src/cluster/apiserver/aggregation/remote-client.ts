@@ -8,7 +8,7 @@ import type { Clock } from '../../../core/base/clock.ts';
 import { tls } from '../../../core/base/late-builtins.ts';
 import type { UserInfo } from '../api-request.ts';
 import type { KeyedCertificate } from '../../../core/pki/certificate-authority.ts';
-import { handshake } from '../wire/handshake.ts';
+import { waitForTlsHandshake } from '../wire/handshake.ts';
 import {
   findServiceEndpoint,
   type ServiceEndpoint,
@@ -145,7 +145,7 @@ async function openConnection(
   const timer = clock.schedule(HANDSHAKE_MS_MAX, () =>
     socket.destroy(new Error('net/http: TLS handshake timeout')),
   );
-  return handshake(socket).finally(() => timer.cancel());
+  return waitForTlsHandshake(socket).finally(() => timer.cancel());
 }
 
 /** The other server closed a pooled connection just as it was being reused. */

@@ -11,7 +11,7 @@ import {
 } from '../../../core/api/resource-definition.ts';
 import type { Clock } from '../../../core/base/clock.ts';
 import { MASTERS_GROUP, type UserInfo } from '../api-request.ts';
-import { failureText } from '../wire/connection-failure.ts';
+import { connectionErrorText } from '../wire/connection-failure.ts';
 import { withDeadline } from '../wire/deadline.ts';
 import type { RemoteApi, RemoteApis } from './remote-apis.ts';
 import type { RemoteClient } from './remote-client.ts';
@@ -82,7 +82,7 @@ export async function fetchRemoteDocument(
   try {
     const { statusCode, body } = await withDeadline({ clock, limitMs: CHECK_MS_MAX }, get).catch(
       (error) => {
-        throw new Error(`Get "${url}": ${failureText(error)}`, { cause: error });
+        throw new Error(`Get "${url}": ${connectionErrorText(error)}`, { cause: error });
       },
     );
     if (statusCode < 200 || statusCode >= 300) {
@@ -90,7 +90,7 @@ export async function fetchRemoteDocument(
     }
     return JSON.parse(body) as unknown;
   } catch (error) {
-    throw new Error(`failing or missing response from ${url}: ${failureText(error)}`, {
+    throw new Error(`failing or missing response from ${url}: ${connectionErrorText(error)}`, {
       cause: error,
     });
   }

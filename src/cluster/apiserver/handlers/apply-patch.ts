@@ -36,7 +36,7 @@ export interface ApplyPatch {
 }
 
 /** Reads an apply request. Throws 422 for its options and 400 for an invalid body. */
-export async function readApply(
+export async function readApplyPatch(
   request: ApiRequest,
   resource: ResourceDefinition,
 ): Promise<ApplyPatch> {

@@ -4,10 +4,10 @@ import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { conflict, isAlreadyExists, isNotFound } from '../../../core/api/meta/status-error.ts';
 import type { ObjectResponse } from '../api-request.ts';
 import { objectKey } from '../registry/object-keys.ts';
-import { readApply } from './apply-patch.ts';
+import { readApplyPatch } from './apply-patch.ts';
 import type { ApplyPatch } from './apply-patch.ts';
-import { matchName, matchNamespace } from './body.ts';
-import { createDecoded } from './create-object.ts';
+import { assertNameMatchesPath, ensureNamespaceMatchesPath } from './body.ts';
+import { createDecodedObject } from './create-object.ts';
 import { fieldManagement } from './field-tracking.ts';
 import { objectResponse, targetOf } from './get.ts';
 import { ruleContextAt } from './handler-context.ts';
@@ -29,7 +29,7 @@ export async function applyWithStrategy(
   strategy: UpdateStrategy,
 ): Promise<ObjectResponse> {
   const { resource, request, info } = target;
-  const patch = await readApply(request, resource);
+  const patch = await readApplyPatch(request, resource);
   const key = objectKey(resource, targetOf(target));
   for (let tries = 1; ; tries++) {
     const isThere = context.store.getLatest(key) !== undefined;
@@ -65,7 +65,7 @@ async function applyToNothing(
 ): Promise<ObjectResponse> {
   const object = wanted(context, target, { patch, live: undefined });
   const { dryRun } = patch;
-  const create = () => createDecoded(context, target, { object, dryRun, tracked: true });
+  const create = () => createDecodedObject(context, target, { object, dryRun, tracked: true });
   const { stored, warnings } = await withWarningsOnError(() => patch.warnings, create);
   const all = [...patch.warnings, ...warnings];
   return objectResponse(target, stored, { code: 201, warnings: all });
@@ -82,8 +82,8 @@ function wanted(
     if ((metadata.uid ?? '') !== '') throw uidOfNobody(target, metadata.uid ?? '');
     delete metadata.resourceVersion;
   }
-  matchNamespace(object, target);
-  matchName(object, target);
+  ensureNamespaceMatchesPath(object, target);
+  assertNameMatchesPath(object, target);
   target.rules.applyDefaults(object, ruleContextAt(context));
   return object;
 }

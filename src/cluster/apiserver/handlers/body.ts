@@ -61,7 +61,7 @@ export async function decodeBody(
   const parsed = await parseOrExplain(request, resource);
   const { value } = parsed;
   if (value !== null && !isJsonObject(value)) {
-    throw unrecognized(request, resource, notAnObject(value));
+    throw unrecognized(request, resource, notAnObjectError(value));
   }
   const fault = typeMetaError(value);
   if (fault) throw unrecognized(request, resource, fault);
@@ -96,7 +96,7 @@ const TYPE_META =
   '"json:\\"kind,omitempty\\"" }';
 
 /** The error for a body that is not an object. */
-export function notAnObject(value: Json): BodySyntaxError {
+export function notAnObjectError(value: Json): BodySyntaxError {
   const why = `json: cannot unmarshal ${jsonKind(value)} into Go value of type ${TYPE_META}`;
   return new BodySyntaxError(why);
 }
@@ -304,7 +304,10 @@ function summary(body: ApiRequest['body']): string {
  * API-303: sets the object's namespace from the path. Throws 400 if the body names a different
  * namespace.
  */
-export function matchNamespace({ metadata }: KubernetesObject, target: ResourceRequest): void {
+export function ensureNamespaceMatchesPath(
+  { metadata }: KubernetesObject,
+  target: ResourceRequest,
+): void {
   const { namespace } = target.info;
   const own = metadata.namespace ?? '';
   if (namespace === '') delete metadata.namespace;
@@ -316,7 +319,10 @@ export function matchNamespace({ metadata }: KubernetesObject, target: ResourceR
 }
 
 /** API-303: throws 400 unless the name in the body matches the name in the path. */
-export function matchName({ metadata }: KubernetesObject, { info }: ResourceRequest): void {
+export function assertNameMatchesPath(
+  { metadata }: KubernetesObject,
+  { info }: ResourceRequest,
+): void {
   const name = metadata.name ?? '';
   if (name === info.name) return;
   throw badRequest(

@@ -89,7 +89,7 @@ function invalidToken(why: string): StatusError {
  * API-315: the error for a list whose revision has expired since its first page. It includes a
  * token with which the client can continue at a newer revision.
  */
-export function expiredContinue(after: string): StatusError {
+export function expiredContinueTokenError(after: string): StatusError {
   const { status } = statusError(
     'Expired',
     'The provided continue parameter is too old to display a consistent list result. You can ' +

@@ -49,7 +49,7 @@ const SYSTEM_FIELDS = [
  * Completes, checks and stores a new object (API-401 … API-405,
  * API-930). Throws 403, 404, 409, 422.
  */
-export async function createDecoded(
+export async function createDecodedObject(
   context: HandlerContext,
   target: ResourceRequest,
   { object, dryRun, tracked = false }: CreateRequest,
@@ -73,7 +73,7 @@ export async function createDecoded(
   // As upstream, IP allocation errors are reported before validation errors.
   const allocation = context.serviceAllocator.allocate(target, object, undefined);
   try {
-    throwCauses(target, object, rules.validate(object, ruleContext));
+    throwIfInvalid(target, object, rules.validate(object, ruleContext));
     authorizeCreate(context, target);
     const admitted = runValidatingAdmission(request);
     if (admitted) await admitted;
@@ -123,7 +123,7 @@ function authorizeCreate({ authorizer }: HandlerContext, { info, request }: Reso
 }
 
 /** Throws 422 when there are causes (API-314). */
-export function throwCauses(
+export function throwIfInvalid(
   { resource }: ResourceRequest,
   object: KubernetesObject,
   causes: readonly StatusCause[],

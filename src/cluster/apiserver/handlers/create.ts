@@ -2,8 +2,8 @@
 import type { ObjectResponse } from '../api-request.ts';
 import { methodNotAllowed } from '../request-info.ts';
 import { withEmptyValuesInErrors } from './as-written.ts';
-import { decodeBody, matchNamespace } from './body.ts';
-import { createDecoded } from './create-object.ts';
+import { decodeBody, ensureNamespaceMatchesPath } from './body.ts';
+import { createDecodedObject } from './create-object.ts';
 import { objectResponse } from './get.ts';
 import { ruleContextAt } from './handler-context.ts';
 import type { HandlerContext, ResourceRequest } from './handler-context.ts';
@@ -23,9 +23,9 @@ export async function handleCreate(
   const body = await decodeBody(request, resource, fieldValidation);
   const { object } = body;
   const create = async () => {
-    matchNamespace(object, target);
+    ensureNamespaceMatchesPath(object, target);
     rules.applyDefaults(object, ruleContextAt(context));
-    return createDecoded(context, target, { object, dryRun });
+    return createDecodedObject(context, target, { object, dryRun });
   };
   const { stored, warnings } = await withWarningsOnError(
     () => body.warnings,

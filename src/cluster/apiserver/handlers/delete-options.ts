@@ -15,7 +15,7 @@ import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { ApiRequest } from '../api-request.ts';
 import { BodyContentError, BodySyntaxError } from './body-error.ts';
 import { parseBody } from './body-text.ts';
-import { typeMetaError, notAnObject, notRegisteredMessage } from './body.ts';
+import { typeMetaError, notAnObjectError, notRegisteredMessage } from './body.ts';
 import { parseInteger } from './list-options.ts';
 import { isQueryParameterTrue } from '../request-info.ts';
 import { checkDryRun, invalidOptions } from './write-options.ts';
@@ -148,7 +148,7 @@ function checkOwn(
 
 function checkBody(value: Json): JsonObject {
   const json = value ?? {};
-  if (!isJsonObject(json)) throw badRequest(notAnObject(json).explanation);
+  if (!isJsonObject(json)) throw badRequest(notAnObjectError(json).explanation);
   checkKind(json);
   try {
     decodeObject(json, { type: 'DeleteOptions' });

@@ -6,7 +6,11 @@ import { requireObject } from '../registry/object-store.ts';
 import type { ObjectTarget } from '../registry/object-store.ts';
 import { isQueryParameterTrue } from '../request-info.ts';
 import type { HandlerContext, ResourceRequest } from './handler-context.ts';
-import { invalidVersion, parseResourceVersion, tooLargeResourceVersion } from './list-options.ts';
+import {
+  invalidResourceVersionMessage,
+  parseResourceVersion,
+  tooLargeResourceVersion,
+} from './list-options.ts';
 
 /** The object a request names. */
 export function targetOf({ resource, info }: ResourceRequest): ObjectTarget {
@@ -18,13 +22,13 @@ export function targetOf({ resource, info }: ResourceRequest): ObjectTarget {
  * has not reached.
  */
 export function handleGet(context: HandlerContext, target: ResourceRequest): ObjectResponse {
-  return objectResponse(target, getCurrent(context, target));
+  return objectResponse(target, getRequestedObject(context, target));
 }
 
 const NO_EXPORT = 'the export parameter, deprecated since v1.14, is no longer supported';
 
 /** The object, not older than the request's resourceVersion. Throws 404, 400, 500, 504. */
-export function getCurrent<T extends KubernetesObject>(
+export function getRequestedObject<T extends KubernetesObject>(
   { store }: HandlerContext,
   target: ResourceRequest,
 ): StoredObject<T> {
@@ -33,7 +37,7 @@ export function getCurrent<T extends KubernetesObject>(
   const text = query.get('resourceVersion') ?? '';
   const asked = parseResourceVersion(text);
   // As upstream, this is a 500 and not a 400, because its storage layer parses the number.
-  if (asked === undefined) throw statusError('', invalidVersion(text));
+  if (asked === undefined) throw statusError('', invalidResourceVersionMessage(text));
   if (asked > store.revision) throw tooLargeResourceVersion(asked, store.revision);
   return requireObject<T>(store, targetOf(target));
 }

@@ -129,7 +129,7 @@ export function parseUintErrorText(text: string): string {
 }
 
 /** The error message for an invalid resourceVersion in a read. */
-export function invalidVersion(text: string): string {
+export function invalidResourceVersionMessage(text: string): string {
   return `resourceVersion: Invalid value: ${goQuote(text)}: ${parseUintErrorText(text)}`;
 }
 

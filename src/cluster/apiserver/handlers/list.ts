@@ -4,11 +4,11 @@ import { RevisionCompactedError, RevisionFutureError } from '../../storage/store
 import type { ListResult, Store, StoredEntry } from '../../storage/store.ts';
 import type { ListResponse } from '../api-request.ts';
 import { storedObjectOf } from '../registry/stored-view.ts';
-import { decodeContinue, encodeContinue, expiredContinue } from './continue-token.ts';
+import { decodeContinue, encodeContinue, expiredContinueTokenError } from './continue-token.ts';
 import type { ContinuePosition } from './continue-token.ts';
 import type { HandlerContext, ResourceRequest } from './handler-context.ts';
 import {
-  invalidVersion,
+  invalidResourceVersionMessage,
   parseListOptions,
   parseResourceVersion,
   tooLargeResourceVersion,
@@ -64,7 +64,7 @@ function listPage(
   }
   const revision = start ? start.revision : listRevision(store, options, selection);
   if (start?.revision !== undefined && start.revision < (pages?.oldestRevision ?? 0)) {
-    throw expiredContinue(start.after);
+    throw expiredContinueTokenError(start.after);
   }
   try {
     return selection.all
@@ -84,7 +84,7 @@ function listRevision(
   const { resourceVersion: text, resourceVersionMatch: match } = options;
   const asked = parseResourceVersion(text);
   if (asked === undefined) {
-    throw badRequest(`invalid resource version: ${invalidVersion(text)}`);
+    throw badRequest(`invalid resource version: ${invalidResourceVersionMessage(text)}`);
   }
   if (asked > store.revision) throw tooLargeResourceVersion(asked, store.revision);
   const isPage = match === '' && options.limit > 0 && !single;
@@ -143,12 +143,12 @@ function selectedPage(store: Store, { limit }: ListOptions, source: Source): Pag
 function translated(error: unknown, start?: ContinuePosition): unknown {
   if (error instanceof RevisionCompactedError) {
     return start
-      ? expiredContinue(start.after)
+      ? expiredContinueTokenError(start.after)
       : statusError('Expired', 'The resourceVersion for the provided list is too old.');
   }
   if (error instanceof RevisionFutureError) {
     return start
-      ? expiredContinue(start.after)
+      ? expiredContinueTokenError(start.after)
       : tooLargeResourceVersion(error.currentRevision + 1, error.currentRevision);
   }
   return error;

@@ -4,12 +4,12 @@ import type { ObjectResponse } from '../api-request.ts';
 import { methodNotAllowed } from '../request-info.ts';
 import { APPLY_TYPE } from './apply-patch.ts';
 import { applyWithStrategy } from './apply.ts';
-import { matchName, matchNamespace } from './body.ts';
+import { assertNameMatchesPath, ensureNamespaceMatchesPath } from './body.ts';
 import { objectResponse, targetOf } from './get.ts';
 import { ruleContextAt } from './handler-context.ts';
 import type { HandlerContext, ResourceRequest } from './handler-context.ts';
 import { readPatch, requirePatchType } from './patch-body.ts';
-import { kindStrategy, updateObject } from './update-object.ts';
+import { updateStrategyForRequest, updateObject } from './update-object.ts';
 import type { UpdateStrategy } from './update-object.ts';
 import { withWarningsOnError } from './warned.ts';
 import { parseWriteOptions } from './write-options.ts';
@@ -19,7 +19,7 @@ export function handlePatch(
   context: HandlerContext,
   target: ResourceRequest,
 ): Promise<ObjectResponse> {
-  return patchWithStrategy(context, target, kindStrategy(target));
+  return patchWithStrategy(context, target, updateStrategyForRequest(target));
 }
 
 /** Handles a PATCH with the given strategy, which prepares and validates the result. */
@@ -39,8 +39,8 @@ export async function patchWithStrategy(
   const want = (current: KubernetesObject): KubernetesObject => {
     const { object, warnings } = patch.apply(current);
     patchWarnings = warnings;
-    matchName(object, target);
-    matchNamespace(object, target);
+    assertNameMatchesPath(object, target);
+    ensureNamespaceMatchesPath(object, target);
     rules.applyDefaults(object, ruleContextAt(context));
     return object;
   };

@@ -20,7 +20,7 @@ export function checkUid(
 }
 
 /** Throws 409 when `version` is set and not that of `current`. */
-export function checkVersion(
+export function checkResourceVersionPrecondition(
   target: ObjectTarget,
   version: string | undefined,
   current: KubernetesObject,

@@ -20,7 +20,7 @@ import type { StoredObject } from '../api-request.ts';
 import { changeObject } from '../registry/object-store.ts';
 import type { ObjectChange } from '../registry/object-store.ts';
 import { withResourceVersion } from '../registry/stored-view.ts';
-import { throwCauses } from './create-object.ts';
+import { throwIfInvalid } from './create-object.ts';
 import { dropDuplicateOwners } from './duplicate-owners.ts';
 import { keepManagedFieldsTimes, trackFields } from './field-tracking.ts';
 import { targetOf } from './get.ts';
@@ -70,10 +70,10 @@ export interface UpdateResult {
 }
 
 /** Selects the kind's update strategy for the requested resource or subresource. */
-export function kindStrategy({ rules, info }: ResourceRequest): UpdateStrategy {
+export function updateStrategyForRequest({ rules, info }: ResourceRequest): UpdateStrategy {
   // Approving a certificate writes conditions: a part of the status (API-709).
   if (info.subresource === 'approval') return statusStrategy(signingApprovalRules);
-  return info.subresource === 'status' ? statusStrategy(rules) : mainStrategy(rules);
+  return info.subresource === 'status' ? statusStrategy(rules) : mainResourceUpdateStrategy(rules);
 }
 
 function statusStrategy(rules: KindRules): UpdateStrategy {
@@ -85,7 +85,7 @@ function statusStrategy(rules: KindRules): UpdateStrategy {
 }
 
 /** The rules of the kind for the main resource. */
-export function mainStrategy(rules: KindRules): UpdateStrategy {
+export function mainResourceUpdateStrategy(rules: KindRules): UpdateStrategy {
   return {
     prepare: (object, old, context) => rules.prepareForUpdate(object, old, context),
     validate: (object, old, context) => rules.validateUpdate(object, old, context),
@@ -171,9 +171,9 @@ function checkMutated(
   strategy.prepare(object, current, ruleContext);
   // Compare only after system metadata is restored: Go clients send `creationTimestamp: null`.
   keepManagedFieldsTimes(object, current);
-  throwCauses(target, object, strategy.validate(object, current, ruleContext));
+  throwIfInvalid(target, object, strategy.validate(object, current, ruleContext));
   const { checkEncoding } = behaviourOf(target.resource);
-  if (checkEncoding) throwCauses(target, object, checkEncoding(object, current, target.request));
+  if (checkEncoding) throwIfInvalid(target, object, checkEncoding(object, current, target.request));
   const allocation = context.serviceAllocator.allocate(target, object, current);
   const refused = (error: unknown): never => {
     allocation.settle();

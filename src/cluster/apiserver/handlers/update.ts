@@ -3,15 +3,15 @@ import { isNotFound } from '../../../core/api/meta/status-error.ts';
 import type { ObjectResponse } from '../api-request.ts';
 import { methodNotAllowed } from '../request-info.ts';
 import { withEmptyValuesInErrors } from './as-written.ts';
-import { decodeBody, matchName, matchNamespace } from './body.ts';
+import { decodeBody, assertNameMatchesPath, ensureNamespaceMatchesPath } from './body.ts';
 import type { DecodedBody } from './body.ts';
-import { createDecoded } from './create-object.ts';
+import { createDecodedObject } from './create-object.ts';
 import { workingCopy } from './field-tracking.ts';
 import { objectResponse, targetOf } from './get.ts';
 import { ruleContextAt } from './handler-context.ts';
 import type { HandlerContext, ResourceRequest } from './handler-context.ts';
 import { checkUid } from './preconditions.ts';
-import { kindStrategy, updateObject } from './update-object.ts';
+import { updateStrategyForRequest, updateObject } from './update-object.ts';
 import type { UpdateStrategy } from './update-object.ts';
 import { withWarningsOnError } from './warned.ts';
 import { parseWriteOptions } from './write-options.ts';
@@ -20,7 +20,7 @@ export function handleUpdate(
   context: HandlerContext,
   target: ResourceRequest,
 ): Promise<ObjectResponse> {
-  return putWithStrategy(context, target, kindStrategy(target));
+  return putWithStrategy(context, target, updateStrategyForRequest(target));
 }
 
 /** Handles a PUT with the given strategy, which prepares and validates the object. */
@@ -52,8 +52,8 @@ async function putDecoded(
   { body, dryRun, strategy }: DecodedPut,
 ): Promise<ObjectResponse> {
   const { info, rules } = target;
-  matchNamespace(body.object, target);
-  matchName(body.object, target);
+  ensureNamespaceMatchesPath(body.object, target);
+  assertNameMatchesPath(body.object, target);
   rules.applyDefaults(body.object, ruleContextAt(context));
   try {
     const { stored, warnings } = await updateObject(context, target, {
@@ -69,6 +69,6 @@ async function putDecoded(
   const { object } = body;
   checkUid(targetOf(target), object.metadata.uid, undefined);
   delete object.metadata.resourceVersion;
-  const { stored, warnings } = await createDecoded(context, target, { object, dryRun });
+  const { stored, warnings } = await createDecodedObject(context, target, { object, dryRun });
   return objectResponse(target, stored, { code: 201, warnings: [...body.warnings, ...warnings] });
 }

@@ -10,7 +10,7 @@ import { INITIAL_EVENTS_END, asSynthesizedObject } from '../api-request.ts';
 import type { ApiWatchEvent, ApiWatchSink, OpenWatch, WatchResponse } from '../api-request.ts';
 import type { HandlerContext, ResourceRequest } from './handler-context.ts';
 import {
-  invalidVersion,
+  invalidResourceVersionMessage,
   parseListOptions,
   parseResourceVersion,
   tooLargeResourceVersion,
@@ -34,7 +34,7 @@ export function handleWatch(context: HandlerContext, target: ResourceRequest): W
   const selection = parseSelection(target, options);
   const from = parseResourceVersion(options.resourceVersion);
   if (from === undefined) {
-    throw statusError('', invalidVersion(options.resourceVersion));
+    throw statusError('', invalidResourceVersionMessage(options.resourceVersion));
   }
   const lifeSeconds =
     options.timeoutSeconds === undefined || options.timeoutSeconds <= 0

@@ -12,7 +12,7 @@ import {
 } from '../../../core/api/meta/merge-keys.ts';
 import { fieldSlotsOf } from '../../../core/api/meta/protobuf/field-numbers.ts';
 import type { FieldModel, ObjectType, Scalar, TypeRef } from '../../../core/api/meta/type-model.ts';
-import { fieldText, type TypeDocs } from '../type-docs.ts';
+import { fieldDocumentation, type TypeDocs } from '../type-docs.ts';
 import { enumValues } from './enum-values.ts';
 import { defaultOf } from './field-defaults.ts';
 import {
@@ -24,7 +24,7 @@ import {
   type Schema,
 } from './named-schemas.ts';
 import { kindOfType, reachableTypes, schemaName } from './schema-names.ts';
-import { unions } from './unions.ts';
+import { OPENAPI_UNIONS } from './unions.ts';
 
 /** The schema of a type. `scalar` builds the schemas of its scalar elements. */
 function typeSchema(type: TypeRef, scalar: (type: Scalar) => Schema): Schema {
@@ -72,7 +72,7 @@ function fieldSchema(owner: string, field: FieldModel, docs: TypeDocs): Schema {
     if (named !== undefined) return schemaReference(named);
     return values ? { ...scalarSchemas[scalar], enum: values } : scalarSchemas[scalar];
   });
-  const text = fieldText(docs, owner, name);
+  const text = fieldDocumentation(docs, owner, name);
   const value = defaultOf(owner, field);
   const beside = {
     ...(text === undefined ? {} : { description: text }),
@@ -112,7 +112,7 @@ function objectSchema({ name, fields }: ObjectType, docs: TypeDocs): Schema {
       [...fields.values()].map((field) => [field.name, fieldSchema(name, field, docs)]),
     ),
     ...(atomicTypes.has(name) ? { 'x-kubernetes-map-type': 'atomic' } : {}),
-    ...(unions[name] ? { 'x-kubernetes-unions': [unions[name]] } : {}),
+    ...(OPENAPI_UNIONS[name] ? { 'x-kubernetes-unions': [OPENAPI_UNIONS[name]] } : {}),
     ...(kind ? { 'x-kubernetes-group-version-kind': [kind] } : {}),
   };
 }

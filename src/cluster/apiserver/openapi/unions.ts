@@ -11,7 +11,7 @@ const profile: Union = {
   'fields-to-discriminateBy': { localhostProfile: 'LocalhostProfile' },
 };
 
-export const unions: Readonly<Record<string, Union>> = {
+export const OPENAPI_UNIONS: Readonly<Record<string, Union>> = {
   AppArmorProfile: profile,
   FlowSchemaSubject: {
     discriminator: 'kind',

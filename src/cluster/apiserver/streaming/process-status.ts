@@ -26,7 +26,7 @@ export async function exitStatus(exitCode: Promise<number>): Promise<Partial<Sta
 }
 
 /** What the error channel carries: JSON since version 4, before that only the text of a failure. */
-export function statusText(status: Partial<Status>, version: number): string {
+export function errorChannelText(status: Partial<Status>, version: number): string {
   if (version >= 4) return JSON.stringify(status);
   return status.status === 'Success' ? '' : (status.message ?? '');
 }

@@ -28,7 +28,7 @@ function parsePairs(block: Buffer): SpdyHeaders {
 }
 
 /** The uncompressed bytes of a header block. */
-export function encodePairs(headers: SpdyHeaders): Buffer {
+export function encodeHeaderBlock(headers: SpdyHeaders): Buffer {
   const number = (value: number) => {
     const bytes = Buffer.alloc(4);
     bytes.writeUInt32BE(value);
@@ -84,7 +84,7 @@ export function createHeaderCodec(): HeaderCodec {
   for (const stream of [inflate, deflate]) stream.on('error', () => {});
   return {
     decode: async (block) => parsePairs(await feed(inflate, block)),
-    encode: (headers) => feed(deflate, encodePairs(headers)),
+    encode: (headers) => feed(deflate, encodeHeaderBlock(headers)),
     close() {
       inflate.close();
       deflate.close();

@@ -6,7 +6,7 @@ import type { Status } from '../../../core/api/generated/types.ts';
 import type { ProcessResponse } from '../api-request.ts';
 import type { ProcessChannels } from './process-bridge.ts';
 import { parseResize } from './channel-protocol.ts';
-import { statusText } from './process-status.ts';
+import { errorChannelText } from './process-status.ts';
 import { openSpdyConnection, type SpdyConnection, type SpdyStream } from './spdy-connection.ts';
 
 /**
@@ -79,7 +79,7 @@ function channelsOf(
     },
     onGone: (gone) => void connection.ended.then(gone),
     async finish(status: Partial<Status>) {
-      await endStream(streams.get('error'), statusText(status, version));
+      await endStream(streams.get('error'), errorChannelText(status, version));
       for (const stream of streams.values()) await endStream(stream);
       connection.close();
     },

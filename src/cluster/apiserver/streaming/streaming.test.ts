@@ -12,7 +12,7 @@ import type { ApiRequest, ApiResponse } from '../api-request.ts';
 import { startTestHttpsServer, type TestHttpsServer } from '../testing/edge-server.ts';
 import { fakeProcess, type FakeProcess } from './testing/fake-process.ts';
 import { spdyClient } from './testing/spdy-client.ts';
-import { createHeaderCodec, encodePairs } from './spdy-headers.ts';
+import { createHeaderCodec, encodeHeaderBlock } from './spdy-headers.ts';
 import { FLAG_FIN } from './spdy-frames.ts';
 
 let edge: TestHttpsServer;
@@ -285,7 +285,7 @@ describe('SPDY', () => {
       const headers = new Map([['streamtype', value]]);
       expect(await receiver.decode(await sender.encode(headers))).toEqual(headers);
     }
-    expect(encodePairs(new Map())).toEqual(Buffer.alloc(4));
+    expect(encodeHeaderBlock(new Map())).toEqual(Buffer.alloc(4));
     sender.close();
     receiver.close();
   });

@@ -17,7 +17,7 @@ import {
   type ChannelProtocol,
 } from './channel-protocol.ts';
 import type { ProcessChannels } from './process-bridge.ts';
-import { statusText } from './process-status.ts';
+import { errorChannelText } from './process-status.ts';
 
 /** WebSocket close codes. */
 const NORMAL_CLOSURE = 1000;
@@ -107,7 +107,7 @@ export function websocketChannels(client: WebSocketClient, wanted: Wanted): Proc
       });
     },
     async finish(status: Partial<Status>) {
-      const payload = Buffer.from(statusText(status, protocol.version));
+      const payload = Buffer.from(errorChannelText(status, protocol.version));
       if (payload.length > 0) await sendMessage(client, { channel: ERROR, payload });
       // Without this frame clients report an abnormal closure (API-734).
       socket.close(NORMAL_CLOSURE);

@@ -4,7 +4,7 @@ import { INITIAL_EVENTS_END } from '../api-request.ts';
 import { badRequest } from '../../../core/api/meta/status-error.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import { partialMetadata } from '../partial-metadata.ts';
-import { fieldText, loadTypeDocs, type TypeDocs } from '../type-docs.ts';
+import { fieldDocumentation, loadTypeDocs, type TypeDocs } from '../type-docs.ts';
 import type { Column, KindTable } from './column.ts';
 import { kindTable, defaultTable } from './kind-tables.ts';
 
@@ -42,7 +42,10 @@ function columnDefinition({ name, type, format, description, priority }: Column,
   const text =
     typeof description === 'string'
       ? description
-      : (fieldText(docs, description.type, description.field) ?? '').replace(FURTHER_WORDS, '');
+      : (fieldDocumentation(docs, description.type, description.field) ?? '').replace(
+          FURTHER_WORDS,
+          '',
+        );
   return { name, type, format, description: text, priority };
 }
 

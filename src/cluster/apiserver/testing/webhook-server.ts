@@ -98,7 +98,7 @@ async function bodyOf(request: IncomingMessage): Promise<string> {
 }
 
 /** Builds a webhook response that allows the request with a JSON patch. */
-export function patchWith(...operations: readonly object[]): object {
+export function allowWithPatch(...operations: readonly object[]): object {
   const patch = Buffer.from(JSON.stringify(operations)).toString('base64');
   return { allowed: true, patchType: 'JSONPatch', patch };
 }

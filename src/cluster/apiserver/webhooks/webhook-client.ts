@@ -8,9 +8,9 @@ import type { Clock } from '../../../core/base/clock.ts';
 import { parseJson } from '../../../core/api/meta/parse-json.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { https, tls } from '../../../core/base/late-builtins.ts';
-import { failureText } from '../wire/connection-failure.ts';
+import { connectionErrorText } from '../wire/connection-failure.ts';
 import { withDeadline } from '../wire/deadline.ts';
-import { handshake } from '../wire/handshake.ts';
+import { waitForTlsHandshake } from '../wire/handshake.ts';
 import type { ServiceEndpoint, ServiceNetwork } from '../service-endpoint.ts';
 import { createTlsOptionsForCaBundle, type TlsOptionsForCaBundle } from '../identity/trust.ts';
 import { findEndpoint, urlText, webhookUrl } from './webhook-address.ts';
@@ -67,7 +67,7 @@ export function createWebhookClient(network: ServiceNetwork & { clock: Clock }):
         );
       } catch (error) {
         if (error instanceof AnswerError) throw error;
-        const why = failureText(error);
+        const why = connectionErrorText(error);
         throw new Error(`Post ${JSON.stringify(urlText(config, query))}: ${why}`, { cause: error });
       }
     },
@@ -117,7 +117,10 @@ function open(dial: () => Promise<Duplex>, exchange: Exchange): Promise<Duplex> 
     const secure = async (socket: Duplex) => {
       opened = socket;
       if (signal.aborted) socket.destroy();
-      else resolve(await handshake(tls().connect({ socket, ...tlsOptions(exchange), host })));
+      else
+        resolve(
+          await waitForTlsHandshake(tls().connect({ socket, ...tlsOptions(exchange), host })),
+        );
     };
     dial().then(secure).catch(reject);
   });

@@ -19,7 +19,7 @@ interface SystemFailure extends Error {
 }
 
 /** Formats a connection error as Go does, because users search for those messages. */
-export function failureText(error: unknown): string {
+export function connectionErrorText(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const { code = '', address, port, hostname, reason } = error as SystemFailure;
   const x509 = FAILURES[code];

@@ -6,7 +6,7 @@ import type { TLSSocket } from 'node:tls';
  * same event loop turn: newer Node.js treats a socket with unread data, such as session tickets, as
  * broken.
  */
-export async function handshake(socket: TLSSocket): Promise<TLSSocket> {
+export async function waitForTlsHandshake(socket: TLSSocket): Promise<TLSSocket> {
   // Ignore errors after the handshake. They close the socket, which later readers and writers
   // notice.
   socket.on('error', () => {});

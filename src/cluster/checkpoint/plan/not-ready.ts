@@ -5,7 +5,7 @@ import { setCondition } from '../../../core/api/meta/conditions.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 
 /** Returns the pod marked as not ready, or undefined if it was not ready anyway. */
-export function podNotReady(pod: Pod, now: string): Pod | undefined {
+export function podMarkedNotReady(pod: Pod, now: string): Pod | undefined {
   const isReadiness = ({ type }: { type: string }) =>
     type === 'Ready' || type === 'ContainersReady';
   const { conditions = [], containerStatuses = [] } = pod.status ?? {};

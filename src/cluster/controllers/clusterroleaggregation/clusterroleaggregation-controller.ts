@@ -6,7 +6,7 @@ import type { Runnable } from '../../../core/base/runnable.ts';
 import type { ControllerContext } from '../../../core/client/controller-context.ts';
 import { createController } from '../../../core/client/controller.ts';
 import { watchMapped } from '../../../core/client/watches.ts';
-import { gatherRules } from './plan/gather-rules.ts';
+import { aggregateClusterRoleRules } from './plan/gather-rules.ts';
 
 /** Upstream's clusterrole-aggregation-controller. */
 export function createClusterRoleAggregationController(context: ControllerContext): Runnable {
@@ -27,7 +27,7 @@ export function createClusterRoleAggregationController(context: ControllerContex
     metrics,
     async reconcile(name) {
       const role = informer.lister.get({ name });
-      const rules = role && gatherRules(role, informer.lister.list());
+      const rules = role && aggregateClusterRoleRules(role, informer.lister.list());
       if (!role || !rules) return;
       try {
         await api.update({ ...role, rules });

@@ -4,7 +4,7 @@ import { nameOf } from '../../../core/api/meta/object.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { parseTime } from '../../../core/base/pure/time.ts';
 import type { Client } from '../../../core/client/client.ts';
-import { millisOf, type UsageSample } from './plan/pod-usage.ts';
+import { quantityInMilliUnits, type UsageSample } from './plan/pod-usage.ts';
 
 export interface UsageSelection {
   readonly namespace: string;
@@ -47,5 +47,5 @@ function usageOf(
   const wanted = containers.filter(({ name }) => container === undefined || name === container);
   const values = wanted.map(({ usage }) => Reflect.get(usage, resource) as string | undefined);
   if (values.length === 0 || values.includes(undefined)) return undefined;
-  return values.reduce((sum, value = '0') => sum + millisOf(value), 0);
+  return values.reduce((sum, value = '0') => sum + quantityInMilliUnits(value), 0);
 }

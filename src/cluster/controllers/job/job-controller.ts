@@ -21,7 +21,7 @@ import { OwnWrites } from '../../../core/workload/own-writes.ts';
 import { finalJobCondition } from '../../../core/workload/plan/job-end.ts';
 import { parsedSelector } from '../../../core/workload/plan/selector.ts';
 import { createPodControl } from '../../../core/workload/pod-control.ts';
-import { isTracked } from './plan/job-pod.ts';
+import { hasTrackingFinalizer } from './plan/job-pod.ts';
 import {
   isManagedElsewhere,
   managesPodFinalizers,
@@ -75,7 +75,9 @@ function createPodReleaser(
   const { owners, podInformer, sync } = parts;
   const isLeft = (pod: Pod) => {
     const kind = controllerOf(pod)?.kind ?? 'Job';
-    return isTracked(pod) && kind === 'Job' && !managesPodFinalizers(ownerOf(pod, owners));
+    return (
+      hasTrackingFinalizer(pod) && kind === 'Job' && !managesPodFinalizers(ownerOf(pod, owners))
+    );
   };
   const leftOf = (job: Job) =>
     managesPodFinalizers(

@@ -20,7 +20,7 @@ import { parsedSelector } from '../../../core/workload/plan/selector.ts';
 import type { PodControl } from '../../../core/workload/pod-control.ts';
 import { slowStart } from '../../../core/workload/slow-start.ts';
 import { deadlineInMs, outcomeOf, type JobOutcome } from './plan/job-outcome.ts';
-import { isTracked, TRACKING_FINALIZER } from './plan/job-pod.ts';
+import { hasTrackingFinalizer, TRACKING_FINALIZER } from './plan/job-pod.ts';
 import {
   accountForPods,
   statusWithPodsCounted,
@@ -29,7 +29,7 @@ import {
   type JobAccounting,
   type AppliedPodChanges,
 } from './plan/job-status.ts';
-import { viewJob, type JobView } from './plan/job-view.ts';
+import { buildJobView, type JobView } from './plan/job-view.ts';
 import { planPods, type PodPlan } from './plan/plan-pods.ts';
 import { addFinishedPods, NO_FAILURES, type ConsecutiveFailures } from './plan/pod-backoff.ts';
 
@@ -48,7 +48,7 @@ export async function syncJob(job: Job, context: JobContext): Promise<ReconcileR
   const { clock, failures } = context;
   const key = keyOf(job);
   const owned = await claimPods(job, context);
-  const view = viewJob(job, owned, clock.now());
+  const view = buildJobView(job, owned, clock.now());
   const failed = addFinishedPods(failures.get(key) ?? NO_FAILURES, view.newlyEnded);
   const outcome = outcomeOf(view);
   const plan = outcome ? { ...NO_PODS, remove: view.active } : planPods(view, failed);
@@ -123,7 +123,7 @@ export async function removeTrackingFinalizer(
   pod: Pod,
   { client, writes }: Pick<JobContext, 'client' | 'writes'>,
 ): Promise<void> {
-  if (!isTracked(pod)) return;
+  if (!hasTrackingFinalizer(pod)) return;
   const name = namespacedName(pod);
   const metadata = {
     uid: uidOf(pod),

@@ -15,9 +15,9 @@ import {
   withoutResizeError,
   withResizing,
 } from './plan/growth-status.ts';
-import { grownSize, isQuantityLess } from './plan/local-volume.ts';
+import { requestedExpansionSize, isQuantityLess } from './plan/local-volume.ts';
 import type { ProvisionContext } from './provision.ts';
-import { GrowthRefusedError } from './volume-backend.ts';
+import { ExpansionRefusedError } from './volume-backend.ts';
 
 /** The recheck interval of an expansion that waits for a pod to stop. */
 const GROWTH_CHECK_MS = 2000;
@@ -28,12 +28,12 @@ const REFUSED_CHECK_MS = 60_000;
  * SS-874: expands our own volumes immediately, if the kernel allows it. Third-party volumes are
  * left to their provisioners. Returns the requeue delay, or undefined when done.
  */
-export async function growClaim(
+export async function expandClaim(
   claim: PersistentVolumeClaim,
   volume: PersistentVolume,
   { store, events, backend, clock }: ProvisionContext,
 ): Promise<number | undefined> {
-  const storage = grownSize(claim);
+  const storage = requestedExpansionSize(claim);
   if (!isLocallyProvisioned(volume)) {
     const message = 'waiting for an external controller to expand this PVC';
     if (storage) events.tell(claim, { type: 'Normal', reason: 'ExternalExpanding', message });
@@ -63,7 +63,7 @@ async function noteFailure(
   error: unknown,
   { store, events, clock }: NoteContext,
 ): Promise<number> {
-  const isFeasible = !(error instanceof GrowthRefusedError);
+  const isFeasible = !(error instanceof ExpansionRefusedError);
   const message = errorMessage(error);
   const failed = withResizeError(claim, { message, isFeasible, now: formatTime(clock.now()) });
   if (failed) {

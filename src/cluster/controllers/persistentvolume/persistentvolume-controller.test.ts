@@ -24,7 +24,7 @@ import { createClient } from '../../../core/client/create-client.ts';
 import { createInformerFactory } from '../../../core/client/informer-factory.ts';
 import { createFakeApi, type FakeApi } from '../../../core/client/testing/fake-api.ts';
 import { settle } from '../../../core/client/testing/settle.ts';
-import { GrowthRefusedError, type VolumeBackend } from './volume-backend.ts';
+import { ExpansionRefusedError, type VolumeBackend } from './volume-backend.ts';
 import { createPersistentVolumeController } from './persistentvolume-controller.ts';
 
 const namespace = 'shop';
@@ -43,7 +43,7 @@ let removed: string[];
 const backend: VolumeBackend = {
   create: async () => ({}),
   async grow(_volume, storage) {
-    if (storage.endsWith('Ti')) throw new GrowthRefusedError('too large');
+    if (storage.endsWith('Ti')) throw new ExpansionRefusedError('too large');
     return !isInUse;
   },
   async delete(volume) {

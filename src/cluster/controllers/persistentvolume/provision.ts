@@ -28,7 +28,7 @@ import {
   SELECTED_NODE,
   withoutAnnotation,
 } from './plan/volume-facts.ts';
-import type { VolumeBackend, VolumeOrigin } from './volume-backend.ts';
+import type { VolumeBackend, VolumeDataSource } from './volume-backend.ts';
 import { DataSourceError, resolveDataSource } from './volume-origin.ts';
 import type { VolumeStore } from './volume-store.ts';
 
@@ -103,7 +103,7 @@ export async function provision(
 
 async function makeVolume(
   claim: PersistentVolumeClaim,
-  { volume, origin }: { volume: PersistentVolume; origin: VolumeOrigin | undefined },
+  { volume, origin }: { volume: PersistentVolume; origin: VolumeDataSource | undefined },
   { store, events, backend }: ProvisionContext,
 ): Promise<PersistentVolume> {
   const tell = (type: 'Normal' | 'Warning', reason: string, message: string) =>

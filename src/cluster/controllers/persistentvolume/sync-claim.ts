@@ -3,8 +3,8 @@ import type { PersistentVolume, PersistentVolumeClaim } from '../../../core/api/
 import { keyOf, nameOf, splitKey } from '../../../core/api/meta/object.ts';
 import { classOf } from '../../../core/api/storage/match-volume.ts';
 import { RESYNC_MS } from './claim-events.ts';
-import { growClaim } from './grow-claim.ts';
-import { boundClaim, boundStatus, boundVolume } from './plan/binding.ts';
+import { expandClaim } from './grow-claim.ts';
+import { boundClaim, claimWithBoundStatus, boundVolume } from './plan/binding.ts';
 import { defaultClassOf, planClaim, type ClaimEvent } from './plan/plan-claim.ts';
 import { provision, type ProvisionContext } from './provision.ts';
 import type { VolumeStore } from './volume-store.ts';
@@ -86,9 +86,9 @@ async function bind(
     }
     const named = boundClaim(claim, volume);
     const complete = named ? await store.updateClaim(named) : claim;
-    const withStatus = boundStatus(complete, volume);
+    const withStatus = claimWithBoundStatus(complete, volume);
     const bound = withStatus ? await store.updateClaimStatus(withStatus) : complete;
-    return await growClaim(bound, volume, context);
+    return await expandClaim(bound, volume, context);
   } finally {
     store.taken.delete(nameOf(chosen));
   }

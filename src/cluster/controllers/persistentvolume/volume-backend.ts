@@ -10,12 +10,12 @@ export interface ProvisionedVolume {
 }
 
 /** The data source of a new volume. */
-export type VolumeOrigin =
+export type VolumeDataSource =
   | { readonly snapshotHandle: string }
   | { readonly volume: PersistentVolume };
 
 /** The size is infeasible on this machine. */
-export class GrowthRefusedError extends Error {
+export class ExpansionRefusedError extends Error {
   override name = 'GrowthRefusedError';
 }
 
@@ -24,7 +24,7 @@ export interface VolumeBackend {
    * Creates the storage for a new volume of the local class. Unless the volume has a data source
    * (`origin`), the backend may defer this to the first mount.
    */
-  create(volume: PersistentVolume, origin?: VolumeOrigin): Promise<ProvisionedVolume>;
+  create(volume: PersistentVolume, origin?: VolumeDataSource): Promise<ProvisionedVolume>;
   /**
    * Expands a local volume to `storage` (SS-874). Returns false if its file system can grow only
    * once no pod uses it. Throws GrowthRefusedError, which leaves the volume unchanged, or another

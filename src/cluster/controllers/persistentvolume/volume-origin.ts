@@ -12,7 +12,7 @@ import {
 } from '../../../core/api/storage/volume-disk.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { requestedStorage } from './plan/local-volume.ts';
-import type { VolumeOrigin } from './volume-backend.ts';
+import type { VolumeDataSource } from './volume-backend.ts';
 import type { VolumeStore } from './volume-store.ts';
 
 /** The data source is not available. The message goes into an event of the PVC. */
@@ -29,7 +29,7 @@ type Sources = Pick<
 export async function resolveDataSource(
   claim: PersistentVolumeClaim,
   store: Sources,
-): Promise<VolumeOrigin | undefined> {
+): Promise<VolumeDataSource | undefined> {
   const source = claim.spec?.dataSource ?? claim.spec?.dataSourceRef;
   if (!source) return undefined;
   const { kind, name } = source;
@@ -48,7 +48,7 @@ async function fromSnapshot(
   claim: PersistentVolumeClaim,
   name: string,
   store: Sources,
-): Promise<VolumeOrigin> {
+): Promise<VolumeDataSource> {
   const snapshot: VolumeSnapshot = await store.liveSnapshot({
     namespace: namespaceOf(claim),
     name,
@@ -87,7 +87,7 @@ async function fromClaim(
   claim: PersistentVolumeClaim,
   name: string,
   store: Sources,
-): Promise<VolumeOrigin> {
+): Promise<VolumeDataSource> {
   const source = await store.liveClaim({ namespace: namespaceOf(claim), name });
   if (source.status?.phase !== 'Bound') throw new DataSourceError(`claim ${name} is not bound`);
   const volume = await store.liveVolume(source.spec?.volumeName ?? '');

@@ -8,7 +8,12 @@ import { LOCAL_PROVISIONER, omitsUnchangedSince } from '../../../core/api/storag
 import { errorMessage } from '../../../core/base/errors.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
 import type { ReconcileResult } from '../../../core/client/controller-context.ts';
-import { bytesOf, CONTENT_FINALIZER, isReady, withoutFinalizers } from './plan/snapshot-facts.ts';
+import {
+  volumeCapacityBytes,
+  CONTENT_FINALIZER,
+  isReady,
+  withoutFinalizers,
+} from './plan/snapshot-facts.ts';
 import type { SnapshotBackend } from './snapshot-backend.ts';
 import { RETRY_MS, type SnapshotContext } from './snapshot-kind.ts';
 
@@ -17,7 +22,7 @@ export interface ContentContext extends SnapshotContext {
 }
 
 /** Nanoseconds per millisecond. */
-export const NANOSECONDS = 1_000_000;
+export const NANOSECONDS_PER_MS = 1_000_000;
 
 /**
  * Syncs one VolumeSnapshotContent. Throws StatusError, or the backend's error if the snapshot could
@@ -57,8 +62,8 @@ async function take(
     const omitUnchangedSince = isOwn ? omitsUnchangedSince(snapshot.metadata) : undefined;
     const sources = [{ volume, handle: snapshotHandle }];
     const { takenAtMs, frozenMs } = await backend.take(sources, { omitUnchangedSince });
-    const creationTime = Math.round(takenAtMs) * NANOSECONDS;
-    const restoreSize = bytesOf(volume);
+    const creationTime = Math.round(takenAtMs) * NANOSECONDS_PER_MS;
+    const restoreSize = volumeCapacityBytes(volume);
     const status = { snapshotHandle, creationTime, readyToUse: true, restoreSize };
     await store.updateStatus(volumeSnapshotContents, { ...content, status });
     if (!snapshot) return;

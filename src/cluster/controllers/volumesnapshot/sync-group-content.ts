@@ -18,9 +18,9 @@ import {
   memberHandle,
   volumeOfHandle,
 } from './plan/group-facts.ts';
-import { bytesOf, isReady, withoutFinalizers } from './plan/snapshot-facts.ts';
+import { volumeCapacityBytes, isReady, withoutFinalizers } from './plan/snapshot-facts.ts';
 import type { SnapshotStore } from './snapshot-store.ts';
-import { NANOSECONDS, type ContentContext } from './sync-content.ts';
+import { NANOSECONDS_PER_MS, type ContentContext } from './sync-content.ts';
 
 /**
  * Syncs one VolumeGroupSnapshotContent. Throws StatusError, or the backend's error if the snapshots
@@ -74,9 +74,9 @@ async function take(
       volumeSnapshotInfoList: sources.map(({ volume, handle }) => ({
         volumeHandle: nameOf(volume),
         snapshotHandle: handle,
-        creationTime: Math.round(takenAtMs) * NANOSECONDS,
+        creationTime: Math.round(takenAtMs) * NANOSECONDS_PER_MS,
         readyToUse: true,
-        restoreSize: bytesOf(volume),
+        restoreSize: volumeCapacityBytes(volume),
       })),
     };
     await store.updateStatus(volumeGroupSnapshotContents, { ...content, status });

@@ -2,7 +2,7 @@
 // commands that run in the container.
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { ContainerRecord } from './container-record.ts';
-import { tryEngine, findEngine, type ContainerEngine } from './engine.ts';
+import { tryEngineCommand, findEngine, type ContainerEngine } from './engine.ts';
 
 export interface ContainerState {
   /**
@@ -18,7 +18,7 @@ export async function containerState(
   name: string,
 ): Promise<ContainerState> {
   const format = '--format={{.State.Status}} {{.RestartCount}}';
-  const { isDone, stdout, stderr } = await tryEngine(engine, [
+  const { isDone, stdout, stderr } = await tryEngineCommand(engine, [
     'container',
     'inspect',
     format,

@@ -30,7 +30,7 @@ const OUTPUT_BYTES_MAX = 64 * 1024 * 1024;
 const settings = () => ({ windowsHide: true, env: { ...process.env, DOCKER_CLI_HINTS: 'false' } });
 
 /** Never rejects. */
-export function tryEngine(
+export function tryEngineCommand(
   { command }: Pick<ContainerEngine, 'command'>,
   args: readonly string[],
   timeoutMs = ANSWER_MS,
@@ -52,13 +52,16 @@ export function tryEngine(
 /**
  * Runs a command of the container engine and returns its stdout. Throws OrdinalError `ORD_ENGINE`.
  */
-export async function runEngine(engine: ContainerEngine, args: readonly string[]): Promise<string> {
-  const { isDone, stdout, stderr } = await tryEngine(engine, args);
+export async function runEngineCommand(
+  engine: ContainerEngine,
+  args: readonly string[],
+): Promise<string> {
+  const { isDone, stdout, stderr } = await tryEngineCommand(engine, args);
   if (isDone) return stdout;
   throw new OrdinalError('ORD_ENGINE', `${engine.command} ${args[0]} failed: ${oneLine(stderr)}`);
 }
 
-export function startEngine(
+export function spawnEngineCommand(
   { command }: Pick<ContainerEngine, 'command'>,
   args: readonly string[],
   stdio: StdioOptions = 'inherit',
@@ -107,10 +110,10 @@ export async function findEngine(
 async function probeEngine(
   command: EngineCommand,
 ): Promise<ContainerEngine | OrdinalError | undefined> {
-  const version = await tryEngine({ command }, ['--version'], GREETING_MS);
+  const version = await tryEngineCommand({ command }, ['--version'], GREETING_MS);
   if (!version.isInstalled) return undefined;
   const engine = { command, isPodman: /podman/i.test(version.stdout) };
-  const { isDone, stderr } = await tryEngine(engine, ['ps', '--quiet'], GREETING_MS);
+  const { isDone, stderr } = await tryEngineCommand(engine, ['ps', '--quiet'], GREETING_MS);
   if (isDone) return (await runsWindows(engine)) ? forWindows(command) : engine;
   const isMachine = engine.isPodman && process.platform !== 'linux';
   const message = `${command} does not respond: ${oneLine(stderr)}`;
@@ -120,7 +123,7 @@ async function probeEngine(
 
 async function runsWindows(engine: ContainerEngine): Promise<boolean> {
   if (engine.isPodman || process.platform !== 'win32') return false;
-  const { stdout } = await tryEngine(engine, ['version', '--format', '{{.Server.Os}}']);
+  const { stdout } = await tryEngineCommand(engine, ['version', '--format', '{{.Server.Os}}']);
   return stdout.trim() === 'windows';
 }
 

@@ -4,7 +4,7 @@ import type { ListedLink } from '../../multicluster/link/list-links.ts';
 import type { ServerRecord } from '../directory/server-record.ts';
 import type { ContainerRecord } from './container-record.ts';
 import { execArguments } from './container-state.ts';
-import { tryEngine, type ContainerEngine } from './engine.ts';
+import { tryEngineCommand, type ContainerEngine } from './engine.ts';
 
 export interface ClusterObjectCounts {
   readonly nodes: number;
@@ -26,7 +26,7 @@ export async function readStatusInContainer(
   engine: ContainerEngine,
   record: ContainerRecord,
 ): Promise<StatusInContainer> {
-  const { stdout, stderr } = await tryEngine(
+  const { stdout, stderr } = await tryEngineCommand(
     engine,
     execArguments(record, ['status', '--output=json']),
   );

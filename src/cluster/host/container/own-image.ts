@@ -7,7 +7,12 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { VERSION } from '../../../core/base/version.ts';
-import { tryEngine, exitCodeOf, startEngine, type ContainerEngine } from './engine.ts';
+import {
+  tryEngineCommand,
+  exitCodeOf,
+  spawnEngineCommand,
+  type ContainerEngine,
+} from './engine.ts';
 
 export interface ImageRecipe {
   /** The folder of the package. */
@@ -32,7 +37,7 @@ export async function ensureImage(engine: ContainerEngine, recipe: ImageRecipe):
   }
   // Images named `localhost/…` are never pulled from a remote registry.
   const tag = `localhost/ordinal:${VERSION}-${hash.digest('hex').slice(0, 12)}`;
-  if ((await tryEngine(engine, ['image', 'inspect', tag])).isDone) return tag;
+  if ((await tryEngineCommand(engine, ['image', 'inspect', tag])).isDone) return tag;
   process.stderr.write(
     `ordinal: building the cluster image in ${engine.command}; this is needed only once\n`,
   );
@@ -64,7 +69,7 @@ export async function buildImage(
       ...(engine.isPodman ? ['--format=docker'] : []),
       context,
     ];
-    if ((await exitCodeOf(startEngine(engine, args, ['ignore', 2, 2]))) === 0) return;
+    if ((await exitCodeOf(spawnEngineCommand(engine, args, ['ignore', 2, 2]))) === 0) return;
     throw new OrdinalError('ORD_IMAGE_BUILD', `${engine.command} could not build the image`, {
       action:
         'the build needs a base image with Node.js and access to Debian packages; choose ' +

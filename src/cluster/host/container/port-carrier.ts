@@ -16,7 +16,7 @@ import {
 } from '../process/known-process.ts';
 import { readContainerRecord, type ContainerRecord } from './container-record.ts';
 import { execArguments } from './container-state.ts';
-import { exitCodeOf, startEngine } from './engine.ts';
+import { exitCodeOf, spawnEngineCommand } from './engine.ts';
 import { openTunnel, splitAddress, type PortAddress, type PortTunnel } from './port-tunnel.ts';
 
 export interface ForwardedPorts {
@@ -64,7 +64,7 @@ export async function runPortForwarder(directory: DataDirectory): Promise<void> 
 
 async function carryWhileItRuns(record: ContainerRecord, ports: OpenPorts): Promise<void> {
   const args = execArguments(record, ['container', 'offer-ports'], ['--interactive']);
-  const child = startEngine({ command: record.engine }, args, ['pipe', 'pipe', 'ignore']);
+  const child = spawnEngineCommand({ command: record.engine }, args, ['pipe', 'pipe', 'ignore']);
   const ended = exitCodeOf(child);
   if (child.stdin && child.stdout) {
     const wire = Duplex.from({ readable: child.stdout, writable: child.stdin });

@@ -6,7 +6,13 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import { systemRandom } from '../../../core/base/random.ts';
 import { readContainerRecord, type ContainerRecord } from './container-record.ts';
 import { execArguments, inspectContainer } from './container-state.ts';
-import { tryEngine, exitCodeOf, startEngine, runEngine, type ContainerEngine } from './engine.ts';
+import {
+  tryEngineCommand,
+  exitCodeOf,
+  spawnEngineCommand,
+  runEngineCommand,
+  type ContainerEngine,
+} from './engine.ts';
 import { dataDirectory } from '../directory/data-directory.ts';
 import { assertNoFileName, saveFromEngine } from '../image/engine-image.ts';
 import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
@@ -66,7 +72,7 @@ export async function showLogsInContainer(
   const { engine } = await inspectContainer(record);
   const how = [...(follow ? ['--follow'] : []), ...(tail === undefined ? [] : [`--tail=${tail}`])];
   process.exit(
-    await exitCodeOf(startEngine(engine, ['logs', ...how, record.name], ['ignore', 1, 1])),
+    await exitCodeOf(spawnEngineCommand(engine, ['logs', ...how, record.name], ['ignore', 1, 1])),
   );
 }
 
@@ -78,7 +84,7 @@ function execute({ engine, record }: Running, words: readonly string[]): Promise
     ...(isTerminal ? ['--tty'] : []),
     ...(here ? [`--workdir=${here}`] : []),
   ];
-  return exitCodeOf(startEngine(engine, execArguments(record, words, how)));
+  return exitCodeOf(spawnEngineCommand(engine, execArguments(record, words, how)));
 }
 
 async function loadSource(
@@ -91,14 +97,14 @@ async function loadSource(
     // The copy keeps the file name, because an unnamed image is named after its file.
     const folder = `/var/tmp/load-${systemRandom.uuid()}`;
     const copy = `${folder}/${basename(resolve(source))}`;
-    await runEngine(engine, ['exec', record.name, 'mkdir', '-p', folder]);
+    await runEngineCommand(engine, ['exec', record.name, 'mkdir', '-p', folder]);
     try {
       const code = await exitCodeOf(
-        startEngine(engine, ['cp', realpathSync(source), `${record.name}:${copy}`]),
+        spawnEngineCommand(engine, ['cp', realpathSync(source), `${record.name}:${copy}`]),
       );
       return code === 0 ? await execute(running, [...load, copy]) : code;
     } finally {
-      await tryEngine(engine, ['exec', record.name, 'rm', '-rf', folder]);
+      await tryEngineCommand(engine, ['exec', record.name, 'rm', '-rf', folder]);
     }
   }
   assertNoFileName(source);
@@ -111,7 +117,7 @@ async function loadSource(
       await once(archive, 'readable');
       if (archive.readableLength === 0) throw new Error('the archive is empty');
       const args = execArguments(record, [...load, '-'], ['--interactive']);
-      const child = startEngine(engine, args, ['pipe', 'inherit', 'inherit']);
+      const child = spawnEngineCommand(engine, args, ['pipe', 'inherit', 'inherit']);
       if (child.stdin) archive.pipe(child.stdin).on('error', () => archive.destroy());
       return await exitCodeOf(child);
     },

@@ -4,7 +4,13 @@ import { createInterface } from 'node:readline';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { writeContainerRecord, type ContainerRecord } from './container-record.ts';
 import { containerState, execArguments } from './container-state.ts';
-import { tryEngine, exitCodeOf, startEngine, runEngine, type ContainerEngine } from './engine.ts';
+import {
+  tryEngineCommand,
+  exitCodeOf,
+  spawnEngineCommand,
+  runEngineCommand,
+  type ContainerEngine,
+} from './engine.ts';
 import { stopPortForwarder } from './port-carrier.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
 import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
@@ -34,9 +40,9 @@ export async function stopContainer(
   writeContainerRecord(directory, { ...record, isStopped: true });
   if (status === 'running') await stopPods(engine, record, options);
   if (status !== 'absent') {
-    const log = await tryEngine(engine, ['logs', `--tail=${LOG_LINES_KEPT}`, record.name]);
+    const log = await tryEngineCommand(engine, ['logs', `--tail=${LOG_LINES_KEPT}`, record.name]);
     if (log.isDone) writeFileSync(directory.logFile, log.stderr, { mode: 0o600 });
-    await runEngine(engine, ['rm', '--force', record.name]);
+    await runEngineCommand(engine, ['rm', '--force', record.name]);
   }
   await stopPortForwarder(directory);
   return status === 'running';
@@ -56,7 +62,7 @@ export async function stopPods(
     ...(now ? ['--now'] : []),
     ...(wipe ? ['--wipe'] : []),
   ]);
-  const child = startEngine(engine, down, ['ignore', 'ignore', 'pipe']);
+  const child = spawnEngineCommand(engine, down, ['ignore', 'ignore', 'pipe']);
   const hurry = ordinalCommand('down', '--now', ...clusterLocationArguments(directory.root));
   const say = (line: string) => {
     process.stderr.write(`${line.replace(/ordinal down --now.*/, () => hurry)}\n`);
@@ -70,7 +76,7 @@ export async function removeVolume(
   engine: ContainerEngine,
   { name }: ContainerRecord,
 ): Promise<void> {
-  const { isDone, stderr } = await tryEngine(engine, ['volume', 'rm', name]);
+  const { isDone, stderr } = await tryEngineCommand(engine, ['volume', 'rm', name]);
   if (isDone || /no such/i.test(stderr)) return;
   throw new OrdinalError('ORD_ENGINE', `cannot remove the volume ${name}: ${stderr.trim()}`);
 }

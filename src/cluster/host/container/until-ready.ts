@@ -6,7 +6,7 @@ import type { ErrorCode } from '../../../core/base/error-codes.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { ContainerRecord } from './container-record.ts';
 import { containerState } from './container-state.ts';
-import { tryEngine, type ContainerEngine } from './engine.ts';
+import { tryEngineCommand, type ContainerEngine } from './engine.ts';
 
 const READY_MS = 120_000;
 const ANSWER_MS = 2000;
@@ -27,7 +27,7 @@ export async function untilReady(
       const { status, restarts } = await containerState(engine, name);
       restartsBefore ??= restarts;
       if (status !== 'running' || restarts > restartsBefore) {
-        const { stdout, stderr } = await tryEngine(engine, ['logs', '--tail=1', name]);
+        const { stdout, stderr } = await tryEngineCommand(engine, ['logs', '--tail=1', name]);
         const said = `${stdout}${stderr}`.trim().replace(/^ordinal: /, '');
         const [, message = '', code] = /^(.*) \[(ORD_\w+)\]$/.exec(said) ?? [];
         if (code !== undefined) throw new OrdinalError(code as ErrorCode, message);

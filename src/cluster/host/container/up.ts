@@ -14,11 +14,11 @@ import {
 } from './container-record.ts';
 import { containerState, execArguments } from './container-state.ts';
 import {
-  tryEngine,
+  tryEngineCommand,
   findEngine,
-  startEngine,
+  spawnEngineCommand,
   exitCodeOf,
-  runEngine,
+  runEngineCommand,
   type ContainerEngine,
 } from './engine.ts';
 import { readStatusInContainer } from './inner-status.ts';
@@ -26,7 +26,7 @@ import { ensureImage } from './own-image.ts';
 import { readForwardedPorts } from './port-carrier.ts';
 import { runArguments } from './run-arguments.ts';
 import { dataDirectory, type DataDirectory } from '../directory/data-directory.ts';
-import { namesInUse } from '../directory/directory-mark.ts';
+import { existingReservedNames } from '../directory/directory-mark.ts';
 import { releaseDirectory } from '../directory/directory-owner.ts';
 import { resolveZeroPort, preferredPort } from '../network/preferred-port.ts';
 import { untilSignal } from '../../../core/base/until-stopped.ts';
@@ -84,7 +84,7 @@ export async function upInContainer(asked: ContainerOptions): Promise<number> {
 async function chooseEngine(asked: ContainerOptions): Promise<ContainerEngine> {
   const directory = dataDirectory(asked.dataDir);
   assertNotRootCluster(directory, 'up');
-  if (namesInUse(directory).includes('pki')) throw ofTheMachine(directory);
+  if (existingReservedNames(directory).includes('pki')) throw ofTheMachine(directory);
   const last = readContainerRecord(directory)?.engine;
   if (last !== undefined && asked.in !== undefined && asked.in !== last) {
     throw otherPlace(directory, `in ${last}`);
@@ -133,7 +133,7 @@ async function ensureContainer(start: Start) {
   await create(start, { record, words, isNew: !last });
   // Removes the previous image. This is safe, because the container engine refuses if another
   // cluster still uses it.
-  if (last && last.image !== image) await tryEngine(engine, ['rmi', last.image]);
+  if (last && last.image !== image) await tryEngineCommand(engine, ['rmi', last.image]);
   return { record, isOld: false };
 }
 
@@ -142,7 +142,7 @@ async function ensureContainer(start: Start) {
  * loss.
  */
 async function assertVolume({ engine, directory }: Start, { name }: ContainerRecord) {
-  if ((await tryEngine(engine, ['volume', 'inspect', name])).isDone) return;
+  if ((await tryEngineCommand(engine, ['volume', 'inspect', name])).isDone) return;
   const wipe = ordinalCommand('down', '--wipe', ...clusterLocationArguments(directory.root));
   throw new OrdinalError(
     'ORD_NO_VOLUME',
@@ -182,14 +182,15 @@ async function create(
   { engine, directory }: Start,
   { record, words, isNew }: { record: ContainerRecord; words: string[]; isNew: boolean },
 ): Promise<void> {
-  if (isNew) await runEngine(engine, ['volume', 'create', record.name]);
+  if (isNew) await runEngineCommand(engine, ['volume', 'create', record.name]);
   writeContainerRecord(directory, record);
   try {
-    await runEngine(engine, runArguments(engine, record, words));
+    await runEngineCommand(engine, runArguments(engine, record, words));
     await untilReady(engine, record);
   } catch (error) {
     await stopContainer(engine, record, { directory, now: true }).catch(() => {});
-    const isRemoved = isNew && (await tryEngine(engine, ['volume', 'rm', record.name])).isDone;
+    const isRemoved =
+      isNew && (await tryEngineCommand(engine, ['volume', 'rm', record.name])).isDone;
     if (isRemoved) rmSync(directory.containerFile);
     throw error;
   }
@@ -205,7 +206,7 @@ async function connect(
 ): Promise<void> {
   const address = `127.0.0.1:${record.port}`;
   const [text, { runtime = 'none', nodes = 0 }] = await Promise.all([
-    runEngine(engine, execArguments(record, ['kubeconfig', `--server=${address}`])),
+    runEngineCommand(engine, execArguments(record, ['kubeconfig', `--server=${address}`])),
     readStatusInContainer(engine, record),
     ensureCarrier(directory),
   ]);
@@ -255,7 +256,11 @@ async function ensureCarrier(directory: DataDirectory): Promise<void> {
 
 /** In the foreground: shows the log until Ctrl-C, or until somebody else stops the container. */
 async function stay({ engine, directory }: Start, record: ContainerRecord): Promise<number> {
-  const log = startEngine(engine, ['logs', '--follow', '--tail=0', record.name], ['ignore', 2, 2]);
+  const log = spawnEngineCommand(
+    engine,
+    ['logs', '--follow', '--tail=0', record.name],
+    ['ignore', 2, 2],
+  );
   const ended = await untilSignal(
     exitCodeOf(log)
       .then(() => sleep(systemClock, SIGNAL_MS))

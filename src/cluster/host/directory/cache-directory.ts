@@ -16,7 +16,7 @@ import { homedir } from 'node:os';
 import { isAbsolute, join } from 'node:path';
 import { crc32 } from 'node:zlib';
 
-import { windowsData } from './data-directory.ts';
+import { windowsAppDataFolder } from './data-directory.ts';
 import { isOwnedBySudoCaller, rootHomeDirectory } from './sudo-caller.ts';
 
 /** Each file ends with a checksum, because a host crash can corrupt it. */
@@ -32,7 +32,7 @@ const FILES_MAX = 64;
 export function cacheDirectory(): string | undefined {
   const xdg = process.env['XDG_CACHE_HOME'] ?? '';
   if (isAbsolute(xdg) && !isOwnedBySudoCaller(xdg)) return join(xdg, 'ordinal');
-  const local = windowsData(process.env);
+  const local = windowsAppDataFolder(process.env);
   if (local !== undefined) return join(local, 'ordinal.cache');
   try {
     const home = isOwnedBySudoCaller(homedir()) ? rootHomeDirectory() : homedir();

@@ -14,7 +14,11 @@ import { gunzipSync } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { makeAuthority } from '../../../core/pki/certificate-authority.ts';
 import { dataDirectory, defaultDataDirectory, type DataDirectory } from './data-directory.ts';
-import { assertNoForeignFiles, isOrdinalDirectory, namesInUse } from './directory-mark.ts';
+import {
+  assertNoForeignFiles,
+  isOrdinalDirectory,
+  existingReservedNames,
+} from './directory-mark.ts';
 import { encodeOwner, ownRecord } from './owner-record.ts';
 import { protectDirectory, protectKubeletDirectory } from './protect-directory.ts';
 
@@ -108,7 +112,7 @@ describe('recognizing a data directory', () => {
     writeFileSync(directory.serverFile, '{"port": 80}');
     mkdirSync(directory.store);
     writeFileSync(join(directory.store, 'store.mdb'), 'x'.repeat(3_000_000));
-    expect(namesInUse(directory)).toEqual(['store', 'pki', 'server.json']);
+    expect(existingReservedNames(directory)).toEqual(['store', 'pki', 'server.json']);
     expect(() => assertNoForeignFiles(directory)).toThrow(
       expect.objectContaining({ code: 'ORD_DATA_DIR_FOREIGN' }) as Error,
     );

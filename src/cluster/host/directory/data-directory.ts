@@ -53,13 +53,13 @@ export function dataHome(environment: NodeJS.ProcessEnv): string {
   // The XDG specification requires relative paths to be ignored.
   const usual = isAbsolute(xdg)
     ? xdg
-    : (windowsData(environment) ?? join(homeFolder(), '.local', 'share'));
+    : (windowsAppDataFolder(environment) ?? join(homeFolder(), '.local', 'share'));
   if (!isOwnedBySudoCaller(usual) || hasClustersOfRoot(usual)) return usual;
   return join(rootHomeDirectory(), '.local', 'share');
 }
 
 /** The local application data folder on Windows; undefined on other systems. */
-export function windowsData(environment: NodeJS.ProcessEnv): string | undefined {
+export function windowsAppDataFolder(environment: NodeJS.ProcessEnv): string | undefined {
   const folder = environment['LOCALAPPDATA'] ?? '';
   return process.platform === 'win32' && isAbsolute(folder) ? folder : undefined;
 }

@@ -25,7 +25,7 @@ export function isOrdinalDirectory(directory: DataDirectory): boolean {
 }
 
 /** The non-empty files and folders whose names Ordinal would use. */
-export function namesInUse(directory: DataDirectory): string[] {
+export function existingReservedNames(directory: DataDirectory): string[] {
   return Object.values(directory)
     .filter((path) => path !== directory.root && !isAbsentOrEmpty(path))
     .map((path) => basename(path));
@@ -36,7 +36,7 @@ export function namesInUse(directory: DataDirectory): string[] {
  * files in the directory.
  */
 export function assertNoForeignFiles(directory: DataDirectory): void {
-  const names = namesInUse(directory);
+  const names = existingReservedNames(directory);
   if (names.length === 0 || isOrdinalDirectory(directory)) return;
   throw foreignDirectoryError(directory, names, 'choose another directory with --data-dir');
 }

@@ -6,7 +6,7 @@ import { join, posix } from 'node:path';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { formatReference, parseImageReference } from '../../node/image/reference.ts';
 import { TarReader } from '../../../core/archive/tar-reader.ts';
-import { tryEngine, runEngine, type ContainerEngine } from '../container/engine.ts';
+import { tryEngineCommand, runEngineCommand, type ContainerEngine } from '../container/engine.ts';
 import type { NodeLayer } from './program-image.ts';
 
 interface BaseImage {
@@ -41,7 +41,7 @@ async function exportFiles(
 ): Promise<Buffer> {
   const name = formatReference(parseImageReference(image));
   const create = ['create', `--platform=${platform}`, '--network=none', name, 'node'];
-  const created = await tryEngine(engine, create, CREATE_TIMEOUT_MS);
+  const created = await tryEngineCommand(engine, create, CREATE_TIMEOUT_MS);
   if (!created.isDone) {
     const cause = created.stderr.trim().split('\n').at(-1);
     const message = `${engine.command} could not fetch ${name} for ${platform}: ${cause}`;
@@ -52,11 +52,11 @@ async function exportFiles(
   const folder = mkdtempSync(join(tmpdir(), 'ordinal-image-'));
   try {
     const file = join(folder, 'base.tar');
-    await runEngine(engine, ['export', `--output=${file}`, container]);
+    await runEngineCommand(engine, ['export', `--output=${file}`, container]);
     return readFileSync(file);
   } finally {
     rmSync(folder, { recursive: true, force: true });
-    await tryEngine(engine, ['rm', '--volumes', container]);
+    await tryEngineCommand(engine, ['rm', '--volumes', container]);
   }
 }
 

@@ -15,7 +15,7 @@ import { createDataDirectory, type DataDirectory } from '../directory/data-direc
 import { assertNoForeignFiles } from '../directory/directory-mark.ts';
 import { markDirectory } from '../directory/directory-owner.ts';
 import { sandboxAbilities } from '../machine/known-abilities.ts';
-import { sharedImages, shareImages } from './share-images.ts';
+import { sharedImagesDirectory, shareImages } from './share-images.ts';
 import { VERSION } from '../../../core/base/version.ts';
 
 /**
@@ -23,7 +23,7 @@ import { VERSION } from '../../../core/base/version.ts';
  * namespace, so each kind of ID mapping has its own store. If no cluster exists yet, a user
  * namespace with the same mapping is used.
  */
-export function machineImages(
+export function imageStoreOptions(
   directory: DataDirectory,
   { rootless, keepsUsers, ids }: Pick<SandboxAbilities, 'rootless' | 'keepsUsers' | 'ids'>,
 ): MachineImagesOptions {
@@ -68,7 +68,7 @@ export async function openExistingImageStore(
   directory: DataDirectory,
 ): Promise<MachineImages | undefined> {
   if (existsSync(directory.images)) return await openImages(directory);
-  const shared = sharedImages(process.env);
+  const shared = sharedImagesDirectory(process.env);
   if (!existsSync(shared)) return undefined;
   return await openThere({ ...directory, root: shared, images: shared });
 }
@@ -82,5 +82,5 @@ async function openThere(directory: DataDirectory): Promise<MachineImages> {
   // Imported lazily: the server needs only the paths, and must not load a registry client at
   // startup.
   const { openMachineImages } = await import('../../node/image/machine-images.ts');
-  return await openMachineImages(machineImages(directory, abilities), machineUser());
+  return await openMachineImages(imageStoreOptions(directory, abilities), machineUser());
 }

@@ -12,7 +12,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { dataDirectory, type DataDirectory } from '../directory/data-directory.ts';
-import { sharedImages, shareImages } from './share-images.ts';
+import { sharedImagesDirectory, shareImages } from './share-images.ts';
 
 let home: string;
 let shared: string;
@@ -20,7 +20,7 @@ let shared: string;
 beforeEach(() => {
   home = realpathSync(mkdtempSync(join(tmpdir(), 'ordinal-share-')));
   vi.stubEnv('XDG_DATA_HOME', join(home, 'data'));
-  shared = sharedImages(process.env);
+  shared = sharedImagesDirectory(process.env);
 });
 afterEach(() => {
   vi.unstubAllEnvs();

@@ -24,7 +24,7 @@ import { isLocalDisk } from '../directory/directory-owner.ts';
  */
 const FOLDER = 'ordinal.images';
 
-export function sharedImages(environment: NodeJS.ProcessEnv): string {
+export function sharedImagesDirectory(environment: NodeJS.ProcessEnv): string {
   return join(dataHome(environment), FOLDER);
 }
 
@@ -37,7 +37,7 @@ export function shareImages(
   { root, images }: DataDirectory,
   { isOwner }: { isOwner: boolean },
 ): void {
-  const shared = sharedImages(process.env);
+  const shared = sharedImagesDirectory(process.env);
   const state = stateOf(images);
   if (state === 'link') return;
   if (state === 'full' && !(isOwner && moveTo(images, shared))) return;

@@ -54,7 +54,7 @@ export function kubeconfigItemFor(
  * Who owns the entries with this name: `none`, `ours` (this cluster, by its CA), `former` (a
  * deleted or different Ordinal cluster on this machine), or `foreign`.
  */
-export function ownerOf(
+export function kubeconfigEntryOwner(
   config: Kubeconfig,
   { name, cluster }: ClusterEntry,
 ): 'none' | 'ours' | 'former' | 'foreign' {

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { makeAuthority } from '../../../core/pki/certificate-authority.ts';
-import { ownerOf, type ClusterEntry } from './cluster-entry.ts';
+import { kubeconfigEntryOwner, type ClusterEntry } from './cluster-entry.ts';
 import { addEntry, parseKubeconfig, removeEntry } from './edit-yaml.ts';
 
 const entry: ClusterEntry = {
@@ -189,6 +189,6 @@ describe('the owner of a kubeconfig entry', () => {
     ['foreign', config({ server, 'certificate-authority': '/etc/ca.crt' })],
     ['foreign', { users: [{ name: 'ordinal', user: {} }] }],
   ])('is recognized as %s', (owner, found) => {
-    expect(ownerOf(found, entry)).toBe(owner);
+    expect(kubeconfigEntryOwner(found, entry)).toBe(owner);
   });
 });

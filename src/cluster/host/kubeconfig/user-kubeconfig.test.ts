@@ -21,7 +21,7 @@ import type { OrdinalError } from '../../../core/base/errors.ts';
 import { dataDirectory } from '../directory/data-directory.ts';
 import {
   addContext,
-  assertMayAdd,
+  assertKubeconfigAcceptsContext,
   fileForNewContext,
   removeContexts,
   userKubeconfigs,
@@ -185,7 +185,7 @@ test.each([
   'a kubeconfig file that contains %s is refused with the reason, and is not modified',
   async (_name, bytes, reason) => {
     writeFileSync(file, bytes);
-    expect(() => assertMayAdd(file, 'ordinal')).toThrow(refusal(reason));
+    expect(() => assertKubeconfigAcceptsContext(file, 'ordinal')).toThrow(refusal(reason));
     await expect(add()).rejects.toThrow(refusal(reason));
     expect(readFileSync(file)).toEqual(bytes);
   },
@@ -194,7 +194,9 @@ test.each([
 test('a context with the same name that belongs to another cluster is not changed', async () => {
   writeFileSync(file, PROD);
   writeOwn('prod');
-  expect(() => assertMayAdd(file, 'prod')).toThrow(refusal('has a context "prod"'));
+  expect(() => assertKubeconfigAcceptsContext(file, 'prod')).toThrow(
+    refusal('has a context "prod"'),
+  );
   await expect(add()).rejects.toThrow(refusal('has a context "prod"'));
   await remove();
   expect(readFileSync(file, 'utf8')).toBe(PROD);
@@ -202,7 +204,7 @@ test('a context with the same name that belongs to another cluster is not change
 
 test('the context is added to an empty file, such as one from mktemp', async () => {
   writeFileSync(file, '');
-  assertMayAdd(file, 'ordinal');
+  assertKubeconfigAcceptsContext(file, 'ordinal');
   expect(await add()).toMatchObject({ isCurrent: true });
   expect(read()['current-context']).toBe('ordinal');
 });

@@ -8,7 +8,7 @@ import type { EncodedText } from '../../../core/api/meta/text-encoding.ts';
 import { k3dContextName } from '../../apiserver/identity/kubeconfig-file.ts';
 import { OrdinalError, systemErrorCode } from '../../../core/base/errors.ts';
 import { homeFolder, type DataDirectory } from '../directory/data-directory.ts';
-import { isBlank, isEmptyText, ownerOf, type ClusterEntry } from './cluster-entry.ts';
+import { isBlank, isEmptyText, kubeconfigEntryOwner, type ClusterEntry } from './cluster-entry.ts';
 import { addEntry, parseKubeconfig, removeEntry, type ParsedKubeconfig } from './edit-yaml.ts';
 import { changeFileUnderLock, readFileIfExists, type LockedFileChange } from './locked-file.ts';
 
@@ -83,7 +83,7 @@ export async function addContext(options: AddContextOptions): Promise<AddedConte
     }
     const entry = entryIn(own, directory.kubeconfig);
     const parsed = parseKubeconfig(decoded.text, file);
-    if (ownerOf(parsed.config, entry) === 'foreign') throw nameTaken(file, name);
+    if (kubeconfigEntryOwner(parsed.config, entry) === 'foreign') throw nameTaken(file, name);
     const mayBeCurrent = current === '';
     const text = addEntries(parsed, entry, { mayBeCurrent, path: file });
     current ||= currentOf(parsed) || name;
@@ -104,7 +104,7 @@ function addEntries(
   options: Parameters<typeof addEntry>[2],
 ): string {
   const second = entry.alias && { ...entry, name: entry.alias };
-  if (!second || ownerOf(parsed.config, second) === 'foreign') {
+  if (!second || kubeconfigEntryOwner(parsed.config, second) === 'foreign') {
     return addEntry(parsed, { ...entry, alias: undefined }, options);
   }
   const first = parseKubeconfig(addEntry(parsed, entry, options), options.path);
@@ -112,7 +112,7 @@ function addEntries(
 }
 
 /** Throws OrdinalError `ORD_KUBECONFIG` if a context could not be added to the file. */
-export function assertMayAdd(file: string, name: string): void {
+export function assertKubeconfigAcceptsContext(file: string, name: string): void {
   if (!existsSync(dirname(file))) {
     const message = `the directory ${dirname(file)} for the kubeconfig does not exist`;
     throw new OrdinalError('ORD_KUBECONFIG', message, {
@@ -122,7 +122,7 @@ export function assertMayAdd(file: string, name: string): void {
   const { text } = decode(readFileIfExists(file), file);
   if (text.trim() === '') return;
   const { config } = parseKubeconfig(text, file);
-  const isForeign = ownerOf(config, { name, cluster: {}, user: {} }) === 'foreign';
+  const isForeign = kubeconfigEntryOwner(config, { name, cluster: {}, user: {} }) === 'foreign';
   if (isForeign) throw nameTaken(file, name);
 }
 
@@ -159,7 +159,7 @@ async function removeContext(directory: DataDirectory, placed: PlacedContext): P
     const { text, encode } = decode(bytes, file);
     const left = [k3dContextName(name), name].reduce((rest, one) => {
       const parsed = parseKubeconfig(rest, file);
-      const isOurs = ownerOf(parsed.config, { ...entry, name: one }) === 'ours';
+      const isOurs = kubeconfigEntryOwner(parsed.config, { ...entry, name: one }) === 'ours';
       return isOurs ? removeEntry(parsed, one, { path: file }) : rest;
     }, text);
     if (left === text) return undefined;

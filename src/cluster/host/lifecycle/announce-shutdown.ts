@@ -17,7 +17,7 @@ import type { Store } from '../../storage/store.ts';
 type Write = (marked: Pod, now: string) => Promise<unknown>;
 
 /** Marks the pods through the running API server. */
-export async function announceShutdown(
+export async function markPodsForShutdown(
   items: readonly Pod[],
   { client, logger }: { client: Client; logger: Logger },
 ): Promise<void> {
@@ -35,7 +35,7 @@ export async function announceShutdown(
 }
 
 /** Marks the pods directly in the store of a killed server. */
-export function announceStoredShutdown(
+export function markStoredPodsForShutdown(
   items: readonly Pod[],
   { store, logger }: { store: Store; logger: Logger },
 ): Promise<void> {

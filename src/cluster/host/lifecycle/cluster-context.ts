@@ -29,7 +29,7 @@ function hasContextToPlace({ directory, kubeconfig, isPlain }: ContextOptions): 
 }
 
 /** Preloads the kubeconfig code, which takes some milliseconds, while the server starts. */
-export function preloadContexts(options: ContextOptions): void {
+export function preloadKubeconfigModule(options: ContextOptions): void {
   if (hasContextToPlace(options)) void import('../kubeconfig/user-kubeconfig.ts');
 }
 

@@ -12,7 +12,7 @@ import { dnsFile } from '../../node/runtime/process/pod-programs.ts';
 import type { ContainerRuntime } from '../../node/runtime/runtime.ts';
 import { clusterAddressPlan } from '../../node/runtime/sandbox/cluster-namespace.ts';
 import {
-  agentAddress,
+  partitionedKubeletAddress,
   partitionNodePods,
   healNodePartition,
 } from '../../node/runtime/sandbox/cut-off.ts';
@@ -70,7 +70,7 @@ export async function createNodes(
 function podCableOf(plan: AddressPlan, index: number): PodNetworkLink {
   const runner = commandRunner();
   return {
-    agentAddress: agentAddress(plan, index),
+    agentAddress: partitionedKubeletAddress(plan, index),
     cut: () => partitionNodePods(runner, plan, index),
     plugIn: () => healNodePartition(runner, plan, index),
   };

@@ -19,7 +19,7 @@ import {
 import {
   foreignDirectoryError,
   isOrdinalDirectory,
-  namesInUse,
+  existingReservedNames,
 } from '../directory/directory-mark.ts';
 import { releaseDirectory } from '../directory/directory-owner.ts';
 import { stopLeftoverPods } from './drain.ts';
@@ -120,7 +120,7 @@ async function announceVolumes(directory: DataDirectory): Promise<void> {
  * `ORD_DATA_DIR_FOREIGN` if it has files named like Ordinal's.
  */
 function leaveAlone(directory: DataDirectory, wipe: boolean): DownResult {
-  const names = wipe ? namesInUse(directory) : [];
+  const names = wipe ? existingReservedNames(directory) : [];
   if (names.length > 0)
     throw foreignDirectoryError(directory, names, 'nothing was deleted; check --data-dir');
   return { wasRunning: false, isWiped: false };

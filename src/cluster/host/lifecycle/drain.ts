@@ -13,7 +13,7 @@ import {
   clusterNamespaceHolder,
 } from '../../node/runtime/sandbox/cluster-namespace.ts';
 import { probeSandbox } from '../../node/runtime/sandbox/probe-sandbox.ts';
-import { announceStoredShutdown } from './announce-shutdown.ts';
+import { markStoredPodsForShutdown } from './announce-shutdown.ts';
 import { nodesOnDisk } from './absent-nodes.ts';
 import { dataDirectory, type DataDirectory } from '../directory/data-directory.ts';
 import { createNodes } from './create-nodes.ts';
@@ -93,7 +93,7 @@ async function storedPods({ store: path }: DataDirectory): Promise<readonly Pod[
   try {
     await store.start();
     const items = listObjects<Pod>(store, pods, '');
-    await announceStoredShutdown(items, { store, logger: silentLogger });
+    await markStoredPodsForShutdown(items, { store, logger: silentLogger });
     return items;
   } catch {
     return [];

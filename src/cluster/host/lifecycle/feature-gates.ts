@@ -4,7 +4,7 @@ import { gatesOf } from '../../../core/api/feature-gates.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 
 /** Throws OrdinalError `ORD_FEATURE_GATE` for a gate that the version does not have. */
-export function assertGatesExist(
+export function assertFeatureGatesExist(
   gates: Readonly<Record<string, boolean>>,
   version: EmulatedVersion,
 ): void {

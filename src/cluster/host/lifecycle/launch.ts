@@ -15,7 +15,7 @@ import { clusterNamespaceCommand } from '../../node/runtime/sandbox/cluster-name
 import type { LogSettings } from '../../../core/base/console-logger.ts';
 import { EXTRA_CA_VARIABLE } from '../network/extra-cas.ts';
 import { NETWORK_PROCESS_FLAG } from '../network/network-files.ts';
-import { serverEnvironment, serverFlags } from './process-settings.ts';
+import { serverEnvironment, serverV8Flags } from './process-settings.ts';
 import { IS_LINUX } from '../process/known-process.ts';
 import { programPath } from '../program-path.ts';
 import type { ServeOptions } from './serve-options.ts';
@@ -162,7 +162,11 @@ async function launchPlain(options: LaunchOptions): Promise<LaunchedServer> {
   }
 }
 
-const serverArguments = () => [...serverFlags(), ...process.execArgv, programPath('inner-server')];
+const serverArguments = () => [
+  ...serverV8Flags(),
+  ...process.execArgv,
+  programPath('inner-server'),
+];
 
 /** Node opens the channel of `process.send` on this descriptor. */
 const CHANNEL = 'NODE_CHANNEL_FD';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { serverFlags } from './process-settings.ts';
+import { serverV8Flags } from './process-settings.ts';
 
 test.for([
   [1, 1],
@@ -7,5 +7,5 @@ test.for([
   [4, 3],
   [32, 4],
 ])('with %i cores, the V8 thread pool size is %i', ([cores, helpers]) => {
-  expect(serverFlags(cores)).toEqual([`--v8-pool-size=${helpers}`]);
+  expect(serverV8Flags(cores)).toEqual([`--v8-pool-size=${helpers}`]);
 });

@@ -5,7 +5,7 @@ import { availableParallelism } from 'node:os';
 const HELPERS_MAX = 4;
 
 /** Limits V8's compiler and GC threads, so that one core is left for the main thread. */
-export function serverFlags(cores = availableParallelism()): string[] {
+export function serverV8Flags(cores = availableParallelism()): string[] {
   return [`--v8-pool-size=${Math.min(HELPERS_MAX, Math.max(1, cores - 1))}`];
 }
 

@@ -9,7 +9,7 @@ import type { HttpSettings } from '../../embedded/http-routing.ts';
 import type { ClusterLayout } from '../../embedded/layout.ts';
 import type { ListenerSockets } from '../../net/services/listener-sockets.ts';
 import type { MachineDns } from '../../net/control-channel.ts';
-import type { AccessPolicy, EgressAccessLevel } from '../../net/egress/plan/access.ts';
+import type { EgressAccessPolicy, EgressAccessLevel } from '../../net/egress/plan/access.ts';
 import type { ImageChannel } from '../../node/image/image-messages.ts';
 import type { KubeletSettings } from '../../node/kubelet.ts';
 import type { SandboxAbilities } from '../../node/runtime/sandbox/probe-sandbox.ts';
@@ -69,7 +69,7 @@ export interface ServeOptions {
    */
   readonly isOfSudo: boolean;
   /** Whether pods may reach the host and link-local addresses. */
-  readonly access: AccessPolicy;
+  readonly access: EgressAccessPolicy;
   /** Whether pods may connect to the local registry, and so push to it. */
   readonly registryAccess: EgressAccessLevel;
   /** The SOCKS port on the host's loopback interface; 0 disables it. */

@@ -42,7 +42,7 @@ import { hostResolvers } from '../network/host-resolvers.ts';
 import { keepOwnership, type OwnershipMonitor } from '../directory/keep-directory.ts';
 import { exitAfterLostOwnership } from '../directory/leave-directory.ts';
 import { extraCaSource } from '../network/extra-cas.ts';
-import { machineImages } from '../image/place-images.ts';
+import { imageStoreOptions } from '../image/place-images.ts';
 import { announceRegistry, startRegistry, type LocalRegistry } from '../registry/local-registry.ts';
 import {
   removeServerRecord,
@@ -54,7 +54,7 @@ import { createNodes, reserveAddresses } from './create-nodes.ts';
 import type { HostNetworkAccess, RuntimeChoice, ServeOptions } from './serve-options.ts';
 import { lockIdentities, thisProcess } from '../process/known-process.ts';
 import { replaceFile } from '../directory/replace-file.ts';
-import { announceShutdown } from './announce-shutdown.ts';
+import { markPodsForShutdown } from './announce-shutdown.ts';
 import { watchStopRequests } from './stop-request.ts';
 import { openSecurePort, readApiServerFile } from './secure-port.ts';
 import { stopPods, type StopPodsOptions } from './stop-pods.ts';
@@ -248,7 +248,7 @@ function watchOver(watched: WatchedServer): RunningServer {
       tell({ stopping: { pods: [] } });
       await settled;
       const { items } = await embedded.client.resource(pods).list();
-      await announceShutdown(items, { client: embedded.client, logger });
+      await markPodsForShutdown(items, { client: embedded.client, logger });
       await (await requests?.catch(() => undefined))?.stop();
       // The API server stays until the pods have ended, which may need it to release a lock.
       await embedded.stopControllers();
@@ -343,7 +343,7 @@ function nodeImages(
 ): ImageService | undefined {
   if (runtime.name !== 'sandbox' || images === 'host') return undefined;
   const { directory, outside, logger } = tools;
-  const machine = machineImages(directory, runtime.abilities);
+  const machine = imageStoreOptions(directory, runtime.abilities);
   return createStoredImages({
     machine,
     channel: outside.images(),

@@ -14,7 +14,7 @@ import {
   defaultDataDirectory,
   type DataDirectory,
 } from '../directory/data-directory.ts';
-import { namesInUse } from '../directory/directory-mark.ts';
+import { existingReservedNames } from '../directory/directory-mark.ts';
 import { markDirectory } from '../directory/directory-owner.ts';
 import type { AddedContext } from '../kubeconfig/user-kubeconfig.ts';
 import { readLastStart, rememberCallerDirectory } from './last-options.ts';
@@ -114,6 +114,6 @@ function folderFor(name: string, { isPlain, record }: Pick<Shown, 'isPlain' | 'r
 }
 
 function isFree(directory: DataDirectory): boolean {
-  if (!existsSync(directory.root) || namesInUse(directory).length === 0) return true;
+  if (!existsSync(directory.root) || existingReservedNames(directory).length === 0) return true;
   return readServerRecord(directory)?.record.ofRoot !== undefined;
 }

@@ -21,7 +21,7 @@ import {
 } from '../directory/data-directory.ts';
 import { assertNoForeignFiles } from '../directory/directory-mark.ts';
 import type { HeldDirectory } from '../directory/directory-owner.ts';
-import { assertGatesExist } from './feature-gates.ts';
+import { assertFeatureGatesExist } from './feature-gates.ts';
 import { surviveFullDisk } from './full-disk.ts';
 import { forgetSandboxAbilities } from '../machine/known-abilities.ts';
 import { hostResolvers } from '../network/host-resolvers.ts';
@@ -33,7 +33,7 @@ import { extraCaPath } from '../network/extra-cas.ts';
 import {
   assertContextCanBeAdded,
   installContext,
-  preloadContexts,
+  preloadKubeconfigModule,
   uninstallContexts,
 } from './cluster-context.ts';
 import { clusterLocationArguments } from './cluster-location.ts';
@@ -76,7 +76,7 @@ export async function prepareUp<T extends UpOptions>(asked: T) {
   process.umask(0o022);
   const directory = dataDirectory(asked.dataDir);
   const options = withAbsolutePaths(withLastOptions(asked, directory));
-  assertGatesExist(options.featureGates, options.emulatedVersion);
+  assertFeatureGatesExist(options.featureGates, options.emulatedVersion);
   if (asked.atLogin) assertStartsAtLogin();
   createDataDirectory(directory);
   assertNoForeignFiles(directory);
@@ -210,7 +210,7 @@ async function start({ options, directory, held, logger }: StartOptions): Promis
       detachedLog: options.detach ? directory.logFile : undefined,
       log: { level: options.logLevel, json: options.output === 'json' },
       lock: held.descriptor,
-      onStart: () => preloadContexts(contextOptions(options, directory)),
+      onStart: () => preloadKubeconfigModule(contextOptions(options, directory)),
     },
     directory,
   ).catch((error: unknown) => {

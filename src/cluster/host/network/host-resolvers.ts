@@ -1,6 +1,6 @@
 // The host's current DNS resolvers, which change when it joins another network.
 import type { Resolver } from '../../net/dns/forwarder.ts';
-import { machineFile, RESOLV_CONF } from './machine-files.ts';
+import { cachedFileReader, RESOLV_CONF } from './machine-files.ts';
 
 const DNS_PORT = 53;
 
@@ -9,7 +9,7 @@ const DNS_PORT = 53;
  * because the server cannot read a resolv.conf that is a symlink into /run.
  */
 export function hostResolvers(known: readonly Resolver[] = []): () => readonly Resolver[] {
-  const present = machineFile(RESOLV_CONF, resolversIn);
+  const present = cachedFileReader(RESOLV_CONF, resolversIn);
   return () => {
     const found = present();
     return found.length > 0 ? found : known;

@@ -9,7 +9,7 @@ export const RESOLV_CONF = '/etc/resolv.conf';
 const POLL_MS = 1000;
 
 /** Returns a getter for the file's current parsed content. A missing file is parsed as ''. */
-export function machineFile<T>(path: string, parse: (text: string) => T): () => T {
+export function cachedFileReader<T>(path: string, parse: (text: string) => T): () => T {
   let known: { version: string; value: T } | undefined;
   let lookedMs = -Infinity;
   return () => {

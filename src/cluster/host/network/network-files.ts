@@ -21,7 +21,7 @@ const PATH_BYTES_MAX = 100;
  * The path of the Unix socket on which the network process of `runtimeDir` listens. Call this only
  * once, because it keeps a descriptor open if the path is long.
  */
-export function controlPath(runtimeDir: string): string {
+export function controlSocketPath(runtimeDir: string): string {
   const path = join(runtimeDir, SOCKET);
   if (Buffer.byteLength(path) <= PATH_BYTES_MAX) return path;
   return `/proc/self/fd/${openSync(runtimeDir, 'r')}/${SOCKET}`;

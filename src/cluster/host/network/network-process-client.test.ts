@@ -15,7 +15,7 @@ import {
 } from '../../net/control-channel.ts';
 import { addressPlan } from '../../node/runtime/cluster-network.ts';
 import type { CommandRunner } from '../../node/runtime/command-runner.ts';
-import { controlPath } from './network-files.ts';
+import { controlSocketPath } from './network-files.ts';
 import {
   createNetworkProcessClient,
   type NetworkProcessClientOptions,
@@ -34,7 +34,7 @@ async function connectedLink(
   options: Pick<NetworkProcessClientOptions, 'isCurrent' | 'onMachineDns'>,
 ) {
   const runtimeDir = mkdtempSync(join(tmpdir(), 'ordinal-link-'));
-  const networkProcess = createServer().listen(controlPath(runtimeDir));
+  const networkProcess = createServer().listen(controlSocketPath(runtimeDir));
   const link = createNetworkProcessClient({
     ...options,
     runtimeDir,

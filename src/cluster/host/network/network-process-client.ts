@@ -15,7 +15,7 @@ import {
   type ProcessMessage,
   type ServerMessage,
 } from '../../net/control-channel.ts';
-import type { AccessPolicy } from '../../net/egress/plan/access.ts';
+import type { EgressAccessPolicy } from '../../net/egress/plan/access.ts';
 import type { AddressPlan } from '../../node/runtime/cluster-network.ts';
 import type { CommandRunner } from '../../node/runtime/command-runner.ts';
 import {
@@ -29,7 +29,7 @@ import type {
   TrafficByOwner,
   TrafficSubscriber,
 } from '../../net/services/traffic-feeder.ts';
-import { controlPath, killUnreachableNetworkProcess } from './network-files.ts';
+import { controlSocketPath, killUnreachableNetworkProcess } from './network-files.ts';
 
 export interface NetworkProcessClientOptions {
   /** The directory that records which process holds the cluster namespace open. */
@@ -37,7 +37,7 @@ export interface NetworkProcessClientOptions {
   /** Whether `build` identifies the installed build of the network process. */
   readonly isCurrent: (build: string) => boolean;
   readonly plan: AddressPlan;
-  readonly policy: AccessPolicy;
+  readonly policy: EgressAccessPolicy;
   readonly socksPort: number;
   /** `cluster.local` */
   readonly domain: string;
@@ -101,7 +101,7 @@ class Link implements NetworkProcessClient {
 
   constructor(options: NetworkProcessClientOptions) {
     this.#options = options;
-    this.#path = controlPath(options.runtimeDir);
+    this.#path = controlSocketPath(options.runtimeDir);
   }
 
   follow(content: () => ZoneContent): void {

@@ -8,7 +8,7 @@ import { isAlive } from '../../node/runtime/process-identity.ts';
 import { clusterNamespaceHolder } from '../../node/runtime/sandbox/cluster-namespace.ts';
 import { RESOLV_CONF } from './machine-files.ts';
 import {
-  controlPath,
+  controlSocketPath,
   forgetNetworkProcess,
   recordNetworkProcess,
   markNetworkProcessRetired,
@@ -25,7 +25,7 @@ const FIRST_ORDER_MS = 30_000;
 
 const BUILD = programBuildHash('network-process');
 const [runtimeDir = ''] = process.argv.slice(2);
-const path = controlPath(runtimeDir);
+const path = controlSocketPath(runtimeDir);
 let service: Promise<NetworkService> | undefined;
 let isRetired = false;
 /** The server connection that last sent a configuration. */

@@ -8,7 +8,7 @@ import { systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { systemRandom } from '../../../core/base/random.ts';
 import { createForwarder, type Forwarder, type Resolver } from '../../net/dns/forwarder.ts';
-import { hostsRecords } from '../../net/dns/machine-names.ts';
+import { hostsFileRecords } from '../../net/dns/machine-names.ts';
 import { withHostsFile } from '../../net/dns/machine-resolver.ts';
 import type { DnsRecord } from '../../net/dns/plan/record.ts';
 import type { ResolveOptions } from '../../net/dns/resolve.ts';
@@ -39,7 +39,7 @@ import {
   EGRESS_NAMESPACE,
   VXLAN_SETTINGS,
 } from '../../node/runtime/sandbox/egress-namespace.ts';
-import { machineFile, RESOLV_CONF } from './machine-files.ts';
+import { cachedFileReader, RESOLV_CONF } from './machine-files.ts';
 
 export interface NetworkService extends Pick<ServiceProxy, 'redirect' | 'setCarrier'> {
   /** Applies a new configuration, and resolves once it is in effect. */
@@ -184,14 +184,14 @@ function takesQuestions(pod: Socket, resolving: ResolveOptions): boolean {
 }
 
 function machineResolver(domain: string): Forwarder {
-  const resolvers = machineFile(RESOLV_CONF, (text): Resolver[] => {
+  const resolvers = cachedFileReader(RESOLV_CONF, (text): Resolver[] => {
     const { nameservers } = parseResolvConf(text);
     const addresses = nameservers.length === 0 ? [LOCAL_RESOLVER] : nameservers;
     return addresses.map((address) => ({ address, port: DNS_PORT }));
   });
-  const hosts = machineFile(HOSTS, (text) => {
+  const hosts = cachedFileReader(HOSTS, (text) => {
     const zone = new Zone('hosts.invalid');
-    zone.replace(HOSTS, hostsRecords(text, { hostAddress: EGRESS_ADDRESS, domain }));
+    zone.replace(HOSTS, hostsFileRecords(text, { hostAddress: EGRESS_ADDRESS, domain }));
     return zone;
   });
   const forwarder = createForwarder({

@@ -17,7 +17,7 @@ import {
   type NftServiceRulesOptions,
 } from '../../net/services/kernel-traffic.ts';
 import type { LinkedPodNetwork } from '../../multicluster/link/tunnel/tunnel-carrier.ts';
-import { machineFile, RESOLV_CONF } from './machine-files.ts';
+import { cachedFileReader, RESOLV_CONF } from './machine-files.ts';
 import { createNetworkProcessClient } from './network-process-client.ts';
 import { watchNetworkRequests } from './network-request.ts';
 import { isCurrentProgram } from '../program-path.ts';
@@ -107,7 +107,7 @@ export function createPodNetworking(
 
 function machineDnsOf({ machineDns }: ServeOptions) {
   let told = machineDns;
-  const present = machineFile(RESOLV_CONF, parseResolvConf);
+  const present = cachedFileReader(RESOLV_CONF, parseResolvConf);
   return {
     onTold: (dns: typeof told) => void (told = dns),
     settings() {

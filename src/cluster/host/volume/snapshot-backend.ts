@@ -42,7 +42,7 @@ export function createSnapshotBackend({
       // them.
       if (first !== undefined && !made.includes(undefined))
         return { takenAtMs: first, frozenMs: 0 };
-      for (const { volume } of sources) await provideVolume(volume);
+      for (const { volume } of sources) await ensureVolumeDirectory(volume);
       const takenAtMs = systemClock.now();
       return { takenAtMs, ...(await copy(copies, options?.omitUnchangedSince)) };
     },
@@ -51,7 +51,7 @@ export function createSnapshotBackend({
 }
 
 /** Creates a volume's directory, which may not exist if no pod has used the volume yet. */
-export async function provideVolume(volume: PersistentVolume): Promise<void> {
+export async function ensureVolumeDirectory(volume: PersistentVolume): Promise<void> {
   const path = volume.spec?.local?.path;
   if (path === undefined || hasOwnDisk(volume)) return;
   await provideDirectory(path, emptyVolumeSettings(volume));

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { PersistentVolume } from '../../../core/api/generated/types.ts';
-import { GrowthRefusedError } from '../../controllers/persistentvolume/volume-backend.ts';
+import { ExpansionRefusedError } from '../../controllers/persistentvolume/volume-backend.ts';
 import { createVolumeBackend } from './volume-backend.ts';
 
 let root: string;
@@ -72,5 +72,5 @@ it('SS-874: a directory volume can be expanded up to the maximum size, and no fu
   const backend = createVolumeBackend({ directory: root });
   const volume = buildVolume({ local: { path: join(root, 'pvc-1') } });
   expect(await backend.grow(volume, '2Ti')).toBe(true);
-  await expect(backend.grow(volume, '500Pi')).rejects.toThrow(GrowthRefusedError);
+  await expect(backend.grow(volume, '500Pi')).rejects.toThrow(ExpansionRefusedError);
 });

@@ -8,15 +8,15 @@ import { parseQuantity, quantityToNumber } from '../../../core/api/meta/quantity
 import { hasOwnDisk, isBlock } from '../../../core/api/storage/volume-disk.ts';
 import { exists } from '../../../core/base/path-exists.ts';
 import {
-  GrowthRefusedError,
+  ExpansionRefusedError,
   type ProvisionedVolume,
   type VolumeBackend,
-  type VolumeOrigin,
+  type VolumeDataSource,
 } from '../../controllers/persistentvolume/volume-backend.ts';
 import type { CopyVolumes } from '../../node/volume/volume-copies.ts';
 import { unpackedDisk } from '../../node/volume/unpack-disk.ts';
 import { diskFile, type VolumeDisks } from '../../node/volume/volume-disks.ts';
-import { provideVolume, snapshotPath } from './snapshot-backend.ts';
+import { ensureVolumeDirectory, snapshotPath } from './snapshot-backend.ts';
 
 /**
  * As in Kubernetes, the data of a hostPath volume is deleted only if it is below this directory.
@@ -62,7 +62,7 @@ export function createVolumeBackend(options: VolumeBackendOptions): VolumeBacken
         // EFBIG means that the disk image would exceed the file size limit of the host's file
         // system.
         if (!(error instanceof Error && 'code' in error && error.code === 'EFBIG')) throw error;
-        throw new GrowthRefusedError(
+        throw new ExpansionRefusedError(
           `the file system of this machine does not support files of ${storage}`,
         );
       }
@@ -98,9 +98,9 @@ async function directoryBytesMax(directory: string): Promise<number> {
   return Math.max(DISK_BYTES_MAX, blocks * bsize);
 }
 
-function refusal(storage: string, mostBytes: number): GrowthRefusedError {
+function refusal(storage: string, mostBytes: number): ExpansionRefusedError {
   const most = `${Math.floor(mostBytes / 2 ** 40)}Ti`;
-  return new GrowthRefusedError(
+  return new ExpansionRefusedError(
     `a volume on this machine cannot be expanded to ${storage}, only to ${most}; request a smaller size`,
   );
 }
@@ -120,13 +120,13 @@ const NO_BLOCK_VOLUMES =
 
 /** The new volume has the same form as its source: a disk image or a directory. */
 async function createFrom(
-  origin: VolumeOrigin,
+  origin: VolumeDataSource,
   made: { volume: PersistentVolume; bytes: number; options: VolumeBackendOptions },
 ): Promise<ProvisionedVolume> {
   const { volume, bytes, options } = made;
   const { directory, disks, copy, sizeNote } = options;
   if (!copy) throw new Error('cloning a volume requires sandboxed pods');
-  if ('volume' in origin) await provideVolume(origin.volume);
+  if ('volume' in origin) await ensureVolumeDirectory(origin.volume);
   const from =
     'volume' in origin ? localPath(origin.volume) : snapshotPath(directory, origin.snapshotHandle);
   const to = localPath(volume);

@@ -5,7 +5,7 @@ import type { Logger } from '../../../core/base/logger.ts';
 import type { EmbeddedOptions } from '../../embedded/embedded-options.ts';
 import { commandRunner, missingTools } from '../../node/runtime/command-runner.ts';
 import { ownCapabilities } from '../../node/runtime/sandbox/capabilities.ts';
-import { NO_VOLUME_SIZES } from '../../node/runtime/sandbox/probe-sandbox.ts';
+import { VOLUME_SIZES_NOT_ENFORCED_NOTE } from '../../node/runtime/sandbox/probe-sandbox.ts';
 import { unpackDisk } from '../../node/volume/unpack-disk.ts';
 import { volumeCopier } from '../../node/volume/volume-copies.ts';
 import { createVolumeDisks, type VolumeDisks } from '../../node/volume/volume-disks.ts';
@@ -30,7 +30,7 @@ export function volumeStorage(
 ) {
   const disks = nodes > 0 ? volumeDisks(runtime) : undefined;
   const copy = runtime.name === 'sandbox' ? volumeCopier(commandRunner()) : undefined;
-  const sizeNote = nodes > 0 ? NO_VOLUME_SIZES : undefined;
+  const sizeNote = nodes > 0 ? VOLUME_SIZES_NOT_ENFORCED_NOTE : undefined;
   const hasSnapshots = nodes > 0 && controllers.has('volumesnapshot');
   return {
     volumeDisks: disks,

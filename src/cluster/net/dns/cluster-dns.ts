@@ -2,7 +2,7 @@
 // passes its records to the network process, which answers while the server is down.
 import type { InformerFactory } from '../../../core/client/informer.ts';
 import { syncClusterSetRecords } from './clusterset-feeder.ts';
-import { hostRecords } from './machine-names.ts';
+import { hostAliasRecords } from './machine-names.ts';
 import type { DnsRecord } from './plan/record.ts';
 import { createDnsServer, type DnsServer, type DnsServerOptions } from './server.ts';
 import { syncZoneRecords } from './zone-feeder.ts';
@@ -45,7 +45,7 @@ const HOST = 'host';
 export function createClusterDns(options: ClusterDnsOptions): DnsServer {
   const { informers, domain, hostAddress, follower, hasImports, ...serverOptions } = options;
   const zone = new Zone(domain);
-  zone.replace(HOST, hostRecords(hostAddress));
+  zone.replace(HOST, hostAliasRecords(hostAddress));
   const feeders = hasImports ? [syncZoneRecords, syncClusterSetRecords] : [syncZoneRecords];
   const stops = feeders.map((feed) => feed(zone, informers));
   const server = createDnsServer({ ...serverOptions, zone });

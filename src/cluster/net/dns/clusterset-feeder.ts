@@ -8,7 +8,7 @@ import {
 } from '../../../core/api/multicluster/service-resources.ts';
 import { endpointSlices, services } from '../../../core/api/resources.ts';
 import type { Informer, InformerFactory } from '../../../core/client/informer.ts';
-import { absentMemberRecords, importRecords } from './plan/clusterset-records.ts';
+import { remoteOnlyPodRecords, importRecords } from './plan/clusterset-records.ts';
 import { CLUSTERSET_ZONE } from './plan/record.ts';
 import type { Zone } from './zone.ts';
 
@@ -40,7 +40,7 @@ export function syncClusterSetRecords(zone: Zone, informers: InformerFactory): (
       exports.lister.get(place) && locals.lister.get(place)?.spec?.clusterIP === 'None';
     if (!isShared) return records;
     const own = slices.lister.byIndex(BY_SERVICE, key);
-    return [...records, ...absentMemberRecords(service, { own, imported }, zone.name)];
+    return [...records, ...remoteOnlyPodRecords(service, { own, imported }, zone.name)];
   };
   const follow = <T extends KubernetesObject>(
     informer: Informer<T>,

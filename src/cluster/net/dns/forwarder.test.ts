@@ -11,7 +11,7 @@ import { ManualClock } from '../../../core/base/manual-clock.ts';
 import { systemRandom } from '../../../core/base/random.ts';
 import { readQuery, type Query } from './answer.ts';
 import { createForwarder, type Forwarder, type Resolver } from './forwarder.ts';
-import { hostsRecords } from './machine-names.ts';
+import { hostsFileRecords } from './machine-names.ts';
 import { withHostsFile } from './machine-resolver.ts';
 import type { DnsRecord } from './plan/record.ts';
 import { resolveQuery } from './resolve.ts';
@@ -86,7 +86,10 @@ async function startServer(resolvers: readonly Resolver[], own: readonly DnsReco
   });
   const hosts = () => {
     const files = new Zone('hosts.invalid');
-    files.replace('', hostsRecords(state.hosts, { hostAddress: '10.0.0.9', domain: zone.name }));
+    files.replace(
+      '',
+      hostsFileRecords(state.hosts, { hostAddress: '10.0.0.9', domain: zone.name }),
+    );
     return files;
   };
   const server = createDnsServer({

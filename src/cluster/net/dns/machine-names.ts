@@ -22,7 +22,7 @@ export function extendsHostName(name: string): boolean {
 }
 
 /** `hostAddress` is the address at which pods reach the host. */
-export function hostRecords(hostAddress: string): DnsRecord[] {
+export function hostAliasRecords(hostAddress: string): DnsRecord[] {
   return HOST_NAMES.map((name) => addressRecord(name, hostAddress));
 }
 
@@ -30,7 +30,7 @@ export function hostRecords(hostAddress: string): DnsRecord[] {
  * Converts a hosts file to records, mapping loopback addresses to `hostAddress`. Skips names in the
  * cluster's `domain`, and `localhost`, which is the pod itself.
  */
-export function hostsRecords(
+export function hostsFileRecords(
   text: string,
   { hostAddress, domain }: { hostAddress: string; domain: string },
 ): DnsRecord[] {

@@ -9,9 +9,9 @@ import { LinkedEgress } from './linked-egress.ts';
 import { createEgressListeners } from './egress-listeners.ts';
 import { isSyn } from './packet.ts';
 import {
-  decideAccess,
-  type AccessPolicy,
-  type AccessSnapshot,
+  decideEgressAccess,
+  type EgressAccessPolicy,
+  type EgressAccessSnapshot,
   type AccessDecision,
   type Destination,
 } from './plan/access.ts';
@@ -30,7 +30,7 @@ export interface EgressOptions extends Pick<
 > {
   readonly clock: Clock;
   readonly random: Random;
-  readonly policy: AccessPolicy;
+  readonly policy: EgressAccessPolicy;
   readonly hostAddress: string;
   readonly clusterNetworks: readonly string[];
   readonly wire: VxlanAddresses;
@@ -60,7 +60,7 @@ export interface Egress {
   /** Listens on `port` in advance, instead of on the first connection. */
   readonly listen: (port: number) => Promise<void>;
   /** Sets the access policy, which also applies to open connections. */
-  allow(policy: AccessPolicy): void;
+  allow(policy: EgressAccessPolicy): void;
   /** The number of open flows. */
   readonly size: { readonly tcp: number; readonly udp: number };
   /** Stops accepting connections, and resolves when the last connection has ended. */
@@ -77,9 +77,13 @@ export function openEgress(options: EgressOptions): Egress {
   const { clock } = options;
   let { policy } = options;
   const ownAddresses = remembered(options);
-  const snapshot = (): AccessSnapshot => ({ ...options, policy, ownAddresses: ownAddresses() });
+  const snapshot = (): EgressAccessSnapshot => ({
+    ...options,
+    policy,
+    ownAddresses: ownAddresses(),
+  });
   const decide = (destination: Destination): AccessDecision =>
-    decideAccess(destination, snapshot());
+    decideEgressAccess(destination, snapshot());
   const wire = openVxlanSocket(options.wireSocket, options.wire, (packet) => {
     if (packet.protocol === 'tcp') {
       if (isSyn(packet)) tcp.onFirst(packet);
@@ -134,7 +138,7 @@ export function openEgress(options: EgressOptions): Egress {
 async function connectOutside(
   addresses: readonly string[],
   port: number,
-  policy: () => AccessPolicy,
+  policy: () => EgressAccessPolicy,
 ): Promise<Socket> {
   const socket = await dialFirst(addresses, port);
   // Catches host addresses that the cached list lacks: new ones, and those that are local only by a

@@ -3,7 +3,7 @@
 import {
   protoBoolField,
   protoIntegerField,
-  message,
+  protoMessageCodec,
   protoMessageField,
   repeatedMessageField,
   protoStringField,
@@ -12,12 +12,12 @@ import {
   type Message,
 } from '../grpc/message-codec.ts';
 
-const EMPTY = message({});
+const EMPTY = protoMessageCodec({});
 
 export const GET_INFO = {
   path: '/pluginregistration.Registration/GetInfo',
   request: EMPTY,
-  reply: message({
+  reply: protoMessageCodec({
     type: protoStringField(1),
     name: protoStringField(2),
     endpoint: protoStringField(3),
@@ -27,27 +27,27 @@ export const GET_INFO = {
 
 export const NOTIFY_REGISTRATION_STATUS = {
   path: '/pluginregistration.Registration/NotifyRegistrationStatus',
-  request: message({ pluginRegistered: protoBoolField(1), error: protoStringField(2) }),
+  request: protoMessageCodec({ pluginRegistered: protoBoolField(1), error: protoStringField(2) }),
   reply: EMPTY,
 };
 
-const VOLUME_CAPABILITY = message({
+const VOLUME_CAPABILITY = protoMessageCodec({
   block: protoMessageField(1, EMPTY),
   mount: protoMessageField(
     2,
-    message({
+    protoMessageCodec({
       fsType: protoStringField(1),
       mountFlags: repeatedStringField(2),
       volumeMountGroup: protoStringField(3),
     }),
   ),
-  accessMode: protoMessageField(3, message({ mode: protoIntegerField(1) })),
+  accessMode: protoMessageField(3, protoMessageCodec({ mode: protoIntegerField(1) })),
 });
 export type VolumeCapability = Message<typeof VOLUME_CAPABILITY>;
 
 export const NODE_STAGE_VOLUME = {
   path: '/csi.v1.Node/NodeStageVolume',
-  request: message({
+  request: protoMessageCodec({
     volumeId: protoStringField(1),
     publishContext: stringMapField(2),
     stagingTargetPath: protoStringField(3),
@@ -60,13 +60,16 @@ export const NODE_STAGE_VOLUME = {
 
 export const NODE_UNSTAGE_VOLUME = {
   path: '/csi.v1.Node/NodeUnstageVolume',
-  request: message({ volumeId: protoStringField(1), stagingTargetPath: protoStringField(2) }),
+  request: protoMessageCodec({
+    volumeId: protoStringField(1),
+    stagingTargetPath: protoStringField(2),
+  }),
   reply: EMPTY,
 };
 
 export const NODE_PUBLISH_VOLUME = {
   path: '/csi.v1.Node/NodePublishVolume',
-  request: message({
+  request: protoMessageCodec({
     volumeId: protoStringField(1),
     publishContext: stringMapField(2),
     stagingTargetPath: protoStringField(3),
@@ -81,30 +84,30 @@ export const NODE_PUBLISH_VOLUME = {
 
 export const NODE_UNPUBLISH_VOLUME = {
   path: '/csi.v1.Node/NodeUnpublishVolume',
-  request: message({ volumeId: protoStringField(1), targetPath: protoStringField(2) }),
+  request: protoMessageCodec({ volumeId: protoStringField(1), targetPath: protoStringField(2) }),
   reply: EMPTY,
 };
 
 export const NODE_EXPAND_VOLUME = {
   path: '/csi.v1.Node/NodeExpandVolume',
-  request: message({
+  request: protoMessageCodec({
     volumeId: protoStringField(1),
     volumePath: protoStringField(2),
-    capacityRange: protoMessageField(3, message({ requiredBytes: protoIntegerField(1) })),
+    capacityRange: protoMessageField(3, protoMessageCodec({ requiredBytes: protoIntegerField(1) })),
     stagingTargetPath: protoStringField(4),
     volumeCapability: protoMessageField(5, VOLUME_CAPABILITY),
     secrets: stringMapField(6),
   }),
-  reply: message({ capacityBytes: protoIntegerField(1) }),
+  reply: protoMessageCodec({ capacityBytes: protoIntegerField(1) }),
 };
 
 export const NODE_GET_INFO = {
   path: '/csi.v1.Node/NodeGetInfo',
   request: EMPTY,
-  reply: message({
+  reply: protoMessageCodec({
     nodeId: protoStringField(1),
     maxVolumesPerNode: protoIntegerField(2),
-    accessibleTopology: protoMessageField(3, message({ segments: stringMapField(1) })),
+    accessibleTopology: protoMessageField(3, protoMessageCodec({ segments: stringMapField(1) })),
   }),
 };
 export type NodeInfo = Message<(typeof NODE_GET_INFO)['reply']>;
@@ -112,10 +115,12 @@ export type NodeInfo = Message<(typeof NODE_GET_INFO)['reply']>;
 export const NODE_GET_CAPABILITIES = {
   path: '/csi.v1.Node/NodeGetCapabilities',
   request: EMPTY,
-  reply: message({
+  reply: protoMessageCodec({
     capabilities: repeatedMessageField(
       1,
-      message({ rpc: protoMessageField(1, message({ type: protoIntegerField(1) })) }),
+      protoMessageCodec({
+        rpc: protoMessageField(1, protoMessageCodec({ type: protoIntegerField(1) })),
+      }),
     ),
   }),
 };

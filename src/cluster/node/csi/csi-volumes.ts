@@ -13,7 +13,7 @@ import {
 import { errorMessage } from '../../../core/base/errors.ts';
 import { KUBELET_DIRECTORY, pathOnMachine, PLUGINS } from '../kubelet-directory.ts';
 import {
-  grownClaim,
+  claimAfterExpansion,
   appliesFsGroup,
   unsupportedLifecycleMessage,
   type CsiVolume,
@@ -119,7 +119,7 @@ export class CsiVolumes {
     { claim, storage }: { claim: PersistentVolumeClaim; storage: string },
   ): Promise<void> {
     const { events, updateClaimStatus } = this.#options;
-    const grown = grownClaim(claim, storage);
+    const grown = claimAfterExpansion(claim, storage);
     if (grown === undefined) return;
     const what = `for volume "${volume.name}"`;
     try {

@@ -16,7 +16,7 @@ import {
   NODE_GET_INFO,
   NOTIFY_REGISTRATION_STATUS,
 } from './csi-messages.ts';
-import { socketCaller, type GrpcCall } from './socket-caller.ts';
+import { createGrpcSocketCaller, type GrpcCall } from './socket-caller.ts';
 
 export interface CsiDriver {
   readonly call: GrpcCall;
@@ -139,7 +139,7 @@ export class PluginRegistry implements Runnable {
   async #take(path: string, plugin: Plugin): Promise<void> {
     const { clock, logger } = this.#options;
     if (plugin.driver !== undefined || steadyMs(clock) < plugin.retryAtMs) return;
-    const registration = socketCaller(path, clock);
+    const registration = createGrpcSocketCaller(path, clock);
     try {
       const info = await registration(GET_INFO, {});
       const { name = '', type } = info;
@@ -161,7 +161,7 @@ export class PluginRegistry implements Runnable {
 
   async #open(name: string, endpoint: string): Promise<void> {
     const { directory, clock } = this.#options;
-    const call = socketCaller(
+    const call = createGrpcSocketCaller(
       pathOnMachine(endpoint.replace(/^unix:(\/\/)?/, ''), directory),
       clock,
     );

@@ -17,7 +17,7 @@ export type GrpcCall = <Request, Reply>(
   request: Request,
 ) => Promise<Reply>;
 
-export function socketCaller(path: string, clock: Clock): GrpcCall {
+export function createGrpcSocketCaller(path: string, clock: Clock): GrpcCall {
   return async (method, request) => {
     const connection = await connectSocket(path);
     return await callUnary(method, request, { connection, clock, timeoutMs: TIMEOUT_MS });

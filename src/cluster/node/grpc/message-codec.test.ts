@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import {
   protoBoolField,
   protoIntegerField,
-  message,
+  protoMessageCodec,
   protoMessageField,
   repeatedMessageField,
   protoStringField,
@@ -11,8 +11,8 @@ import {
   repeatedStringField,
 } from './message-codec.ts';
 
-const INNER = message({ name: protoStringField(1), size: protoIntegerField(2) });
-const ALL = message({
+const INNER = protoMessageCodec({ name: protoStringField(1), size: protoIntegerField(2) });
+const ALL = protoMessageCodec({
   id: protoStringField(1),
   on: protoBoolField(2),
   tags: repeatedStringField(3),

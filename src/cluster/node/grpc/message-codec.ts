@@ -30,14 +30,14 @@ export type MessageOf<F extends Fields> = {
 };
 
 export interface Codec<T> {
-  encode(message: T): Buffer;
+  encode(protoMessageCodec: T): Buffer;
   /** Throws ProtobufError. */
   decode(bytes: Buffer): T;
 }
 
 export type Message<C> = C extends Codec<infer T> ? T : never;
 
-export function message<F extends Fields>(fields: F): Codec<MessageOf<F>> {
+export function protoMessageCodec<F extends Fields>(fields: F): Codec<MessageOf<F>> {
   const names = new Map(Object.entries(fields).map(([name, { number }]) => [number, name]));
   return {
     encode(values) {
@@ -99,7 +99,7 @@ export const repeatedStringField = (number: number): Field<readonly string[]> =>
   decode: (value, previous = []) => [...previous, expectBytes(value, 'text').toString('utf8')],
 });
 
-const MAP_ENTRY = message({ key: protoStringField(1), value: protoStringField(2) });
+const MAP_ENTRY = protoMessageCodec({ key: protoStringField(1), value: protoStringField(2) });
 
 export const stringMapField = (number: number): Field<Readonly<Record<string, string>>> => {
   const entries = repeatedMessageField(number, MAP_ENTRY);

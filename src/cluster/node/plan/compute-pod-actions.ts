@@ -5,7 +5,7 @@ import { ActionList } from './action-list.ts';
 import { deadlineOf } from './grant-pod.ts';
 import { planTermination } from './plan-ending.ts';
 import { planInit } from './plan-init.ts';
-import { planRunning } from './plan-running.ts';
+import { planRunningContainer } from './plan-running.ts';
 import { NO_ACTIONS, earliest } from './pod-actions.ts';
 import type { PodActions } from './pod-actions.ts';
 import { newestContainer, monotonicTimeOf, type ContainerView } from './pod-snapshot.ts';
@@ -60,7 +60,7 @@ function planContainers(actions: ActionList, snapshot: PodSnapshot, sandbox: San
     if (latest !== undefined && latest.state !== 'exited') {
       alive = true;
       if (latest.state === 'running') {
-        planRunning(actions, { snapshot, container, running: latest });
+        planRunningContainer(actions, { snapshot, container, running: latest });
         // A running postStart hook delays the start of the later containers.
         if (snapshot.hooking.has(latest.id)) break;
       } else if (latest.state === 'unknown') {

@@ -28,7 +28,7 @@ export interface CsiVolume extends CsiIdentity {
 }
 
 /** Undefined unless it is a CSI volume. */
-export function persistentVolume(
+export function csiVolumeOfPersistentVolume(
   volume: PersistentVolume,
   readOnly: boolean,
 ): CsiVolume | undefined {
@@ -138,7 +138,7 @@ const STORAGE = 'storage';
  * Returns the PVC as it is after its file system has grown to `storage`, and that size. Undefined
  * if the PVC already has that size.
  */
-export function grownClaim(
+export function claimAfterExpansion(
   claim: PersistentVolumeClaim,
   storage: string,
 ): { claim: PersistentVolumeClaim; bytes: number } | undefined {

@@ -20,9 +20,11 @@ export const pressureThresholdBytes = ({ totalBytes }: FreeSpace) =>
   Math.min(LEAST_BYTES, totalBytes * LEAST_PART);
 
 /** The bytes to free to end the pressure. */
-export const missingBytes = (room: FreeSpace) =>
+export const bytesToRelievePressure = (room: FreeSpace) =>
   pressureThresholdBytes(room) * RELIEF_FACTOR - room.freeBytes;
 
 export function isUnderPressure(room: FreeSpace, wasShort = false): boolean {
-  return wasShort ? missingBytes(room) > 0 : room.freeBytes < pressureThresholdBytes(room);
+  return wasShort
+    ? bytesToRelievePressure(room) > 0
+    : room.freeBytes < pressureThresholdBytes(room);
 }

@@ -9,7 +9,7 @@ import {
 import {
   isUnderPressure,
   pressureThresholdBytes,
-  missingBytes,
+  bytesToRelievePressure,
   type FreeSpace,
 } from './node-pressure.ts';
 import type { PodFailure } from './pod-snapshot.ts';
@@ -47,7 +47,7 @@ export function planEviction<T>(
   const [first] = uses
     .map((use) => candidate(resource, use))
     .filter(({ priority, excessBytes }) => priority < CRITICAL && excessBytes > 0)
-    .filter(({ usedBytes }) => usedBytes >= missingBytes(room))
+    .filter(({ usedBytes }) => usedBytes >= bytesToRelievePressure(room))
     .toSorted((a, b) => a.priority - b.priority || b.excessBytes - a.excessBytes);
   if (!first) return undefined;
   const sizes = `Threshold quantity: ${text(pressureThresholdBytes(room))}, available: ${text(room.freeBytes)}. `;

@@ -1,7 +1,7 @@
 // Init containers run one after the other; sidecars among them keep running beside the rest.
 import type { Container } from '../../../core/api/generated/types.ts';
 import type { ActionList } from './action-list.ts';
-import { planRunning } from './plan-running.ts';
+import { planRunningContainer } from './plan-running.ts';
 import { isSidecar, newestContainer } from './pod-snapshot.ts';
 import type { ContainerView, PodSnapshot } from './pod-snapshot.ts';
 import { shouldRestart } from './restart-rules.ts';
@@ -30,7 +30,7 @@ function planSidecar(actions: ActionList, step: Step): InitProgress {
     return 'busy';
   }
   if (latest.state !== 'running') return 'busy';
-  if (planRunning(actions, { snapshot, container, running: latest })) return 'busy';
+  if (planRunningContainer(actions, { snapshot, container, running: latest })) return 'busy';
   return sidecarUp(step) ? 'done' : 'busy';
 }
 

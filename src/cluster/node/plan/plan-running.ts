@@ -3,7 +3,7 @@
 import type { Container } from '../../../core/api/generated/types.ts';
 import type { ActionList } from './action-list.ts';
 import type { ContainerView, PodSnapshot } from './pod-snapshot.ts';
-import { resizeOf } from './resize.ts';
+import { resizeActionFor } from './resize.ts';
 
 /**
  * Returns the reason and the grace period if a running container has to be stopped, and otherwise
@@ -20,7 +20,7 @@ function fault(
     const message = `Container ${name} definition changed`;
     return { message, graceSeconds: undefined, always: true };
   }
-  if (resizeOf(container, running) === 'restart') {
+  if (resizeActionFor(container, running) === 'restart') {
     const message = `Container ${name} resize requires restart`;
     return { message, graceSeconds: undefined, always: true };
   }
@@ -39,7 +39,7 @@ function fault(
  * Plans a running container. Returns true if it must be stopped, after which it is restarted. A
  * healthy container is resized if its resources have changed.
  */
-export function planRunning(
+export function planRunningContainer(
   actions: ActionList,
   {
     snapshot,
@@ -53,7 +53,7 @@ export function planRunning(
 ): boolean {
   const found = fault(snapshot, container, running);
   if (found === undefined) {
-    if (resizeOf(container, running) === 'update') actions.resize(container, running);
+    if (resizeActionFor(container, running) === 'update') actions.resize(container, running);
     return false;
   }
   const policy = container.restartPolicy ?? snapshot.pod.spec?.restartPolicy;

@@ -9,7 +9,7 @@ import { podPhase } from './pod-phase.ts';
 import type { PodPhase } from './pod-phase.ts';
 import { newestContainer } from './pod-snapshot.ts';
 import type { PodSnapshot } from './pod-snapshot.ts';
-import { resizeOf } from './resize.ts';
+import { resizeActionFor } from './resize.ts';
 import { supersededRunningContainers, withSupersededAttempts } from './restart-rules.ts';
 
 export type { StatusInput } from './container-statuses.ts';
@@ -59,7 +59,7 @@ function isResizing(snapshot: PodSnapshot): boolean {
   const { initContainers = [], containers = [] } = snapshot.pod.spec ?? {};
   return [...initContainers, ...containers].some((container) => {
     const newest = newestContainer(snapshot, container.name);
-    return newest?.state === 'running' && resizeOf(container, newest) !== undefined;
+    return newest?.state === 'running' && resizeActionFor(container, newest) !== undefined;
   });
 }
 

@@ -19,7 +19,7 @@ function changedResources({ resources }: Container, running: ContainerView): str
 }
 
 /** How a running container gets its new resources. Undefined if they are unchanged. */
-export function resizeOf(
+export function resizeActionFor(
   container: Container,
   running: ContainerView,
 ): 'update' | 'restart' | undefined {

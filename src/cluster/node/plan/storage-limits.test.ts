@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Pod } from '../../../core/api/generated/types.ts';
-import { exceededStorage, hasStorageLimits } from './storage-limits.ts';
+import { storageLimitFailure, hasStorageLimits } from './storage-limits.ts';
 
 const MIB = 2 ** 20;
 
@@ -19,7 +19,7 @@ const pod = (limits: (string | undefined)[], sizeLimit?: string): Pod => ({
 });
 /** In MiB: the volume `tmp`, then the containers. */
 const verdict = (subject: Pod, [tmp = 0, ...containers]: number[]) =>
-  exceededStorage(subject, {
+  storageLimitFailure(subject, {
     emptyDirs: new Map([['tmp', tmp * MIB]]),
     containers: new Map(containers.map((mib, index) => [`c${index}`, mib * MIB])),
   })?.message;

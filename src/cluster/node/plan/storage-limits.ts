@@ -46,7 +46,7 @@ export function hasStorageLimits(pod: Pod): boolean {
 /**
  * The eviction verdict, with upstream's order of checks and messages. Undefined if within limits.
  */
-export function exceededStorage(pod: Pod, use: StorageUse): PodFailure | undefined {
+export function storageLimitFailure(pod: Pod, use: StorageUse): PodFailure | undefined {
   const volume = emptyDirLimits(pod).find(
     ({ name, limit }) => (use.emptyDirs.get(name) ?? 0) > parseQuantityToNumber(limit),
   );

@@ -1,6 +1,6 @@
 // One call of grpc.health.v1.Health/Check.
 import { connect } from 'node:net';
-import { protoIntegerField, message, protoStringField } from '../grpc/message-codec.ts';
+import { protoIntegerField, protoMessageCodec, protoStringField } from '../grpc/message-codec.ts';
 import { callUnary, GRPC, GrpcError } from '../grpc/unary-call.ts';
 import { sourceAddressOption, type HttpRequestOptions } from './http-request.ts';
 import { failedProbe, SUCCEEDED } from './probe-outcome.ts';
@@ -8,8 +8,8 @@ import type { ProbeOutcome } from './probe-outcome.ts';
 
 const CHECK = {
   path: '/grpc.health.v1.Health/Check',
-  request: message({ service: protoStringField(1) }),
-  reply: message({ status: protoIntegerField(1) }),
+  request: protoMessageCodec({ service: protoStringField(1) }),
+  reply: protoMessageCodec({ status: protoIntegerField(1) }),
 };
 const SERVING = 1;
 const STATUS_NAMES = ['UNKNOWN', 'SERVING', 'NOT_SERVING', 'SERVICE_UNKNOWN'];

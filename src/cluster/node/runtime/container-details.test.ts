@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { containerDetails } from './container-details.ts';
+import { readContainerMetrics } from './container-details.ts';
 
 const PROCESSES = {
   '/proc/1/status': 'RssAnon:\t 2 kB\nRssFile:\t 3 kB\nVmSwap:\t 1 kB\n',
@@ -12,7 +12,7 @@ const PROCESSES = {
 function detailsOf(ofGroup: Record<string, string>) {
   const files: Record<string, string> = { ...PROCESSES, ...ofGroup };
   const container = { pids: [1, 2], cgroups: ['/g'], memoryLimitBytes: 64, hasOwnNetwork: true };
-  return containerDetails(container, (path) => files[path] ?? '');
+  return readContainerMetrics(container, (path) => files[path] ?? '');
 }
 
 test("without cgroups, a container's usage is the sum over its processes", () => {

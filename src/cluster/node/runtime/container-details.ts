@@ -22,7 +22,7 @@ function numberOf(text: string, ...names: string[]): number | undefined {
   return first === undefined ? undefined : Number(first);
 }
 
-export function containerDetails(
+export function readContainerMetrics(
   { pids, cgroups, memoryLimitBytes, hasOwnNetwork }: MeasuredContainer,
   read = readTextOrEmpty,
 ): ContainerDetails {

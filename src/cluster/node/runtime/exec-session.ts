@@ -76,7 +76,7 @@ export async function execSession(options: ExecSessionOptions): Promise<ExecSess
 }
 
 /** Runs the session to its end, collecting its output; kills it after `timeoutMs`. */
-export async function collectSession(
+export async function runSessionToCompletion(
   session: ExecSession,
   clock: Clock,
   timeoutMs: number,
@@ -131,7 +131,7 @@ export function attachSession(options: AttachOptions): ExecSession {
  * Opens the stdin of the container in `dir`, waiting briefly for a container that is still
  * starting. Returns undefined if no process reads that stdin any more.
  */
-export async function openInput(dir: string, clock: Clock): Promise<Writable | undefined> {
+export async function openContainerStdin(dir: string, clock: Clock): Promise<Writable | undefined> {
   const deadlineMs = steadyMs(clock) + READER_WAIT_MS_MAX;
   for (;;) {
     const fd = openWriter(join(dir, 'in'));

@@ -9,7 +9,7 @@ import { sleep, steadyMs, type Clock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { Logger } from '../../../core/base/logger.ts';
 import type { Random } from '../../../core/base/random.ts';
-import { containerDetails } from './container-details.ts';
+import { readContainerMetrics } from './container-details.ts';
 import { Container, LIVENESS_CHECK_MS, startErrorOutcome } from './container.ts';
 import type { OutputListener } from './container-log.ts';
 import { writeRecord } from './disk-record.ts';
@@ -18,9 +18,9 @@ import { writeExecCalls, writeResizeCalls } from './exec-calls.ts';
 import { ExecPipes } from './exec-pipes.ts';
 import {
   attachSession,
-  collectSession,
+  runSessionToCompletion,
   execSession,
-  openInput,
+  openContainerStdin,
   type TerminalSize,
 } from './exec-session.ts';
 import { findExecutable } from './find-executable.ts';
@@ -296,7 +296,7 @@ export class PodRuntime implements ContainerRuntime {
     return {
       cpuNanoseconds: ticks * NANOSECONDS_PER_TICK,
       memoryBytes: counted ?? sum(pids.map(residentBytes)),
-      details: containerDetails({ pids, cgroups, memoryLimitBytes, hasOwnNetwork }),
+      details: readContainerMetrics({ pids, cgroups, memoryLimitBytes, hasOwnNetwork }),
     };
   }
 
@@ -336,7 +336,7 @@ export class PodRuntime implements ContainerRuntime {
       return { exitCode: 137, stdout: Buffer.alloc(0), stderr: Buffer.alloc(0), timedOut: true };
     }
     const session = await this.exec(containerId, { argv, stdin: false, tty: false });
-    return collectSession(session, this.#options.clock, timeoutMs);
+    return runSessionToCompletion(session, this.#options.clock, timeoutMs);
   }
 
   dial(sandboxId: string, port: number): Promise<Duplex> {
@@ -347,7 +347,8 @@ export class PodRuntime implements ContainerRuntime {
     const container = this.#container(containerId);
     const { init, dir, ended } = container;
     const { stdin: hasStdin, stdinOnce, tty } = container.record.config;
-    const stdin = options.stdin && hasStdin ? await openInput(dir, this.#options.clock) : undefined;
+    const stdin =
+      options.stdin && hasStdin ? await openContainerStdin(dir, this.#options.clock) : undefined;
     const follow = (listener: OutputListener) => container.follow(listener);
     const resizeTerminal = this.#resizer(container, tty);
     const resize = (width: number, height: number) => resizeTerminal(init.pid, { width, height });

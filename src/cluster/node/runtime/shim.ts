@@ -20,7 +20,7 @@ import {
   copyBytes,
   copyInput,
   copyOutput,
-  defaultSignal,
+  resetSignalAction,
   exitCode,
   fork,
   open,
@@ -117,7 +117,7 @@ function shimList({ dir, plan, stdin, tty, uid }: LaunchOptions): Buffer {
   // Starts a new session and resets these signals, because a shell's background job shares its
   // session and ignores them.
   list.call('setsid', [], { onError: 'continue' });
-  for (const signal of [SIGINT, SIGQUIT]) defaultSignal(list, signal);
+  for (const signal of [SIGINT, SIGQUIT]) resetSignalAction(list, signal);
   list.call('chdir', [list.text(dir)]);
   for (const [name, descriptor] of [
     ['setup', ERRORS],

@@ -17,7 +17,7 @@ import {
 import { LOCAL_PROVISIONER, PROVISIONED_BY } from '../../../core/api/storage/volume-disk.ts';
 import { exists } from '../../../core/base/path-exists.ts';
 import type { CsiVolumes } from '../csi/csi-volumes.ts';
-import { persistentVolume } from '../plan/csi-volume.ts';
+import { csiVolumeOfPersistentVolume } from '../plan/csi-volume.ts';
 import type { CloudDisks } from './cloud-disks.ts';
 import { prepareHostPath } from './host-path.ts';
 import type { ObjectReader } from './object-reader.ts';
@@ -158,7 +158,7 @@ async function provideVolume(
     await prepareHostPath(hostPath.path, hostPath.type);
     return { path: hostPath.path, ownable: false };
   }
-  const ofDriver = persistentVolume(volume, readOnly);
+  const ofDriver = csiVolumeOfPersistentVolume(volume, readOnly);
   if (ofDriver !== undefined) {
     if (csi === undefined) throw new VolumeError(CSI_NEEDS_SANDBOX_MESSAGE);
     const published = await csi.publish(pod, ofDriver, running);

@@ -14,8 +14,8 @@ import { listObjects } from '../../registry/object-store.ts';
 import type { AdmissionRequest } from '../admission-request.ts';
 import { ExpressionError, expressionScopeOf, withPolicyVariables } from '../expressions.ts';
 import type { ExpressionScope } from '../expressions.ts';
-import { conditionsHold } from '../match-conditions.ts';
-import { convertMatched, matchRequest } from '../match-request.ts';
+import { evaluateMatchConditions } from '../match-conditions.ts';
+import { convertMatchedRequest, matchRequest } from '../match-request.ts';
 import type { MatchedRequest } from '../match-request.ts';
 import { thenMaybeAsync } from '../when-done.ts';
 import {
@@ -118,7 +118,7 @@ export function scopeOfPolicyMatch(
   { policy, matched, params }: PolicyMatch<Policy, PolicyBinding>,
 ): ExpressionScope | Promise<ExpressionScope> {
   const { paramKind, variables = [] } = policy.spec ?? {};
-  const scope = thenMaybeAsync(convertMatched(request, matched), (converted) =>
+  const scope = thenMaybeAsync(convertMatchedRequest(request, matched), (converted) =>
     thenMaybeAsync(params && paramKind && convertParams(request, paramKind, params), (shown) =>
       withPolicyVariables(expressionScopeOf(request, converted), shown, variables),
     ),
@@ -135,5 +135,5 @@ export function meetsPolicyConditions(
   { policy }: PolicyMatch<Policy, PolicyBinding>,
   scope: ExpressionScope,
 ) {
-  return conditionsHold(scope, policy.spec ?? {});
+  return evaluateMatchConditions(scope, policy.spec ?? {});
 }

@@ -8,7 +8,7 @@ import { getObject, listObjects } from '../../registry/object-store.ts';
 import { builtinTable } from '../../registry/resource-table.ts';
 import type { Store } from '../../../storage/store.ts';
 import type { AdmissionRequest } from '../admission-request.ts';
-import { convertCustom } from '../object-forms.ts';
+import { convertCustomObject } from '../object-forms.ts';
 import { thenMaybeAsync } from '../when-done.ts';
 
 /** A policy or a binding is misconfigured. The message has upstream's wording. */
@@ -43,7 +43,7 @@ export function convertParams(
 ): KubernetesObject | Promise<KubernetesObject> {
   const resource = resourceOfKind(request, kind);
   if (!isCustom(resource) || !resource.custom.conversion) return params;
-  return thenMaybeAsync(convertCustom(request, params, resource), (converted) =>
+  return thenMaybeAsync(convertCustomObject(request, params, resource), (converted) =>
     resource.custom.fromStored(converted),
   );
 }

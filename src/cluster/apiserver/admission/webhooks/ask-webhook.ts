@@ -3,8 +3,8 @@ import type { Status } from '../../../../core/api/generated/types.ts';
 import { badRequest, internalError, StatusError } from '../../../../core/api/meta/status-error.ts';
 import { errorMessage } from '../../../../core/base/errors.ts';
 import type { AdmissionRequest } from '../admission-request.ts';
-import type { Invocation } from './invocation.ts';
-import { parseWebhookResponse, reviewOf, reviewVersionOf } from './review.ts';
+import type { WebhookInvocation } from './invocation.ts';
+import { parseWebhookResponse, buildAdmissionReview, reviewVersionOf } from './review.ts';
 import type { WebhookResponse } from './review.ts';
 
 const DEFAULT_TIMEOUT_SECONDS = 10;
@@ -23,7 +23,7 @@ export interface WebhookCallContext {
  */
 export async function askWebhook(
   request: AdmissionRequest,
-  invocation: Invocation,
+  invocation: WebhookInvocation,
   asking: WebhookCallContext,
 ): Promise<WebhookResponse | undefined> {
   const { hook } = invocation;
@@ -49,7 +49,7 @@ export async function askWebhook(
 
 async function answerOrFailure(
   request: AdmissionRequest,
-  invocation: Invocation,
+  invocation: WebhookInvocation,
   { mutating }: WebhookCallContext,
 ): Promise<WebhookResponse | Error> {
   const { clientConfig, admissionReviewVersions, timeoutSeconds } = invocation.hook;
@@ -60,7 +60,7 @@ async function answerOrFailure(
   }
   const { context, target } = request;
   const uid = context.random.uuid();
-  const review = reviewOf(request, invocation, { apiVersion, uid });
+  const review = buildAdmissionReview(request, invocation, { apiVersion, uid });
   const timeoutMs = (timeoutSeconds ?? DEFAULT_TIMEOUT_SECONDS) * 1000;
   const signal = target.request.signal();
   let reply: unknown;
@@ -78,7 +78,7 @@ async function answerOrFailure(
 
 function ignoreFailure(
   request: AdmissionRequest,
-  { hook, index }: Invocation,
+  { hook, index }: WebhookInvocation,
   { asking, failure }: { asking: WebhookCallContext; failure: Error },
 ): void {
   const phase = asking.mutating ? 'mutation' : 'validating';

@@ -9,8 +9,8 @@ import { mutatingWebhooks, validatingWebhooks } from '../../../../core/api/other
 import type { Store } from '../../../storage/store.ts';
 import { listObjects } from '../../registry/object-store.ts';
 import type { AdmissionRequest } from '../admission-request.ts';
-import { meetsConditions } from '../match-conditions.ts';
-import { convertMatched, matchRequest } from '../match-request.ts';
+import { requestMeetsMatchConditions } from '../match-conditions.ts';
+import { convertMatchedRequest, matchRequest } from '../match-request.ts';
 import type { ConvertedRequest, MatchedRequest } from '../match-request.ts';
 
 /** A webhook of either kind; validating ones have no reinvocation policy. */
@@ -23,10 +23,13 @@ export interface ConfiguredHook {
 }
 
 /** A call to be made. */
-export interface Invocation extends ConfiguredHook, ConvertedRequest {}
+export interface WebhookInvocation extends ConfiguredHook, ConvertedRequest {}
 
 /** All webhooks of a kind, in the order in which they are called. */
-export function hooksOf(store: Store, kind: 'mutating' | 'validating'): ConfiguredHook[] {
+export function configuredWebhooks(
+  store: Store,
+  kind: 'mutating' | 'validating',
+): ConfiguredHook[] {
   const configurations: (MutatingWebhookConfiguration | ValidatingWebhookConfiguration)[] =
     kind === 'mutating'
       ? listObjects<MutatingWebhookConfiguration>(store, mutatingWebhooks, '')
@@ -52,14 +55,14 @@ export function matchHook(
  * Throws 404 for a missing namespace, 403 if the match conditions cannot be evaluated, and 500 if
  * the object cannot be converted.
  */
-export async function invocationOf(
+export async function prepareWebhookInvocation(
   configured: ConfiguredHook,
   request: AdmissionRequest,
-): Promise<Invocation | undefined> {
+): Promise<WebhookInvocation | undefined> {
   const matched = matchHook(configured, request);
   if (!matched) return undefined;
-  const converted = await convertMatched(request, matched);
-  if (!meetsConditions(request, converted, configured.hook)) return undefined;
+  const converted = await convertMatchedRequest(request, matched);
+  if (!requestMeetsMatchConditions(request, converted, configured.hook)) return undefined;
   return { ...configured, ...converted };
 }
 

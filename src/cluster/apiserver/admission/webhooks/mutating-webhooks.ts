@@ -11,8 +11,13 @@ import { isExemptFromAdmission } from '../match-request.ts';
 import { replaceRequestObject } from '../replace-object.ts';
 import { thenMaybeAsync } from '../when-done.ts';
 import { askWebhook } from './ask-webhook.ts';
-import { haveMatchConditions, hooksOf, invocationOf, matchHook } from './invocation.ts';
-import type { ConfiguredHook, Invocation } from './invocation.ts';
+import {
+  haveMatchConditions,
+  configuredWebhooks,
+  prepareWebhookInvocation,
+  matchHook,
+} from './invocation.ts';
+import type { ConfiguredHook, WebhookInvocation } from './invocation.ts';
 
 /** Tracks, by index, the webhooks to reinvoke. */
 interface Reinvocation {
@@ -32,7 +37,7 @@ export function mutateByWebhooks(
   again: () => void | Promise<void>,
 ): void | Promise<void> {
   if (isExemptFromAdmission(request)) return undefined;
-  const hooks = hooksOf(request.context.store, 'mutating');
+  const hooks = configuredWebhooks(request.context.store, 'mutating');
   if (!hooks.some((hook) => matchHook(hook, request))) return undefined;
   const loading = haveMatchConditions(hooks) ? whenExpressionsLoad() : undefined;
   return thenMaybeAsync(loading, () => runRounds(request, hooks, again));
@@ -66,7 +71,7 @@ async function runRound(
 ): Promise<boolean> {
   let anyChange = false;
   for (const configured of hooks) {
-    const invocation = await invocationOf(configured, request);
+    const invocation = await prepareWebhookInvocation(configured, request);
     if (!invocation) continue;
     const changed = await mutateBy(request, invocation, round);
     const { configuration, hook, index } = configured;
@@ -83,7 +88,7 @@ async function runRound(
 
 async function mutateBy(
   request: AdmissionRequest,
-  invocation: Invocation,
+  invocation: WebhookInvocation,
   round: number,
 ): Promise<boolean> {
   const answer = await askWebhook(request, invocation, { mutating: true, round });

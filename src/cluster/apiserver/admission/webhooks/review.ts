@@ -34,7 +34,7 @@ export interface ReviewHeader {
 }
 
 /** The review that is sent to a webhook. */
-export function reviewOf(
+export function buildAdmissionReview(
   request: AdmissionRequest,
   matched: ConvertedRequest,
   { apiVersion, uid }: ReviewHeader,
@@ -45,7 +45,7 @@ export function reviewOf(
     apiVersion,
     request: {
       uid,
-      ...matchedRequest(request, matched),
+      ...reviewRequestAttributes(request, matched),
       object: shown(matched.object),
       oldObject: shown(matched.oldObject),
     },
@@ -53,7 +53,7 @@ export function reviewOf(
 }
 
 /** The review's request without its objects, which is also the CEL variable `request`. */
-export function matchedRequest(
+export function reviewRequestAttributes(
   request: AdmissionRequest,
   { form, subject }: MatchedRequest,
 ): JsonObject {

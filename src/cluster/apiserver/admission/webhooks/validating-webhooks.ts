@@ -4,13 +4,18 @@ import { whenExpressionsLoad } from '../expressions.ts';
 import { isExemptFromAdmission } from '../match-request.ts';
 import { thenMaybeAsync } from '../when-done.ts';
 import { askWebhook } from './ask-webhook.ts';
-import { haveMatchConditions, hooksOf, invocationOf, matchHook } from './invocation.ts';
+import {
+  haveMatchConditions,
+  configuredWebhooks,
+  prepareWebhookInvocation,
+  matchHook,
+} from './invocation.ts';
 import type { ConfiguredHook } from './invocation.ts';
 
 /** Throws the first rejection in webhook order. Returns a promise if a webhook is called. */
 export function validateByWebhooks(request: AdmissionRequest): void | Promise<void> {
   if (isExemptFromAdmission(request)) return undefined;
-  const hooks = hooksOf(request.context.store, 'validating').filter((hook) =>
+  const hooks = configuredWebhooks(request.context.store, 'validating').filter((hook) =>
     matchHook(hook, request),
   );
   if (hooks.length === 0) return undefined;
@@ -22,7 +27,9 @@ async function validateBy(
   request: AdmissionRequest,
   hooks: readonly ConfiguredHook[],
 ): Promise<void> {
-  const invocations = await Promise.all(hooks.map((hook) => invocationOf(hook, request)));
+  const invocations = await Promise.all(
+    hooks.map((hook) => prepareWebhookInvocation(hook, request)),
+  );
   const asked = invocations
     .filter((invocation) => invocation !== undefined)
     .map((invocation) => askWebhook(request, invocation, { mutating: false, round: 0 }));

@@ -4,7 +4,7 @@ import type { ConfigMap, Pod } from '../../../../core/api/generated/types.ts';
 import type { NodeConnection } from '../../../../core/base/node-connection.ts';
 import { createTestApi } from '../../testing/test-api.ts';
 import type { TestApi } from '../../testing/test-api.ts';
-import { patchWith, startWebhookServer } from '../../testing/webhook-server.ts';
+import { allowWithPatch, startWebhookServer } from '../../testing/webhook-server.ts';
 import type { WebhookReply, WebhookServer } from '../../testing/webhook-server.ts';
 
 const MAPS = '/api/v1/namespaces/default/configmaps';
@@ -237,7 +237,7 @@ describe('webhooks of subresources', () => {
       metadata: { name: 's' },
       spec: { serviceName: 's', selector: { matchLabels: { a: 'b' } }, template },
     });
-    await serve(() => patchWith({ op: 'replace', path: '/spec/replicas', value: 2 }));
+    await serve(() => allowWithPatch({ op: 'replace', path: '/spec/replicas', value: 2 }));
     const rule = { ...onMaps, apiGroups: ['apps'], resources: ['statefulsets/scale'] };
     await configure({ kind: 'mutating', webhook: { rules: [rule] } });
     await api.ok(`PATCH ${sets}/s/scale`, { spec: { replicas: 9 } });
@@ -281,7 +281,7 @@ describe('webhooks of custom resources', () => {
         versions: [version('v1', true), version('v2', false)],
       },
     });
-    await serve(() => patchWith({ op: 'add', path: '/spec', value: { seen: true } }));
+    await serve(() => allowWithPatch({ op: 'add', path: '/spec', value: { seen: true } }));
     const rule = { ...onMaps, apiGroups: ['example.com'], resources: ['foos'] };
     await configure({ kind: 'mutating', webhook: { rules: [rule] } });
     const foos = '/apis/example.com/v2/namespaces/default/foos';
@@ -350,7 +350,7 @@ describe('failing webhooks', () => {
       'expected webhook response of admission.k8s.io/v1, Kind=AdmissionReview, ' +
         'got admission.k8s.io/v1beta1, Kind=AdmissionReview',
     ],
-    [patchWith({ op: 'remove', path: '/data' }), 'may not return response.patch'],
+    [allowWithPatch({ op: 'remove', path: '/data' }), 'may not return response.patch'],
   ])('API-930: the malformed response %j fails the request with 500', async (answer, text) => {
     await serve(() => answer);
     await configure({});
@@ -430,8 +430,8 @@ describe('mutating webhooks', () => {
   it('API-930: are called in the order of their names, before the server sets the uid', async () => {
     await serve(({ object }, path) =>
       path === '/a'
-        ? patchWith({ op: 'add', path: '/metadata/labels', value: { a: 'x' } })
-        : patchWith(label(JSON.stringify(object).includes('"a":"x"') ? 'afterA' : 'beforeA')),
+        ? allowWithPatch({ op: 'add', path: '/metadata/labels', value: { a: 'x' } })
+        : allowWithPatch(label(JSON.stringify(object).includes('"a":"x"') ? 'afterA' : 'beforeA')),
     );
     await configure({ kind: 'mutating', name: 'b' });
     await configure({ kind: 'mutating', name: 'a' });
@@ -442,14 +442,14 @@ describe('mutating webhooks', () => {
   });
 
   it('API-930: an object that a patch makes invalid is refused with 422', async () => {
-    await serve(() => patchWith({ op: 'add', path: '/data/a!', value: 'x' }));
+    await serve(() => allowWithPatch({ op: 'add', path: '/data/a!', value: 'x' }));
     await configure({ kind: 'mutating' });
     expect(await createMap()).toMatchObject({ code: 422 });
   });
 
   it('API-930: can change an update, and the changed object is stored', async () => {
     await createMap();
-    await serve(() => patchWith({ op: 'add', path: '/data/b', value: '2' }));
+    await serve(() => allowWithPatch({ op: 'add', path: '/data/b', value: '2' }));
     await configure({ kind: 'mutating' });
     await api.ok(`PATCH ${MAPS}/m`, { data: { c: '3' } });
     expect(await api.ok(`GET ${MAPS}/m`)).toMatchObject({ data: { a: '1', b: '2', c: '3' } });
@@ -458,8 +458,8 @@ describe('mutating webhooks', () => {
   it('API-930: are called again under reinvocationPolicy if a later webhook has changed the object', async () => {
     await serve(({ object }, path) => {
       const { data } = object as unknown as { data: Record<string, string> };
-      if (path === '/b') return patchWith({ op: 'add', path: '/data/b', value: 'b' });
-      return patchWith({ op: 'add', path: '/data/seen', value: Object.keys(data).join() });
+      if (path === '/b') return allowWithPatch({ op: 'add', path: '/data/b', value: 'b' });
+      return allowWithPatch({ op: 'add', path: '/data/seen', value: Object.keys(data).join() });
     });
     await configure({ kind: 'mutating', name: 'a', webhook: { reinvocationPolicy: 'IfNeeded' } });
     await configure({ kind: 'mutating', name: 'b' });
@@ -470,7 +470,7 @@ describe('mutating webhooks', () => {
 
   it('API-930: a container that a webhook adds gets defaults and the token mount', async () => {
     await serve(() =>
-      patchWith({
+      allowWithPatch({
         op: 'add',
         path: '/spec/containers/-',
         value: { name: 'side', image: 'reg.example/side:1' },
@@ -489,7 +489,7 @@ describe('mutating webhooks', () => {
   });
 
   it('API-930: a patch that can’t be applied fails the request with 500', async () => {
-    await serve(() => patchWith({ op: 'remove', path: '/nothing/here' }));
+    await serve(() => allowWithPatch({ op: 'remove', path: '/nothing/here' }));
     await configure({ kind: 'mutating' });
     expect(await createMap()).toMatchObject({ code: 500 });
     expect(await api.call(`GET ${MAPS}/m`)).toMatchObject({ code: 404 });

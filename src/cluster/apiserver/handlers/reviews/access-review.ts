@@ -17,14 +17,14 @@ import { ignoredSelectors } from '../../../../core/api/authorization/ignored-sel
 import type { UserInfo } from '../../api-request.ts';
 import type { Attributes } from '../../authorization/attributes.ts';
 import type { Handler, HandlerContext } from '../handler-context.ts';
-import { replyToReview, refuseInvalid } from './review.ts';
+import { replyToReview, throwIfReviewInvalid } from './review.ts';
 
 type Wanted = Pick<SubjectAccessReviewSpec, 'resourceAttributes' | 'nonResourceAttributes'>;
 
 /** Reports whether the caller may perform an action. */
 export const handleSelfSubjectAccessReview: Handler = (context, target) =>
   replyToReview<SelfSubjectAccessReview>(context, target, (review) => {
-    refuseInvalid(target, validateSelfAccessReview(review));
+    throwIfReviewInvalid(target, validateSelfAccessReview(review));
     const status = judge(context, target.request.user, review.spec);
     return { ...review, status };
   });
@@ -32,7 +32,7 @@ export const handleSelfSubjectAccessReview: Handler = (context, target) =>
 /** Reports whether the user named in the review may perform an action. */
 export const handleSubjectAccessReview: Handler = (context, target) =>
   replyToReview<SubjectAccessReview>(context, target, (review) => {
-    refuseInvalid(target, validateAccessReview(review));
+    throwIfReviewInvalid(target, validateAccessReview(review));
     return { ...review, status: judge(context, userOf(review.spec), review.spec) };
   });
 
@@ -41,7 +41,7 @@ export const handleSubjectAccessReview: Handler = (context, target) =>
  */
 export const handleLocalSubjectAccessReview: Handler = (context, target) =>
   replyToReview<LocalSubjectAccessReview>(context, target, (review) => {
-    refuseInvalid(target, validateLocalAccessReview(review));
+    throwIfReviewInvalid(target, validateLocalAccessReview(review));
     return { ...review, status: judge(context, userOf(review.spec), review.spec) };
   });
 

@@ -5,7 +5,7 @@ import { firstCauses } from '../../../../core/api/meta/field-errors.ts';
 import { invalid } from '../../../../core/api/meta/status-error.ts';
 import { asSynthesizedObject, type ObjectResponse } from '../../api-request.ts';
 import { methodNotAllowed } from '../../request-info.ts';
-import { decodeBody, matchNamespace } from '../body.ts';
+import { decodeBody, ensureNamespaceMatchesPath } from '../body.ts';
 import { objectResponse } from '../get.ts';
 import { trackFields } from '../field-tracking.ts';
 import type { HandlerContext, ResourceRequest } from '../handler-context.ts';
@@ -25,7 +25,7 @@ export async function replyToReview<T extends KubernetesObject>(
   const reply = await withWarningsOnError(
     () => warnings,
     async () => {
-      matchNamespace(object, target);
+      ensureNamespaceMatchesPath(object, target);
       trackFields(context, target, { object, old: undefined });
       return respond(object as T);
     },
@@ -34,7 +34,7 @@ export async function replyToReview<T extends KubernetesObject>(
 }
 
 /** Throws 422 when there are causes; in such errors reviews have neither kind nor name. */
-export function refuseInvalid({ resource }: ResourceRequest, causes: Causes): void {
+export function throwIfReviewInvalid({ resource }: ResourceRequest, causes: Causes): void {
   const list = firstCauses(causes);
   if (list.length > 0) throw invalid({ group: resource.group, kind: '' }, '', list);
 }

@@ -9,11 +9,11 @@ import { pods } from '../../../../core/api/resources.ts';
 import { admitSubresource } from '../../admission/admit-part.ts';
 import type { ObjectResponse } from '../../api-request.ts';
 import { changeObject } from '../../registry/object-store.ts';
-import { decodeBody, matchNamespace } from '../body.ts';
+import { decodeBody, ensureNamespaceMatchesPath } from '../body.ts';
 import { targetOf } from '../get.ts';
 import { ruleContextAt } from '../handler-context.ts';
 import type { HandlerContext, ResourceRequest } from '../handler-context.ts';
-import { checkUid, checkVersion } from '../preconditions.ts';
+import { checkUid, checkResourceVersionPrecondition } from '../preconditions.ts';
 import { withWarningsOnError } from '../warned.ts';
 import { parseWriteOptions } from '../write-options.ts';
 import { createdStatus } from './status-reply.ts';
@@ -40,7 +40,7 @@ async function bind(
   target: ResourceRequest,
   { binding, dryRun }: { binding: Binding & KubernetesObject; dryRun: boolean },
 ): Promise<void> {
-  matchNamespace(binding, target);
+  ensureNamespaceMatchesPath(binding, target);
   if ((binding.metadata.name ?? '') !== target.info.name) {
     throw badRequest('name in URL does not match name in Binding object');
   }
@@ -53,7 +53,7 @@ async function bind(
     dryRun,
     decide: (current) => {
       checkUid(targetOf(target), binding.metadata.uid, current);
-      checkVersion(targetOf(target), binding.metadata.resourceVersion, current);
+      checkResourceVersionPrecondition(targetOf(target), binding.metadata.resourceVersion, current);
       return { action: 'put', object: bound(current as Pod, binding, now) };
     },
   });

@@ -4,7 +4,7 @@ import { badRequest } from '../../../../core/api/meta/status-error.ts';
 import type { PortForwardResponse, ProcessResponse } from '../../api-request.ts';
 import { isQueryParameterTrue } from '../../request-info.ts';
 import type { HandlerContext, ResourceRequest } from '../handler-context.ts';
-import { chooseContainer, nodeOf, podOf } from './pod-container.ts';
+import { chooseContainer, connectToPodNode, podOf } from './pod-container.ts';
 
 /** Throws 400 and 404. */
 export function handleExec(context: HandlerContext, target: ResourceRequest): ProcessResponse {
@@ -31,7 +31,7 @@ export function handlePortForward(
 ): PortForwardResponse {
   const pod = podOf(context, target);
   const { name = '', namespace = '' } = pod.metadata;
-  const node = nodeOf(context, pod);
+  const node = connectToPodNode(context, pod);
   return {
     kind: 'portforward',
     dial: (port) => node.dial({ namespace, pod: name }, port, 'localhost'),
@@ -44,7 +44,7 @@ function processTarget(context: HandlerContext, target: ResourceRequest, what: s
   const { name = '', namespace = '' } = pod.metadata;
   refuseCompleted(pod, what);
   const container = chooseContainer(pod, query.get('container') ?? '');
-  const node = nodeOf(context, pod);
+  const node = connectToPodNode(context, pod);
   const wants = (stream: string) => isQueryParameterTrue(query.get(stream));
   const tty = wants('tty');
   const request = {

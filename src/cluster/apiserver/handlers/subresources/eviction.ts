@@ -15,7 +15,7 @@ import { podDisruptionBudgets } from '../../../../core/api/resources.ts';
 import { admitSubresource } from '../../admission/admit-part.ts';
 import type { ObjectResponse } from '../../api-request.ts';
 import { changeObject, listObjects, requireObject } from '../../registry/object-store.ts';
-import { decodeBody, matchNamespace } from '../body.ts';
+import { decodeBody, ensureNamespaceMatchesPath } from '../body.ts';
 import { deleteObject } from '../delete-object.ts';
 import { checkDeletePreconditions, parseDeleteOptions } from '../delete-options.ts';
 import type { DeleteOptions } from '../delete-options.ts';
@@ -52,7 +52,7 @@ async function evictAsAsked(
   target: ResourceRequest,
   { eviction, dryRun }: { eviction: Eviction & KubernetesObject; dryRun: boolean },
 ): Promise<void> {
-  matchNamespace(eviction, target);
+  ensureNamespaceMatchesPath(eviction, target);
   if ((eviction.metadata.name ?? '') !== target.info.name) {
     throw badRequest('name in URL does not match name in Eviction object');
   }

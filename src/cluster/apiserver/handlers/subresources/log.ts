@@ -8,7 +8,7 @@ import type { ApiResponse } from '../../api-request.ts';
 import type { LogOptions } from '../../../../core/base/node-connection.ts';
 import { isQueryParameterTrue } from '../../request-info.ts';
 import type { HandlerContext, ResourceRequest } from '../handler-context.ts';
-import { chooseContainer, nodeOf, podOf } from './pod-container.ts';
+import { chooseContainer, connectToPodNode, podOf } from './pod-container.ts';
 
 const SECOND_MS = 1000;
 
@@ -26,7 +26,7 @@ export async function handleLog(
     return { kind: 'plain', code: 204, contentType: '', body: '' };
   }
   const address = { namespace, pod: name, container };
-  const stream = await nodeOf(context, pod).containerLogs(address, options);
+  const stream = await connectToPodNode(context, pod).containerLogs(address, options);
   return { kind: 'stream', code: 200, contentType: 'text/plain', stream };
 }
 

@@ -32,7 +32,10 @@ export function chooseContainer({ metadata, spec }: Pod, asked: string): string 
 }
 
 /** Connects to the pod's kubelet. Throws 400 for an unscheduled pod, and the dialer's errors. */
-export function nodeOf({ dialNode }: HandlerContext, { metadata, spec }: Pod): NodeConnection {
+export function connectToPodNode(
+  { dialNode }: HandlerContext,
+  { metadata, spec }: Pod,
+): NodeConnection {
   const nodeName = spec?.nodeName ?? '';
   if (nodeName === '') {
     throw badRequest(`pod ${metadata.name ?? ''} does not have a host assigned`);

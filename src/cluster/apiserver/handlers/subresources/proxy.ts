@@ -15,7 +15,7 @@ import { requireObject } from '../../registry/object-store.ts';
 import { slicesOf } from '../../service-endpoint.ts';
 import type { HandlerContext, ResourceRequest } from '../handler-context.ts';
 import { prefixLinks } from './page-links.ts';
-import { nodeOf } from './pod-container.ts';
+import { connectToPodNode } from './pod-container.ts';
 
 interface PortName {
   /** The empty string when the path has none. */
@@ -100,7 +100,7 @@ async function forward(
   const { path, prefix } = splitProxyPath(request);
   if (path === '' && ['GET', 'HEAD'].includes(request.method)) return toFolder(request);
   const { name = '', namespace = '' } = pod.metadata;
-  const node = nodeOf(context, pod);
+  const node = connectToPodNode(context, pod);
   let connection: Duplex | undefined;
   try {
     connection = await node.dial({ namespace, pod: name }, port);

@@ -1,7 +1,7 @@
 // Reasons to reject a resize (API-706).
 import { expect, test } from 'vitest';
 import type { Container, Pod } from '../../../../core/api/generated/types.ts';
-import { unresizablePodCause, resizeCauses } from './resize-checks.ts';
+import { unresizablePodCause, validatePodResize } from './resize-checks.ts';
 
 const container = (fields: Partial<Container> = {}): Container => ({
   name: 'c',
@@ -12,7 +12,7 @@ const container = (fields: Partial<Container> = {}): Container => ({
 const podOf = (containers: Container[], spec: object = {}): Pod =>
   ({ kind: 'Pod', metadata: { name: 'p' }, spec: { containers, ...spec } }) as unknown as Pod;
 const faults = (pod: Pod, old = podOf([container()])) =>
-  resizeCauses(pod, old).map(({ field = '', message = '' }) => `${field}: ${message}`);
+  validatePodResize(pod, old).map(({ field = '', message = '' }) => `${field}: ${message}`);
 const sized = (resources: Container['resources']) => podOf([container({ resources })]);
 
 test('API-706: a resize may change CPU and memory, but not other resources or resizePolicy', () => {

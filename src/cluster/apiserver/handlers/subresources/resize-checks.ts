@@ -27,7 +27,7 @@ export function unresizablePodCause({ metadata, spec }: Pod): StatusCause | unde
 }
 
 /** Validates a resize, in upstream's order. */
-export function resizeCauses(pod: Pod, old: Pod): StatusCause[] {
+export function validatePodResize(pod: Pod, old: Pod): StatusCause[] {
   const general = [...qosCauses(pod, old), ...supportCauses(old), ...podLevelCauses(pod, old)];
   const order = LISTS.flatMap((list) => orderCauses(pod, old, list));
   if (order.length > 0) return [...general, ...order];

@@ -8,7 +8,7 @@ import { patchWithStrategy } from '../patch.ts';
 import { putWithStrategy } from '../update.ts';
 import type { UpdateStrategy } from '../update-object.ts';
 import { bumpGenerationIfChanged, resetPodToOld } from './keep-pod.ts';
-import { unresizablePodCause, resizeCauses } from './resize-checks.ts';
+import { unresizablePodCause, validatePodResize } from './resize-checks.ts';
 
 export function handleResizeUpdate(
   context: HandlerContext,
@@ -36,7 +36,7 @@ function resizeStrategy(): UpdateStrategy {
       const [pod, before] = [object as Pod, old as Pod];
       const refused = unresizablePodCause(before);
       if (refused) return [refused];
-      return [...validateMetadataAndSpec(pod), ...resizeCauses(pod, before)];
+      return [...validateMetadataAndSpec(pod), ...validatePodResize(pod, before)];
     },
   };
 }

@@ -15,14 +15,14 @@ import { internalError, invalid } from '../../../../core/api/meta/status-error.t
 import { groupVersion } from '../../../../core/api/resource-definition.ts';
 import { asSynthesizedObject } from '../../api-request.ts';
 import type { ObjectResponse } from '../../api-request.ts';
-import { APPLY_TYPE, readApply } from '../apply-patch.ts';
-import { decodeBody, matchName, matchNamespace } from '../body.ts';
-import { getCurrent, objectResponse } from '../get.ts';
+import { APPLY_TYPE, readApplyPatch } from '../apply-patch.ts';
+import { decodeBody, assertNameMatchesPath, ensureNamespaceMatchesPath } from '../body.ts';
+import { getRequestedObject, objectResponse } from '../get.ts';
 import { managerOf, setManagedFields, typeManagementOf, workingCopy } from '../field-tracking.ts';
 import { ruleContextAt } from '../handler-context.ts';
 import type { HandlerContext, ResourceRequest } from '../handler-context.ts';
 import { readPatch, requirePatchType } from '../patch-body.ts';
-import { mainStrategy, updateObject } from '../update-object.ts';
+import { mainResourceUpdateStrategy, updateObject } from '../update-object.ts';
 import { parseWriteOptions } from '../write-options.ts';
 
 /** Scale as a resource of its own, for decoding and messages. */
@@ -35,7 +35,7 @@ interface Scalable extends KubernetesObject {
 }
 
 export function handleGetScale(context: HandlerContext, target: ResourceRequest): ObjectResponse {
-  const { object } = getCurrent<Scalable>(context, target);
+  const { object } = getRequestedObject<Scalable>(context, target);
   requireReplicas(target, object);
   return objectResponse(target, asSynthesizedObject(scaleOf(target, object)));
 }
@@ -46,8 +46,8 @@ export async function handleUpdateScale(
 ): Promise<ObjectResponse> {
   const { dryRun, fieldValidation } = parseWriteOptions(target.request.query, 'UpdateOptions');
   const { object, warnings } = await decodeBody(target.request, scaleResource, fieldValidation);
-  matchNamespace(object, target);
-  matchName(object, target);
+  ensureNamespaceMatchesPath(object, target);
+  assertNameMatchesPath(object, target);
   return writeScale(context, target, {
     dryRun,
     warnings,
@@ -71,8 +71,8 @@ export async function handlePatchScale(
     scale: (current) => {
       const patched = patch.apply(scaleOf(target, current) as unknown as KubernetesObject);
       warnings.splice(0, warnings.length, ...patched.warnings);
-      matchNamespace(patched.object, target);
-      matchName(patched.object, target);
+      ensureNamespaceMatchesPath(patched.object, target);
+      assertNameMatchesPath(patched.object, target);
       return tracked(context, target, { current, wanted: patched.object });
     },
     uidIsPrecondition: false,
@@ -83,14 +83,14 @@ async function applyScale(
   context: HandlerContext,
   target: ResourceRequest,
 ): Promise<ObjectResponse> {
-  const patch = await readApply(target.request, scaleResource);
+  const patch = await readApplyPatch(target.request, scaleResource);
   return writeScale(context, target, {
     dryRun: patch.dryRun,
     warnings: patch.warnings,
     scale: (current) => {
       const object = patch.apply(scaleManagement(context), ownedScale(target, current));
-      matchNamespace(object, target);
-      matchName(object, target);
+      ensureNamespaceMatchesPath(object, target);
+      assertNameMatchesPath(object, target);
       return object;
     },
     uidIsPrecondition: false,
@@ -145,7 +145,7 @@ async function writeScale(
     shownAs: faceOf(target),
     uidIsPrecondition,
     tracked: true,
-    strategy: mainStrategy(target.rules),
+    strategy: mainResourceUpdateStrategy(target.rules),
     want: (current) => scaled(target, current as Scalable, scale(current as Scalable)),
   });
   const reply = scaleOf(target, stored.object as Scalable);

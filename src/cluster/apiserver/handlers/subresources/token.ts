@@ -24,7 +24,7 @@ import { admitSubresource } from '../../admission/admit-part.ts';
 import { asSynthesizedObject } from '../../api-request.ts';
 import type { ObjectResponse } from '../../api-request.ts';
 import { getObject, requireObject } from '../../registry/object-store.ts';
-import { decodeBody, matchNamespace } from '../body.ts';
+import { decodeBody, ensureNamespaceMatchesPath } from '../body.ts';
 import { objectResponse, targetOf } from '../get.ts';
 import type { BoundObject, TokenRequestOptions } from '../../identity/service-account-tokens.ts';
 import type { HandlerContext, ResourceRequest } from '../handler-context.ts';
@@ -73,7 +73,7 @@ async function issueToken(
   target: ResourceRequest,
   { issuer, wanted, dryRun }: TokenCall,
 ): Promise<KubernetesObject> {
-  matchNamespace(wanted, target);
+  ensureNamespaceMatchesPath(wanted, target);
   checkName(wanted.metadata, target);
   const account = requireObject<ServiceAccount>(context.store, targetOf(target)).object;
   const { name = '', uid = '', namespace = '' } = account.metadata;

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { ClusterRole, PolicyRule } from '../../../../core/api/generated/types.ts';
-import { gatherRules } from './gather-rules.ts';
+import { aggregateClusterRoleRules } from './gather-rules.ts';
 
 const rule = (resource: string): PolicyRule => ({
   apiGroups: [''],
@@ -30,17 +30,19 @@ it('API-1105: aggregates the rules of all selected roles in name order, without 
     role('d', [], [rule('events')]),
   ];
   const wanted = ['secrets', 'pods', 'services', 'nodes'].map(rule);
-  expect(gatherRules(gathering('all', ['view', 'edit']), all)).toEqual(wanted);
+  expect(aggregateClusterRoleRules(gathering('all', ['view', 'edit']), all)).toEqual(wanted);
 });
 
 it('API-1105: an aggregated role ignores its own rules, and loses those that no selected role has', () => {
   const self = { ...gathering('self', ['view'], [rule('pods')]) };
   self.metadata = { ...self.metadata, labels: { view: 'true' } };
-  expect(gatherRules(self, [self])).toEqual([]);
+  expect(aggregateClusterRoleRules(self, [self])).toEqual([]);
 });
 
 it('API-1105: a role without an aggregationRule, or with up-to-date rules, is not changed', () => {
   const source = role('source', ['view'], [rule('pods')]);
-  expect(gatherRules(source, [source])).toBeUndefined();
-  expect(gatherRules(gathering('x', ['view'], [rule('pods')]), [source])).toBeUndefined();
+  expect(aggregateClusterRoleRules(source, [source])).toBeUndefined();
+  expect(
+    aggregateClusterRoleRules(gathering('x', ['view'], [rule('pods')]), [source]),
+  ).toBeUndefined();
 });

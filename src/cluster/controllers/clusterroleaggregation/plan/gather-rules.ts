@@ -6,7 +6,7 @@ import { matches, selectorFromObject } from '../../../../core/api/meta/labels.ts
 import { nameOf } from '../../../../core/api/meta/object.ts';
 
 /** The distinct aggregated rules; undefined if the role does not aggregate or is up to date. */
-export function gatherRules(
+export function aggregateClusterRoleRules(
   role: ClusterRole,
   all: readonly ClusterRole[],
 ): PolicyRule[] | undefined {

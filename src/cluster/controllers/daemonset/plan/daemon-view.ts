@@ -59,16 +59,16 @@ export function isDaemonAvailable(pod: Pod, { set, nowMs }: DaemonSetInput): boo
 }
 
 /** Resolves maxSurge. */
-export function surgeOf({ set, desired }: DaemonView): number {
+export function resolveMaxSurge({ set, desired }: DaemonView): number {
   const { type, rollingUpdate } = set.spec?.updateStrategy ?? {};
   return type === 'RollingUpdate' ? resolveIntOrPercent(rollingUpdate?.maxSurge, desired, 'up') : 0;
 }
 
 /** Resolves maxUnavailable, which is at least 1 without a surge. */
-export function unavailableOf(view: DaemonView): number {
+export function resolveMaxUnavailable(view: DaemonView): number {
   const { rollingUpdate } = view.set.spec?.updateStrategy ?? {};
   const given = resolveIntOrPercent(rollingUpdate?.maxUnavailable, view.desired, 'up');
-  return given === 0 && surgeOf(view) === 0 ? 1 : given;
+  return given === 0 && resolveMaxSurge(view) === 0 ? 1 : given;
 }
 
 /** A node's updated and outdated pod; undefined if it has more than one of either. */

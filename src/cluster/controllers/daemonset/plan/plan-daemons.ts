@@ -3,7 +3,12 @@ import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, keyOf } from '../../../../core/api/meta/object.ts';
 import { isReady } from '../../../../core/workload/plan/pod-state.ts';
 import { isUpdated } from './daemon-pod.ts';
-import { isDaemonAvailable, surgeOf, type DaemonView, type DaemonNode } from './daemon-view.ts';
+import {
+  isDaemonAvailable,
+  resolveMaxSurge,
+  type DaemonView,
+  type DaemonNode,
+} from './daemon-view.ts';
 import { planUpdate } from './plan-update.ts';
 
 /** The most pods that one sync creates or deletes. */
@@ -57,9 +62,9 @@ function planPlace(place: DaemonNode, view: DaemonView, waitOf: FailedPodBackoff
   const running = living.filter((pod) => !ended.includes(pod));
   const waitMs = ended.some(hasFailed) ? waitOf(node) : 0;
   const replaced = ended.filter((pod) => waitMs === 0 || !hasFailed(pod));
-  const surplus = surgeOf(view) > 0 ? surplusWithSurge(running, view) : running.slice(1);
+  const surplus = resolveMaxSurge(view) > 0 ? surplusWithSurge(running, view) : running.slice(1);
   // A surge may begin while the old pod is still terminating.
-  const isMissing = surgeOf(view) > 0 && running.length === 0 && runs;
+  const isMissing = resolveMaxSurge(view) > 0 && running.length === 0 && runs;
   return {
     create: isMissing ? [node] : [],
     remove: [...replaced, ...surplus],

@@ -3,8 +3,8 @@ import type { Pod } from '../../../../core/api/generated/types.ts';
 import {
   newAndOldPodOf,
   isDaemonAvailable,
-  surgeOf,
-  unavailableOf,
+  resolveMaxSurge,
+  resolveMaxUnavailable,
   type DaemonView,
   type DaemonNode,
 } from './daemon-view.ts';
@@ -15,7 +15,7 @@ export interface UpdateStep {
 }
 
 export function planUpdate(view: DaemonView): UpdateStep {
-  return surgeOf(view) > 0 ? replaceBeside(view) : replaceInPlace(view);
+  return resolveMaxSurge(view) > 0 ? replaceBeside(view) : replaceInPlace(view);
 }
 
 const hasPart = ({ runs, pods }: DaemonNode) => runs || pods.length > 0;
@@ -33,7 +33,7 @@ function replaceInPlace(view: DaemonView): UpdateStep {
     if (pod === undefined || pod !== pair?.oldPod) continue;
     (isServing ? serving : idle).push(pod);
   }
-  const allowed = Math.max(unavailableOf(view) - unavailable, 0);
+  const allowed = Math.max(resolveMaxUnavailable(view) - unavailable, 0);
   return { create: [], remove: [...idle, ...serving.slice(0, allowed)] };
 }
 
@@ -66,7 +66,7 @@ function replaceBeside(view: DaemonView): UpdateStep {
     else (isServing ? candidates : urgent).push(place.node);
   }
   const spare = Math.max(available - view.desired, 0);
-  const allowed = Math.max(surgeOf(view) - surge, 0);
+  const allowed = Math.max(resolveMaxSurge(view) - surge, 0);
   return {
     create: [...urgent, ...candidates.slice(0, allowed)],
     remove: [...remove, ...leaving.slice(0, spare)],

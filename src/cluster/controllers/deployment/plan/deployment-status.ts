@@ -11,7 +11,7 @@ import { withCondition, type Conditions } from './deployment-conditions.ts';
 import { maxUnavailable, replicasOf } from './fenceposts.ts';
 import {
   allSets,
-  availableOf,
+  availableReplicasOf,
   sizeOf,
   sumOverReplicaSets,
   type DeploymentReplicaSets,
@@ -32,7 +32,7 @@ export interface DeploymentStatusInput {
 export function statusWithReplicaCounts(question: DeploymentStatusInput): DeploymentStatus {
   const { deployment, sets, nowMs } = question;
   const all = allSets(sets);
-  const available = sumOverReplicaSets(all, availableOf);
+  const available = sumOverReplicaSets(all, availableReplicasOf);
   const serves = available >= replicasOf(deployment) - maxUnavailable(deployment);
   const { collisionCount } = deployment.status ?? {};
   const conditions = withCondition(

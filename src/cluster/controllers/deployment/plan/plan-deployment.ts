@@ -37,7 +37,7 @@ import {
   sumOverReplicaSets,
 } from './replica-sets.ts';
 import type { DeploymentReplicaSets } from './replica-sets.ts';
-import { nextSize, rollingUpdateStep } from './roll-out.ts';
+import { newReplicaSetSize, rollingUpdateStep } from './roll-out.ts';
 import { isScalingEvent, resize, scaleSets } from './scale-sets.ts';
 import { asNewestRevision, withReplicaAnnotations } from './set-annotations.ts';
 
@@ -114,7 +114,7 @@ function recreate({ podsOf }: DeploymentInput, found: DeploymentStatusInput): St
     return { ...found, sets: { ...sets, oldSets }, isLast: false };
   }
   const full = withNewSet(deployment, sets);
-  const newSet = resize(full.newSet, nextSize(deployment, full), deployment);
+  const newSet = resize(full.newSet, newReplicaSetSize(deployment, full), deployment);
   return { ...found, sets: { ...full, newSet }, isLast: true };
 }
 
@@ -126,7 +126,7 @@ function withNewSet(
   if (sets.newSet) return { ...sets, newSet: sets.newSet };
   const built = withReplicaAnnotations(buildNewSet(deployment), deployment);
   const newSet = asNewestRevision(built, { deployment, revision: nextRevision(sets) });
-  const size = nextSize(deployment, { ...sets, newSet });
+  const size = newReplicaSetSize(deployment, { ...sets, newSet });
   return { ...sets, newSet: resize(newSet, size, deployment) };
 }
 

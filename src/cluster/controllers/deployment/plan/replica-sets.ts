@@ -26,7 +26,7 @@ export function sizeOf({ spec }: ReplicaSet): number {
   return spec?.replicas ?? 1;
 }
 
-export function availableOf({ status }: ReplicaSet): number {
+export function availableReplicasOf({ status }: ReplicaSet): number {
   return status?.availableReplicas ?? 0;
 }
 
@@ -34,8 +34,8 @@ export function availableOf({ status }: ReplicaSet): number {
  * The pods that are certainly available. The status can be older than the spec, and even a current
  * one counts pods that are about to be deleted.
  */
-export function certainlyAvailableOf(set: ReplicaSet): number {
-  return Math.min(availableOf(set), sizeOf(set));
+export function certainlyAvailableReplicasOf(set: ReplicaSet): number {
+  return Math.min(availableReplicasOf(set), sizeOf(set));
 }
 
 /** The ReplicaSets with at least one desired replica. */

@@ -7,7 +7,7 @@ import {
   allSets,
   byCreation,
   sizeOf,
-  certainlyAvailableOf,
+  certainlyAvailableReplicasOf,
   sumOverReplicaSets,
 } from './replica-sets.ts';
 import type { DeploymentReplicaSets } from './replica-sets.ts';
@@ -16,7 +16,7 @@ import { resize } from './scale-sets.ts';
 type FullSets = DeploymentReplicaSets & { readonly newSet: ReplicaSet };
 
 /** The size of the new set that the surge allows now. */
-export function nextSize(deployment: Deployment, sets: FullSets): number {
+export function newReplicaSetSize(deployment: Deployment, sets: FullSets): number {
   const replicas = replicasOf(deployment);
   if (!isRolling(deployment)) return replicas;
   const size = sizeOf(sets.newSet);
@@ -29,7 +29,8 @@ export function rollingUpdateStep(deployment: Deployment, sets: FullSets): Deplo
   const { newSet } = sets;
   const size = sizeOf(newSet);
   const replicas = replicasOf(deployment);
-  const next = size > replicas ? replicas : size < replicas ? nextSize(deployment, sets) : size;
+  const next =
+    size > replicas ? replicas : size < replicas ? newReplicaSetSize(deployment, sets) : size;
   if (next !== size) return { ...sets, newSet: resize(newSet, next, deployment) };
   return { ...sets, oldSets: shrinkOld(deployment, sets) };
 }
@@ -41,16 +42,16 @@ function shrinkOld(deployment: Deployment, sets: FullSets): readonly ReplicaSet[
   if (!allSets(sets).every(isObserved)) return oldSets;
   const minAvailable = replicasOf(deployment) - maxUnavailable(deployment);
   // Unavailable new pods must not replace available old ones.
-  const unavailable = sizeOf(newSet) - certainlyAvailableOf(newSet);
+  const unavailable = sizeOf(newSet) - certainlyAvailableReplicasOf(newSet);
   const spare = sumOverReplicaSets(allSets(sets), sizeOf) - minAvailable - unavailable;
   if (activeSets(oldSets).length === 0 || spare <= 0) return oldSets;
   const healthy = shrink(oldSets, {
     deployment,
     by: spare,
     // Remove unavailable pods first, because they would only block the update.
-    most: (set) => sizeOf(set) - certainlyAvailableOf(set),
+    most: (set) => sizeOf(set) - certainlyAvailableReplicasOf(set),
   });
-  const available = sumOverReplicaSets([...oldSets, newSet], certainlyAvailableOf);
+  const available = sumOverReplicaSets([...oldSets, newSet], certainlyAvailableReplicasOf);
   return shrink(healthy, { deployment, by: available - minAvailable, most: sizeOf });
 }
 

@@ -6,10 +6,10 @@ import { isRolling, maxSurge, maxUnavailable, replicasOf } from './fenceposts.ts
 import {
   activeSets,
   allSets,
-  availableOf,
+  availableReplicasOf,
   byCreation,
   sizeOf,
-  certainlyAvailableOf,
+  certainlyAvailableReplicasOf,
   sumOverReplicaSets,
   type DeploymentReplicaSets,
 } from './replica-sets.ts';
@@ -69,7 +69,7 @@ function activeOrLatest(sets: DeploymentReplicaSets): ReplicaSet | undefined {
 /** True if `set` has all of the Deployment's replicas, and all of them are available. */
 function isSaturated(deployment: Deployment, set: ReplicaSet | undefined): boolean {
   if (!set || !isObserved(set)) return false;
-  const sizes = [sizeOf(set), sizeAnnotation(set, DESIRED_REPLICAS), availableOf(set)];
+  const sizes = [sizeOf(set), sizeAnnotation(set, DESIRED_REPLICAS), availableReplicasOf(set)];
   return sizes.every((size) => size === replicasOf(deployment));
 }
 
@@ -108,7 +108,11 @@ function scaleInProportion(
  * pods are removed instead.
  */
 function spareAvailable(deployment: Deployment, sizes: Map<ReplicaSet, number>): void {
-  const all = [...sizes].map(([set, size]) => ({ set, size, serving: certainlyAvailableOf(set) }));
+  const all = [...sizes].map(([set, size]) => ({
+    set,
+    size,
+    serving: certainlyAvailableReplicasOf(set),
+  }));
   const sum = (count: (one: (typeof all)[number]) => number) =>
     all.reduce((sumOverReplicaSets, one) => sumOverReplicaSets + Math.max(count(one), 0), 0);
   const needed = replicasOf(deployment) - maxUnavailable(deployment);

@@ -22,7 +22,7 @@ export type CollectionDecision =
 export const FOREGROUND_FINALIZER = 'foregroundDeletion';
 export const ORPHAN_FINALIZER = 'orphan';
 
-export interface Collectable {
+export interface CollectionInput {
   readonly owners: readonly { readonly reference: OwnerReference; readonly state: OwnerState }[];
   readonly hasDependents: boolean;
   /** True if one of the object's dependents is itself waiting for its dependents to be deleted. */
@@ -35,7 +35,7 @@ export function decideCollection({
   hasDependents,
   hasWaitingDependent,
   finalizers,
-}: Collectable): CollectionDecision {
+}: CollectionInput): CollectionDecision {
   const count = (state: OwnerState) => owners.filter((owner) => owner.state === state).length;
   if (owners.length === 0 || count('unknown') > 0) return { type: 'keep' };
   if (count('living') > 0) {

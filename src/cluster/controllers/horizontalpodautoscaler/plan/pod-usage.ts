@@ -124,7 +124,7 @@ interface Measure {
 
 function measureOf(question: UsageInput): Measure {
   const { averageValue, averageUtilization } = question.target;
-  if (averageValue !== undefined) return byValue(question, millisOf(averageValue));
+  if (averageValue !== undefined) return byValue(question, quantityInMilliUnits(averageValue));
   if (averageUtilization !== undefined) return byShare(question, averageUtilization);
   throw new Error(
     'invalid resource metric source: neither an average utilization target nor an average value ' +
@@ -159,7 +159,7 @@ function byShare(question: UsageInput, wanted: number): Measure {
 function requestOf(pod: Pod, { resource, container }: UsageInput): number {
   const { spec } = pod;
   const whole = spec?.resources?.requests?.[resource];
-  if (whole !== undefined && container === undefined) return millisOf(whole);
+  if (whole !== undefined && container === undefined) return quantityInMilliUnits(whole);
   const sidecars = (spec?.initContainers ?? []).filter((one) => one.restartPolicy === 'Always');
   const all = [...(spec?.containers ?? []), ...sidecars];
   const wanted = container === undefined ? all : all.filter(({ name }) => name === container);
@@ -167,13 +167,13 @@ function requestOf(pod: Pod, { resource, container }: UsageInput): number {
     throw new Error(`container ${container} not found in Pod ${nameOf(pod)}`);
   return wanted.reduce((sum, { name, resources }) => {
     const request = resources?.requests?.[resource];
-    if (request !== undefined) return sum + millisOf(request);
+    if (request !== undefined) return sum + quantityInMilliUnits(request);
     const where = `container ${name} of Pod ${nameOf(pod)}`;
     throw new Error(`missing request for ${resource} in ${where}`);
   }, 0);
 }
 
-export function millisOf(quantity: string | number): number {
+export function quantityInMilliUnits(quantity: string | number): number {
   return Number(quantityMillis(parseQuantity(quantity)));
 }
 

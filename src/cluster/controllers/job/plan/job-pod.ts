@@ -11,11 +11,11 @@ export const FAILURE_COUNT_ANNOTATION = 'batch.kubernetes.io/job-index-failure-c
 export const IGNORED_FAILURE_COUNT_ANNOTATION =
   'batch.kubernetes.io/job-index-ignored-failure-count';
 
-export function isTracked({ metadata }: Pod): boolean {
+export function hasTrackingFinalizer({ metadata }: Pod): boolean {
   return metadata.finalizers?.includes(TRACKING_FINALIZER) === true;
 }
 
-export function indexOf(pod: Pod): number | undefined {
+export function completionIndexOf(pod: Pod): number | undefined {
   return numberOf(pod, COMPLETION_INDEX_KEY);
 }
 

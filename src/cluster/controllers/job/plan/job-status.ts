@@ -6,7 +6,7 @@ import { isTerminating, uidOf } from '../../../../core/api/meta/object.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import { isStillTerminating, isReady } from '../../../../core/workload/plan/pod-state.ts';
 import { countOf, formatIndexSet, hasIndex, parseIndexSet } from './index-set.ts';
-import { hasFailed, hasSucceeded, indexOf, isTracked } from './job-pod.ts';
+import { hasFailed, hasSucceeded, completionIndexOf, hasTrackingFinalizer } from './job-pod.ts';
 import { COMPLETED, type JobOutcome } from './job-outcome.ts';
 import { isOfJob, type JobView } from './job-view.ts';
 import { judgeFailure } from './policies.ts';
@@ -99,13 +99,14 @@ function endedPods(view: JobView, status: JobStatus, outcome: JobOutcome | undef
   let newIndexes = 0;
   let isFull = false;
   for (const pod of view.pods) {
-    if (!isTracked(pod) || !mayGo(pod, view, outcome)) continue;
+    if (!hasTrackingFinalizer(pod) || !mayGo(pod, view, outcome)) continue;
     release.push(pod);
     const uid = uidOf(pod);
     if (hasSucceeded(pod) && !ended.failed.includes(uid)) {
       // An Indexed Job counts successes by its list of completed indexes, not by pod UID.
       if (indexes)
-        newIndexes += isOfJob(pod, indexes) && !hasIndex(before, indexOf(pod) ?? 0) ? 1 : 0;
+        newIndexes +=
+          isOfJob(pod, indexes) && !hasIndex(before, completionIndexOf(pod) ?? 0) ? 1 : 0;
       else if (!ended.succeeded.includes(uid)) ended.succeeded.push(uid);
     } else if (hasFailed(pod, spec) || outcome?.succeeds === false) {
       const counts = isOfJob(pod, indexes) && judgeFailure(spec, pod).counts;
@@ -131,13 +132,13 @@ function withoutEmpty({ succeeded, failed }: Ended) {
 function mayGo(pod: Pod, view: JobView, outcome: JobOutcome | undefined): boolean {
   if (isTerminating(view.job) || outcome || hasSucceeded(pod)) return true;
   if (!hasFailed(pod, view.spec)) return false;
-  const index = indexOf(pod);
+  const index = completionIndexOf(pod);
   return index === undefined || view.indexes?.lastFailed.get(index) !== pod;
 }
 
 /** Moves UIDs into the counts once their pods are deleted or have lost the finalizer. */
 export function statusWithPodsCounted(status: JobStatus, pods: readonly Pod[]): JobStatus {
-  const tracked = new Set(pods.filter(isTracked).map(uidOf));
+  const tracked = new Set(pods.filter(hasTrackingFinalizer).map(uidOf));
   const { succeeded = [], failed = [] } = status.uncountedTerminatedPods ?? {};
   const left = {
     succeeded: succeeded.filter((uid) => tracked.has(uid)),

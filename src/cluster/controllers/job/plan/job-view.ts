@@ -15,8 +15,8 @@ import {
   endedMs,
   hasFailed,
   hasSucceeded,
-  indexOf,
-  isTracked,
+  completionIndexOf,
+  hasTrackingFinalizer,
 } from './job-pod.ts';
 import { judgeFailure } from './policies.ts';
 
@@ -48,12 +48,12 @@ export interface IndexView {
   readonly lastFailed: ReadonlyMap<number, Pod>;
 }
 
-export function viewJob(job: Job, pods: readonly Pod[], nowMs: number): JobView {
+export function buildJobView(job: Job, pods: readonly Pod[], nowMs: number): JobView {
   const spec = job.spec ?? { template: {} };
   const active = pods.filter(isActive);
   const indexes = viewIndexes(job, spec, pods);
   const { succeeded: done = [], failed: lost = [] } = job.status?.uncountedTerminatedPods ?? {};
-  const valid = pods.filter((pod) => isTracked(pod) && isOfJob(pod, indexes));
+  const valid = pods.filter((pod) => hasTrackingFinalizer(pod) && isOfJob(pod, indexes));
   const newlyEnded = {
     succeeded: valid.filter((pod) => hasSucceeded(pod) && !done.includes(uidOf(pod))),
     failed: valid.filter((pod) => hasFailed(pod, spec) && !lost.includes(uidOf(pod))),
@@ -77,7 +77,7 @@ export function viewJob(job: Job, pods: readonly Pod[], nowMs: number): JobView 
 
 /** An indexed Job ignores pods without a valid index. */
 export function isOfJob(pod: Pod, indexes: IndexView | undefined): boolean {
-  return !indexes || (indexOf(pod) ?? Infinity) < indexes.completions;
+  return !indexes || (completionIndexOf(pod) ?? Infinity) < indexes.completions;
 }
 
 function viewIndexes(job: Job, spec: JobSpec, pods: readonly Pod[]): IndexView | undefined {
@@ -86,8 +86,8 @@ function viewIndexes(job: Job, spec: JobSpec, pods: readonly Pod[]): IndexView |
   const indexesOf = (wanted: (pod: Pod) => boolean) =>
     indexSetOf(
       pods.flatMap((pod) => {
-        const index = indexOf(pod) ?? Infinity;
-        return index < completions && isTracked(pod) && wanted(pod) ? [index] : [];
+        const index = completionIndexOf(pod) ?? Infinity;
+        return index < completions && hasTrackingFinalizer(pod) && wanted(pod) ? [index] : [];
       }),
     );
   const { completedIndexes, failedIndexes } = job.status ?? {};
@@ -117,9 +117,9 @@ function lastFailedPods(
 ): ReadonlyMap<number, Pod> {
   const last = new Map<number, Pod>();
   for (const pod of pods) {
-    const index = indexOf(pod);
+    const index = completionIndexOf(pod);
     if (index === undefined || index >= (spec.completions ?? 0) || hasIndex(over, index)) continue;
-    if (!isTracked(pod) || !hasFailed(pod, spec)) continue;
+    if (!hasTrackingFinalizer(pod) || !hasFailed(pod, spec)) continue;
     const other = last.get(index);
     if (!other || isLater(pod, other)) last.set(index, pod);
   }

@@ -4,7 +4,7 @@ import { nameOf } from '../../../../core/api/meta/object.ts';
 import { formatIndexSet, firstMissing, indexSetOf, parseIndexSet, unionOf } from './index-set.ts';
 import { outcomeOf } from './job-outcome.ts';
 import { accountForPods, statusWithPodsCounted, endedStatus } from './job-status.ts';
-import { viewJob } from './job-view.ts';
+import { buildJobView } from './job-view.ts';
 import { planPods } from './plan-pods.ts';
 import { addFinishedPods, NO_FAILURES } from './pod-backoff.ts';
 
@@ -63,7 +63,7 @@ function podOf(name: string, phase: string, look: Look = {}): Pod {
 
 /** What a sync does about its pods. */
 function decide(job: Job, pods: Pod[]) {
-  const view = viewJob(job, pods, NOW_MS);
+  const view = buildJobView(job, pods, NOW_MS);
   const { create, remove, waitMs } = planPods(view, addFinishedPods(NO_FAILURES, view.newlyEnded));
   const indexes = create.map(({ metadata }) => metadata.labels?.[INDEX]);
   return { outcome: outcomeOf(view)?.reason, create: create.length, indexes, remove, waitMs };
@@ -109,7 +109,7 @@ test('pods that the kubelet has terminated with DisruptionTarget do not count as
   });
   const job = jobOf({ backoffLimit: 0 });
   expect(decide(job, pods)).toMatchObject({ outcome: undefined, create: 2 });
-  expect(viewJob(job, pods, NOW_MS).failed).toBe(0);
+  expect(buildJobView(job, pods, NOW_MS).failed).toBe(0);
 });
 
 test('a Job fails when it exceeds backoffLimit or activeDeadlineSeconds', () => {
@@ -128,7 +128,7 @@ test('a podFailurePolicy rule can ignore a pod failure, count it, or fail the Jo
   const pods = [podOf('a', 'Failed', { exitCode: 42 })];
   expect(decide(jobOf(policy('Ignore')), pods).outcome).toBeUndefined();
   expect(decide(jobOf(policy('Count')), pods).outcome).toBe('BackoffLimitExceeded');
-  const view = viewJob(jobOf(policy('FailJob')), pods, NOW_MS);
+  const view = buildJobView(jobOf(policy('FailJob')), pods, NOW_MS);
   expect(outcomeOf(view)?.message).toBe(
     'Container c for pod shop/a failed with exit code 42 matching FailJob rule at index 0',
   );
@@ -142,7 +142,7 @@ test('backoffLimitPerIndex limits the retries of each index separately', () => {
     podOf('c', 'Succeeded', { index: 2 }),
   ];
   expect(decide(job, pods)).toMatchObject({ outcome: undefined, indexes: ['0', '3'] });
-  const [again] = planPods(viewJob(job, pods, NOW_MS), NO_FAILURES).create;
+  const [again] = planPods(buildJobView(job, pods, NOW_MS), NO_FAILURES).create;
   expect(again?.metadata.annotations).toMatchObject({
     'batch.kubernetes.io/job-index-failure-count': '1',
   });
@@ -163,7 +163,7 @@ test('with podReplacementPolicy: Failed, a terminating pod is not replaced yet',
 
 test('a finished pod is listed in uncountedTerminatedPods, and counted once after its finalizer is removed', () => {
   const pods = [podOf('a', 'Succeeded'), podOf('b', 'Failed')];
-  const view = viewJob(jobOf({ completions: 1 }), pods, NOW_MS);
+  const view = buildJobView(jobOf({ completions: 1 }), pods, NOW_MS);
   const done = { created: 0, removed: [] };
   const accounts = accountForPods(view, { outcome: outcomeOf(view), done });
   expect(accounts.release.map(nameOf)).toEqual(['a', 'b']);

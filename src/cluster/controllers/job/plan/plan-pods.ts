@@ -4,7 +4,7 @@ import { isTerminating } from '../../../../core/api/meta/object.ts';
 import { inDeletionOrder } from '../../../../core/workload/plan/deletion-order.ts';
 import { isStillTerminating } from '../../../../core/workload/plan/pod-state.ts';
 import { firstMissing, indexSetOf, unionOf } from './index-set.ts';
-import { indexOf, replacesOnlyEndedPods } from './job-pod.ts';
+import { completionIndexOf, replacesOnlyEndedPods } from './job-pod.ts';
 import type { IndexView, JobView } from './job-view.ts';
 import { newPod } from './new-pod.ts';
 import {
@@ -63,7 +63,7 @@ function surplusPods({ active, indexes }: JobView, least: number): readonly Pod[
   if (!indexes) return ordered.slice(0, least);
   const kept = new Set<number>();
   const isKept = (pod: Pod) => {
-    const index = indexOf(pod);
+    const index = completionIndexOf(pod);
     if (index === undefined || index >= indexes.completions || kept.has(index)) return false;
     kept.add(index);
     return true;
@@ -81,7 +81,11 @@ function planIndexes(view: JobView, indexes: IndexView, count: number): PodPlan 
   const busy = replacesOnlyEndedPods(spec)
     ? [...view.active, ...view.pods.filter(isStillTerminating)]
     : view.active;
-  const taken = unionOf(succeeded, failed, indexSetOf(busy.flatMap((pod) => indexOf(pod) ?? [])));
+  const taken = unionOf(
+    succeeded,
+    failed,
+    indexSetOf(busy.flatMap((pod) => completionIndexOf(pod) ?? [])),
+  );
   const wanted = firstMissing(taken, { count, completions }).map((index) => {
     const previous = lastFailed.get(index);
     return { index, previous, waitMs: remainingIndexBackoffMs(previous, nowMs) };

@@ -44,7 +44,7 @@ export function boundClaim(
 /**
  * The PVC with its bound status. Undefined if no change is needed. Once bound, capacity only grows.
  */
-export function boundStatus(
+export function claimWithBoundStatus(
   claim: PersistentVolumeClaim,
   volume: PersistentVolume,
 ): PersistentVolumeClaim | undefined {

@@ -73,7 +73,7 @@ export function requestedStorage({ spec }: PersistentVolumeClaim): string {
 }
 
 /** The size that a bound PVC requests, if it exceeds the PVC's current capacity (SS-874). */
-export function grownSize(claim: PersistentVolumeClaim): string | undefined {
+export function requestedExpansionSize(claim: PersistentVolumeClaim): string | undefined {
   const wanted = requestedStorage(claim);
   const present = claim.status?.capacity?.['storage'] ?? '0';
   return isQuantityLess(present, wanted) ? wanted : undefined;

@@ -130,7 +130,7 @@ export function statusFrom(content: VolumeSnapshotContent): NonNullable<VolumeSn
 /** Formats a size as a binary quantity, such as `1Gi`. */
 const sizeText = (bytes: number) => formatQuantity({ ...parseQuantity(bytes), format: 'BinarySI' });
 
-export const bytesOf = ({ spec }: PersistentVolume) =>
+export const volumeCapacityBytes = ({ spec }: PersistentVolume) =>
   quantityToNumber(parseQuantity(spec?.capacity?.['storage'] ?? '0'));
 
 /** True while the PVC is being restored from the snapshot. */

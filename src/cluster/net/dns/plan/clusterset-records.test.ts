@@ -4,7 +4,7 @@ import type {
   ServiceImport,
   ServiceImportSpec,
 } from '../../../../core/api/multicluster/service-resources.ts';
-import { absentMemberRecords, importRecords } from './clusterset-records.ts';
+import { remoteOnlyPodRecords, importRecords } from './clusterset-records.ts';
 import type { DnsRecord } from './record.ts';
 
 const ports = [{ name: 'http', protocol: 'TCP', port: 80 }];
@@ -78,7 +78,7 @@ test.each<[string, Endpoint['conditions'], boolean]>([
       sliceOf('b', far),
       sliceOf('a', { hostname: 'web-0', addresses: ['10.244.0.3'] }),
     ];
-    const records = absentMemberRecords(
+    const records = remoteOnlyPodRecords(
       importOf({ type: 'Headless' }),
       { own, imported },
       'cluster.local',

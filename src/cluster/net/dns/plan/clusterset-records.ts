@@ -10,7 +10,7 @@ import {
   type ServiceImport,
 } from '../../../../core/api/multicluster/service-resources.ts';
 import { addressRecord, CLUSTERSET_ZONE, reverseName, type DnsRecord } from './record.ts';
-import { endpointLabel, servedRecords } from './service-records.ts';
+import { endpointLabel, addressAndSrvRecords } from './service-records.ts';
 
 const nameIn = (zone: string, service: ServiceImport) =>
   `${nameOf(service)}.${namespaceOf(service)}.svc.${zone}`;
@@ -26,7 +26,7 @@ export function importRecords(
   const { type, ips = [], ports = [] } = service.spec ?? {};
   if (type === 'Headless') return slices.flatMap((slice) => headlessRecords(slice, name));
   // No PTR record: the address already has one through a Service of this cluster.
-  return ips.flatMap((address) => servedRecords(name, { address, target: name, ports }));
+  return ips.flatMap((address) => addressAndSrvRecords(name, { address, target: name, ports }));
 }
 
 function headlessRecords(slice: EndpointSlice, name: string): DnsRecord[] {
@@ -37,7 +37,7 @@ function headlessRecords(slice: EndpointSlice, name: string): DnsRecord[] {
       const host = `${endpointLabel(endpoint, address)}.${cluster}.${name}`;
       const reverse = { name: reverseName(address), type: 'PTR' as const, target: host };
       return [
-        ...servedRecords(name, { address, target: host, ports: slice.ports ?? [] }),
+        ...addressAndSrvRecords(name, { address, target: host, ports: slice.ports ?? [] }),
         addressRecord(host, address),
         ...(endpoint.hostname ? [addressRecord(`${endpoint.hostname}.${name}`, address)] : []),
         ...(endpoint.hostname && isLinked(slice) ? [reverse] : []),
@@ -51,7 +51,7 @@ function headlessRecords(slice: EndpointSlice, name: string): DnsRecord[] {
  * this cluster exports too. `own` are the local Service's EndpointSlices, and `imported` are the
  * ServiceImport's.
  */
-export function absentMemberRecords(
+export function remoteOnlyPodRecords(
   service: ServiceImport,
   { own, imported }: { own: readonly EndpointSlice[]; imported: readonly EndpointSlice[] },
   zone: string,

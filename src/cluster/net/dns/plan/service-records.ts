@@ -34,7 +34,7 @@ export function sliceRecords(service: Service, slice: EndpointSlice, zone: strin
     endpoint.addresses.flatMap((address): DnsRecord[] => {
       const target = `${endpointLabel(endpoint, address)}.${name}`;
       return [
-        ...(isHeadless(service) ? servedRecords(name, { address, target, ports }) : []),
+        ...(isHeadless(service) ? addressAndSrvRecords(name, { address, target, ports }) : []),
         addressRecord(target, address, { target, ports: numbersOf(ports) }),
         { name: reverseName(address), type: 'PTR', target },
       ];
@@ -47,7 +47,7 @@ function clusterRecords(service: Service, name: string): DnsRecord[] {
   return clusterIPs
     .filter((address) => address !== '')
     .flatMap((address): DnsRecord[] => [
-      ...servedRecords(name, { address, target: name, ports }),
+      ...addressAndSrvRecords(name, { address, target: name, ports }),
       { name: reverseName(address), type: 'PTR', target: name },
     ]);
 }
@@ -77,7 +77,7 @@ const numbersOf = (ports: readonly Port[]) => ports.flatMap(({ port }) => port ?
  * SS-909: builds the address and SRV records of a Service. The Service's name gets SRV records for
  * all ports, and each named port also gets its own name, `_port._protocol.NAME`.
  */
-export function servedRecords(
+export function addressAndSrvRecords(
   name: string,
   { address, target, ports }: { address: string; target: string; ports: readonly Port[] },
 ): DnsRecord[] {

@@ -1,16 +1,20 @@
 import { describe, expect, test } from 'vitest';
-import { decideAccess, type AccessPolicy, type AccessSnapshot } from './access.ts';
+import {
+  decideEgressAccess,
+  type EgressAccessPolicy,
+  type EgressAccessSnapshot,
+} from './access.ts';
 
 const HOST = '10.111.255.255';
-const OPEN: AccessPolicy = { host: 'all', linkLocal: 'all' };
-const snapshot = (policy: Partial<AccessPolicy> = {}): AccessSnapshot => ({
+const OPEN: EgressAccessPolicy = { host: 'all', linkLocal: 'all' };
+const snapshot = (policy: Partial<EgressAccessPolicy> = {}): EgressAccessSnapshot => ({
   policy: { host: 'all', linkLocal: 'none', ...policy },
   hostAddress: HOST,
   clusterNetworks: ['10.244.0.0/16', '10.96.0.0/12'],
   ownAddresses: new Set(['127.0.0.1', '::1', '192.0.2.10', '169.254.7.7', 'fd00::2']),
 });
-const decide = (address: string, policy: Partial<AccessPolicy> = {}) => {
-  const decision = decideAccess({ address, port: 80 }, snapshot(policy));
+const decide = (address: string, policy: Partial<EgressAccessPolicy> = {}) => {
+  const decision = decideEgressAccess({ address, port: 80 }, snapshot(policy));
   return decision.kind === 'connect' ? decision.addresses : decision.because;
 };
 
@@ -48,7 +52,7 @@ describe('where a connection of a pod goes', () => {
   });
 
   test("DNS on Azure's platform address is allowed", () => {
-    const decision = decideAccess({ address: '168.63.129.16', port: 53 }, snapshot());
+    const decision = decideEgressAccess({ address: '168.63.129.16', port: 53 }, snapshot());
     expect(decision.kind).toBe('connect');
   });
 
@@ -65,6 +69,6 @@ test('a single port of the machine can be blocked while the others stay reachabl
     clusterNetworks: [],
     ownAddresses: new Set<string>(),
   };
-  const kindAt = (port: number) => decideAccess({ address: '192.0.2.1', port }, machine).kind;
+  const kindAt = (port: number) => decideEgressAccess({ address: '192.0.2.1', port }, machine).kind;
   expect([5001, 5002].map(kindAt)).toEqual(['refuse', 'connect']);
 });

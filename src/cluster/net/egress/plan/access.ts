@@ -5,7 +5,7 @@ import { isIpv4Loopback, inNetwork, isDottedIpv4 } from '../../../../core/api/me
 export type EgressAccessLevel = 'all' | 'none';
 
 /** The access options, which may change while connections are open. */
-export interface AccessPolicy {
+export interface EgressAccessPolicy {
   /** `--host-access`: access to the host itself, at any of its addresses. */
   readonly host: EgressAccessLevel;
   /**
@@ -17,8 +17,8 @@ export interface AccessPolicy {
   readonly closedPort?: number | undefined;
 }
 
-export interface AccessSnapshot {
-  readonly policy: AccessPolicy;
+export interface EgressAccessSnapshot {
+  readonly policy: EgressAccessPolicy;
   /** The virtual address at which pods reach the host. */
   readonly hostAddress: string;
   /**
@@ -57,9 +57,9 @@ const AZURE = '168.63.129.16';
 const DNS_PORT = 53;
 const LOOPBACK = ['127.0.0.1', '::1'];
 
-export function decideAccess(
+export function decideEgressAccess(
   { address, port }: Destination,
-  snapshot: AccessSnapshot,
+  snapshot: EgressAccessSnapshot,
 ): AccessDecision {
   const { policy, hostAddress, clusterNetworks, ownAddresses } = snapshot;
   const isIn = (networks: readonly string[]) => networks.some((one) => inNetwork(address, one));

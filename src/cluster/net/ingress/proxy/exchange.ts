@@ -44,7 +44,7 @@ function closing(stream: Writable): AbortSignal {
  */
 const ENDED = Symbol('ended');
 
-export function plainExchange(request: IncomingMessage, response: ServerResponse): ProxyExchange {
+export function http1Exchange(request: IncomingMessage, response: ServerResponse): ProxyExchange {
   const { method = '', url = '', headers, socket } = request;
   const hasBody = 'transfer-encoding' in headers || Number(headers['content-length']) > 0;
   request.on('error', () => {});
@@ -86,10 +86,10 @@ export function upgradeExchange(
   response.assignSocket(socket);
   response.once('finish', () => socket.destroySoon());
   const tunnel = { socket, head };
-  return { ...plainExchange(request, response), body: undefined, tunnel, ended: closing(socket) };
+  return { ...http1Exchange(request, response), body: undefined, tunnel, ended: closing(socket) };
 }
 
-export function streamExchange(stream: ServerHttp2Stream, all: IncomingHttpHeaders): ProxyExchange {
+export function http2Exchange(stream: ServerHttp2Stream, all: IncomingHttpHeaders): ProxyExchange {
   const text = (name: string) => all[name]?.toString() ?? '';
   return {
     method: text(':method'),

@@ -9,7 +9,7 @@ import type { RequestListener } from '../plan/change-request.ts';
 import { NO_ROUTES } from '../plan/routes.ts';
 import type { ListenerSockets } from '../../services/listener-sockets.ts';
 import { BackendClient, HEADER_BYTES_MAX } from './backend-client.ts';
-import { plainExchange, streamExchange, upgradeExchange, type ProxyExchange } from './exchange.ts';
+import { http1Exchange, http2Exchange, upgradeExchange, type ProxyExchange } from './exchange.ts';
 import { forwardRequest } from './forward-request.ts';
 import { TlsTermination, type TlsTerminationOptions } from './tls-termination.ts';
 
@@ -113,12 +113,12 @@ function createHttpServers(onExchange: (exchange: ProxyExchange) => void) {
   // Emits 'listening' by hand, because Node enforces its timeouts only after that event and this
   // server is only handed connections.
   plain.emit('listening');
-  plain.on('request', (request, response) => onExchange(plainExchange(request, response)));
+  plain.on('request', (request, response) => onExchange(http1Exchange(request, response)));
   plain.on('upgrade', (request, socket, head) =>
     onExchange(upgradeExchange(request, socket as Socket, head)),
   );
   const http2 = createHttp2Server();
-  http2.on('stream', (stream, headers) => onExchange(streamExchange(stream, headers)));
+  http2.on('stream', (stream, headers) => onExchange(http2Exchange(stream, headers)));
   // Closes an idle session gracefully, so its open streams continue.
   http2.on('session', (session) => session.setTimeout(KEEP_ALIVE_MS, () => session.close()));
   const speak = (socket: Socket, isHttp2: boolean) => {

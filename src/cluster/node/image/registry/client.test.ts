@@ -12,7 +12,7 @@ import {
   OCI_CONFIG,
   OCI_INDEX,
   OCI_MANIFEST,
-  refuse,
+  sendRegistryError,
   startMockRegistry,
   type MockRegistry,
 } from './testing/mock-registry.ts';
@@ -221,7 +221,7 @@ describe('failures that the caller can tell apart', () => {
 
   test('a 403 is reported as "pull access denied, repository does not exist or may require authorization"', async () => {
     registry.behave((_, response) => {
-      refuse(response, 403, { code: 'DENIED', message: 'requested access\nis denied' });
+      sendRegistryError(response, 403, { code: 'DENIED', message: 'requested access\nis denied' });
       return true;
     });
     const error = await failure(resolve('acme/app:1'));
@@ -271,7 +271,7 @@ describe('retries', () => {
     let left = times;
     registry.behave((_, response) => {
       if (left-- <= 0) return false;
-      refuse(response, status, { message: 'not now' }, headers);
+      sendRegistryError(response, status, { message: 'not now' }, headers);
       return true;
     });
   };
@@ -345,7 +345,7 @@ describe('pull limits', () => {
   test('an exhausted limit fails without a retry, and reports the numbers and a remedy', async () => {
     registry.behave((_, response) => {
       const message = 'You have reached your pull rate limit.';
-      refuse(response, 429, { code: 'TOOMANYREQUESTS', message }, limits(0));
+      sendRegistryError(response, 429, { code: 'TOOMANYREQUESTS', message }, limits(0));
       return true;
     });
     const error = await failure(resolve('redis'));
@@ -406,7 +406,12 @@ mirrors:
     addImage(mirror, 'hub/redis', { tags: ['7'] });
     mirror.behave(({ headers }, response) => {
       if (headers.authorization) return false;
-      refuse(response, 401, { message: 'who?' }, { 'www-authenticate': 'Basic realm="x"' });
+      sendRegistryError(
+        response,
+        401,
+        { message: 'who?' },
+        { 'www-authenticate': 'Basic realm="x"' },
+      );
       return true;
     });
     addImage(registry, 'library/redis', { tags: ['7'] });
@@ -422,7 +427,12 @@ mirrors:
     const client = open({ registries, keyring: keyringOf({ 'mirror.lan': [own] }) });
     mirror.behave(({ headers }, response) => {
       if (headers.authorization === `Basic ${btoa('mirror:x')}`) return false;
-      refuse(response, 401, { message: 'who?' }, { 'www-authenticate': 'Basic realm="x"' });
+      sendRegistryError(
+        response,
+        401,
+        { message: 'who?' },
+        { 'www-authenticate': 'Basic realm="x"' },
+      );
       return true;
     });
     expect((await resolve('redis:7', { client })).host).toBe('mirror.lan');
@@ -431,7 +441,7 @@ mirrors:
 
   test('that fail are skipped quickly, and named in the error if the image is not found', async () => {
     mirror.behave((_, response) => {
-      refuse(response, 503, { message: 'out of order' });
+      sendRegistryError(response, 503, { message: 'out of order' });
       return true;
     });
     const error = await failure(resolve('redis:7', { client: open({ registries }) }));

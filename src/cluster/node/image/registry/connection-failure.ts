@@ -36,7 +36,7 @@ const UNKNOWN_AUTHORITY = [
   'DEPTH_ZERO_SELF_SIGNED_CERT',
 ];
 
-export function isUnknownAuthority(error: unknown): boolean {
+export function isUnknownCaError(error: unknown): boolean {
   return UNKNOWN_AUTHORITY.includes(systemErrorCode(error) ?? '');
 }
 

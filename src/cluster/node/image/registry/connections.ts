@@ -4,7 +4,7 @@ import { OrdinalError } from '../../../../core/base/errors.ts';
 import { createProxyAgent } from '../../../../core/client/connection/proxy-agent.ts';
 import { proxyFor, type Environment } from '../../../../core/client/connection/proxy.ts';
 import { RegistryFailure } from './registry-failure.ts';
-import { createTlsContext, machineAuthorities, type TlsFiles } from './tls-context.ts';
+import { createTlsContext, trustedCaCertificates, type TlsFiles } from './tls-context.ts';
 
 export interface Connections {
   /** The dispatcher for the host of `url`. Throws RegistryFailure for unusable settings. */
@@ -58,7 +58,7 @@ export function createConnections({ env, tlsOf }: ConnectionsOptions): Connectio
       return remember(dispatchers, key, () => create(url, proxy));
     },
     trustMachine() {
-      authorities ??= machineAuthorities(env);
+      authorities ??= trustedCaCertificates(env);
     },
     async close() {
       const all = [...dispatchers.values()];

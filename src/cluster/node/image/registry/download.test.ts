@@ -16,7 +16,7 @@ import {
   digestOf,
   OCI_CONFIG,
   OCI_LAYER,
-  refuse,
+  sendRegistryError,
   startMockRegistry,
   type MockRegistry,
 } from './testing/mock-registry.ts';
@@ -105,7 +105,7 @@ const sendAll =
 const fail =
   (status: number): Answer =>
   (response) =>
-    refuse(response, status, { message: 'not now' });
+    sendRegistryError(response, status, { message: 'not now' });
 const mistakeRange: Answer = (response) =>
   void response.writeHead(206, { 'content-range': 'bytes 7-9/10' }).end('???');
 
@@ -255,7 +255,7 @@ describe('other places for a blob', () => {
     expect(manifest.size).toBeGreaterThan(0);
     mirror.behave(({ url }, response) => {
       if (!url.includes(digestOf(content))) return false;
-      refuse(response, 404, { message: 'blob unknown' });
+      sendRegistryError(response, 404, { message: 'blob unknown' });
       return true;
     });
     await download();
@@ -270,7 +270,12 @@ describe('other places for a blob', () => {
     let asked = 0;
     mirror.behave((_, response) => {
       if (++asked > 1) return false;
-      refuse(response, 401, { message: 'who?' }, { 'www-authenticate': 'Basic realm="x"' });
+      sendRegistryError(
+        response,
+        401,
+        { message: 'who?' },
+        { 'www-authenticate': 'Basic realm="x"' },
+      );
       return true;
     });
     answer(fail(404), fail(404));

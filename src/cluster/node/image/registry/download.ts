@@ -3,7 +3,7 @@
 import type { Clock } from '../../../../core/base/clock.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { connectionFailure } from './connection-failure.ts';
-import { discard, type HttpReply } from './http.ts';
+import { discardResponseBody, type HttpReply } from './http.ts';
 import type { Descriptor } from './manifest.ts';
 import { openPartialFile, type PartialFile } from './partial-file.ts';
 import { invalidContentFailure, RegistryFailure } from './registry-failure.ts';
@@ -99,7 +99,7 @@ async function receive(
   const incomplete = (what: string) =>
     new RegistryFailure('failing', `${host} ${what} of ${blob.digest}`, { retryAfterMs: 0 });
   if (!continuesAt(reply, start)) {
-    await discard(reply);
+    await discardResponseBody(reply);
     await part.clear();
     throw incomplete(`has no byte ${start}`);
   }

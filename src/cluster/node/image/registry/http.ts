@@ -1,7 +1,7 @@
 // Sends one request to a registry, and follows its redirects. Authorization is one layer above, and
 // retries are in retrying.ts.
 import type { Dispatcher } from 'undici';
-import { connectionFailure, isUnknownAuthority } from './connection-failure.ts';
+import { connectionFailure, isUnknownCaError } from './connection-failure.ts';
 import type { Connections } from './connections.ts';
 import { RegistryFailure } from './registry-failure.ts';
 
@@ -72,7 +72,7 @@ export function createHttp({ connections, userAgent, stallMs, plainHosts }: Http
       return await dispatch(request);
     } catch (error) {
       request.signal.throwIfAborted();
-      if (isLast || !isUnknownAuthority(error)) throw connectionFailure(request.url.host, error);
+      if (isLast || !isUnknownCaError(error)) throw connectionFailure(request.url.host, error);
       connections.trustMachine();
       return exchange(request, true);
     }
@@ -87,7 +87,7 @@ export function createHttp({ connections, userAgent, stallMs, plainHosts }: Http
         const isRedirect = [301, 302, 303, 307, 308].includes(reply.statusCode);
         // A POST carries credentials, so its redirects are not followed.
         if (!isRedirect || typeof location !== 'string' || next.method === 'POST') return reply;
-        await discard(reply);
+        await discardResponseBody(reply);
         next = followed(next, location, plainHosts);
       }
       throw new RegistryFailure('failing', `${request.url.host} sent too many redirects`);
@@ -96,7 +96,7 @@ export function createHttp({ connections, userAgent, stallMs, plainHosts }: Http
 }
 
 /** Frees the connection of an answer that nobody reads. Never throws. */
-export async function discard({ body }: HttpReply): Promise<void> {
+export async function discardResponseBody({ body }: HttpReply): Promise<void> {
   await body.dump().catch(() => {});
 }
 

@@ -10,7 +10,12 @@ import type { RegistryClient, RemoteImage } from './client.ts';
 import type { Credential } from './credentials.ts';
 import type { ImagePullError } from './pull-error.ts';
 import { FastForwardClock } from './testing/hurried-clock.ts';
-import { addImage, refuse, startMockRegistry, type MockRegistry } from './testing/mock-registry.ts';
+import {
+  addImage,
+  sendRegistryError,
+  startMockRegistry,
+  type MockRegistry,
+} from './testing/mock-registry.ts';
 import { createTestClient, keyringOf } from './testing/test-client.ts';
 
 const HUB = 'registry-1.docker.io';
@@ -72,7 +77,7 @@ const demand = (accepted: readonly string[], ask = challenge) =>
   registry.behave(({ headers }, response) => {
     if (accepted.includes(headers.authorization ?? '')) return false;
     const error = { code: 'UNAUTHORIZED', message: 'authentication required' };
-    refuse(response, 401, error, { 'www-authenticate': ask });
+    sendRegistryError(response, 401, error, { 'www-authenticate': ask });
     return true;
   });
 const json = (response: ServerResponse, body: unknown) => {
@@ -87,7 +92,7 @@ describe('tokens', () => {
     let failures = 2;
     tokens.behave((_, response) => {
       if (failures-- <= 0) return json(response, { token: 't1' });
-      refuse(response, 503, { message: 'not now' });
+      sendRegistryError(response, 503, { message: 'not now' });
       return true;
     });
     await pull();
@@ -206,7 +211,7 @@ describe('plain logins', () => {
     demand([]);
     tokens.behave(({ headers }, response) => {
       const { authorization = '' } = headers;
-      refuse(response, 401, { message: `no entry for ${authorization} (${PASSWORD})` });
+      sendRegistryError(response, 401, { message: `no entry for ${authorization} (${PASSWORD})` });
       return true;
     });
     const error = await failure(pull());
@@ -259,7 +264,7 @@ describe('other hosts get no credentials', () => {
     storage.behave(({ headers }, response) => {
       if (headers.authorization === 'Bearer theirs') return false;
       const ask = { 'www-authenticate': 'Bearer realm="https://auth.docker.io/cdn"' };
-      refuse(response, 401, { message: 'who?' }, ask);
+      sendRegistryError(response, 401, { message: 'who?' }, ask);
       return true;
     });
     tokens.behave((_, response) => json(response, { token: 'theirs' }));

@@ -3,7 +3,7 @@ import type { Clock } from '../../../../core/base/clock.ts';
 import { createAuthorizer, type Authorizer } from './authorizer.ts';
 import type { Credential } from './credentials.ts';
 import type { Endpoint } from './endpoints.ts';
-import { discard, type Http, type HttpReply, type HttpRequest } from './http.ts';
+import { discardResponseBody, type Http, type HttpReply, type HttpRequest } from './http.ts';
 import { failureOf, readBody } from './reply.ts';
 import { withRetries } from './retrying.ts';
 
@@ -92,7 +92,7 @@ function createSender(
     const { host } = reply.url;
     if (host !== url.host) {
       if (who !== own) return reply;
-      await discard(reply);
+      await discardResponseBody(reply);
       // The redirect's target may issue anonymous tokens from its own token server.
       const stranger = strangers.get(host) ?? createStranger(host);
       strangers.set(host, stranger);
@@ -101,10 +101,10 @@ function createSender(
     try {
       if (!(await who.answer(reply, authorization, signal))) return reply;
     } catch (error) {
-      await discard(reply);
+      await discardResponseBody(reply);
       throw error;
     }
-    await discard(reply);
+    await discardResponseBody(reply);
     return http.send({ ...request, authorization: await who.header(signal) });
   };
   return (request) => sendAs(own, request);

@@ -49,7 +49,7 @@ export async function createTlsContext(
 }
 
 /** All CA certificates that Node.js, the machine and the user's environment trust. Never fails. */
-export async function machineAuthorities(env: Environment): Promise<string[]> {
+export async function trustedCaCertificates(env: Environment): Promise<string[]> {
   const read = (file: string) => readFile(file, 'utf8').catch(() => '');
   const texts: string[] = [];
   for (const file of [env['SSL_CERT_FILE'], env['NODE_EXTRA_CA_CERTS']]) {

@@ -8,9 +8,9 @@ import { readLayer } from './layer-store.ts';
 import { planGarbage, type GarbageOptions, type GarbagePlan } from './plan-garbage.ts';
 import {
   DOWNLOADS,
-  importsOf,
+  importsDirectory,
   LAYERS,
-  LINKS,
+  LAYER_LINKS_DIRECTORY,
   removeTrees,
   type StoreContext,
 } from './store-context.ts';
@@ -45,7 +45,7 @@ export async function collectGarbage(
   context: StoreContext,
   options: GarbageOptions,
 ): Promise<CollectedGarbage> {
-  const workspace = createWorkspace(importsOf(context));
+  const workspace = createWorkspace(importsDirectory(context));
   try {
     return whileCollectingGarbage(workspace, (claimed) => {
       const names = readNames(context);
@@ -116,8 +116,8 @@ function moveLayers(
       if (systemErrorCode(error) !== 'ENOENT') throw error;
     }
   }
-  for (const link of listDirectoryIfExists(join(directory, LINKS))) {
-    const path = join(directory, LINKS, link);
+  for (const link of listDirectoryIfExists(join(directory, LAYER_LINKS_DIRECTORY))) {
+    const path = join(directory, LAYER_LINKS_DIRECTORY, link);
     if (!existsSync(path)) rmSync(path, { force: true });
   }
 }

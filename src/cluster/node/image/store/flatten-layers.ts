@@ -19,7 +19,7 @@ import { TarExtraction } from './tar-extraction.ts';
 import { protectFromCollection, type Workspace } from './workspace.ts';
 
 /** The path of a stored layer's file, relative to a layer that is being written in a workspace. */
-export function lowerFile(chainId: string, path: string): string {
+export function storedLayerFilePath(chainId: string, path: string): string {
   return `../../../../${layerPath(chainId)}/${LAYER_FILES_DIRECTORY}/${path}`;
 }
 
@@ -100,7 +100,7 @@ function* mergedEntries(
     if (node instanceof DirectoryNode) yield* mergedEntries(node, chain, at);
     else {
       const layer = node instanceof SymlinkNode ? node.layer : node;
-      const linkName = lowerFile(assertDefined(chain[layer], 'a layer of the chain'), at);
+      const linkName = storedLayerFilePath(assertDefined(chain[layer], 'a layer of the chain'), at);
       yield { name: at, type: 'link', linkName, attributes: DEFAULT_ATTRIBUTES };
     }
   }

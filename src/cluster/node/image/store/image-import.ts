@@ -7,7 +7,7 @@ import { OrdinalError, systemErrorCode } from '../../../../core/base/errors.ts';
 import { digestOf } from '../digest.ts';
 import { IMAGE_CLAIM } from './collect-garbage.ts';
 import { chainId, chainIdsOf, digestName } from './digest.ts';
-import { lowerFile, overlayLayers } from './flatten-layers.ts';
+import { storedLayerFilePath, overlayLayers } from './flatten-layers.ts';
 import { parseImageConfig } from './image-config.ts';
 import {
   imageFile,
@@ -29,7 +29,7 @@ import {
   adoptLayer,
 } from './layer-store.ts';
 import { applyLayer, DEFAULT_ATTRIBUTES, DirectoryNode, formatListing } from './layer-tree.ts';
-import { DOWNLOADS, importsOf, removeTrees, type StoreContext } from './store-context.ts';
+import { DOWNLOADS, importsDirectory, removeTrees, type StoreContext } from './store-context.ts';
 import { unpackLayer } from './unpack-layer.ts';
 import {
   protectFromCollection,
@@ -79,7 +79,7 @@ export class ImageImport {
 
   constructor(context: StoreContext) {
     this.#context = context;
-    this.#workspace = createWorkspace(importsOf(context));
+    this.#workspace = createWorkspace(importsDirectory(context));
     mkdirSync(join(this.#workspace.path, BLOBS));
   }
 
@@ -192,7 +192,7 @@ export class ImageImport {
         limits: context.limits,
         lower: tree,
         layer: chain.length,
-        lowerFile: (index, path) => lowerFile(chain[index] ?? '', path),
+        lowerFile: (index, path) => storedLayerFilePath(chain[index] ?? '', path),
         mapAttributes: await context.attributes(),
         takesWhiteouts,
         signal,
@@ -231,7 +231,7 @@ export async function nameImage(
   id: string,
   references: readonly string[],
 ): Promise<StoredImage | undefined> {
-  const workspace = createWorkspace(importsOf(context));
+  const workspace = createWorkspace(importsDirectory(context));
   try {
     await protectFromCollection(workspace, `${IMAGE_CLAIM}${digestName(id)}`, context.clock);
     if (!readImage(context, id)) return undefined;

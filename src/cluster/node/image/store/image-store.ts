@@ -17,13 +17,13 @@ import {
   touchImage,
   type StoredImage,
 } from './image-records.ts';
-import { tornLayers } from './layer-store.ts';
+import { possiblyIncompleteLayers } from './layer-store.ts';
 import { imageUsers } from './store-users.ts';
 import type { ImageUser } from '../../runtime/images-in-use.ts';
 import { attributeMap, type AttributeMap } from './owner-map.ts';
 import type { GarbageOptions } from './plan-garbage.ts';
 import {
-  importsOf,
+  importsDirectory,
   LAYERS,
   removeTrees,
   STORE_DIRECTORIES,
@@ -131,7 +131,7 @@ async function tryWhiteout(runner: CommandRunner, workspace: string): Promise<bo
 }
 
 async function removeLeftovers(context: StoreContext): Promise<void> {
-  const torn = tornLayers(context);
+  const torn = possiblyIncompleteLayers(context);
   const whole = listDirectoryIfExists(join(context.directory, LAYERS)).filter(
     (name) => !torn.includes(name),
   );
@@ -143,7 +143,7 @@ async function removeLeftovers(context: StoreContext): Promise<void> {
     context,
     torn.map((name) => join(context.directory, LAYERS, name)),
   );
-  const dead = listWorkspaces(importsOf(context)).filter(({ isAlive }) => !isAlive);
+  const dead = listWorkspaces(importsDirectory(context)).filter(({ isAlive }) => !isAlive);
   await removeWorkspaces(context, dead);
 }
 

@@ -21,7 +21,7 @@ import {
   type TarEntry,
 } from '../../../../core/archive/tar-entry.ts';
 import type { TarHandler } from '../../../../core/archive/tar-reader.ts';
-import { listHidden } from './whiteouts.ts';
+import { addWhiteoutsForOpaqueDirectories } from './whiteouts.ts';
 
 /** Receives the rewritten archive. */
 export interface RewriterOutput {
@@ -115,7 +115,10 @@ export class LayerRewriter implements TarHandler {
 
   /** Writes what can be known only at the end: the whiteouts, and the root's attributes. */
   finish(): void {
-    for (const { path, directory } of listHidden(this.own, this.#options.lower)) {
+    for (const { path, directory } of addWhiteoutsForOpaqueDirectories(
+      this.own,
+      this.#options.lower,
+    )) {
       const whiteout = { type: 'character-device', attributes: WHITEOUT_ATTRIBUTES } as const;
       if (!directory && !this.#options.takesWhiteouts) continue;
       const implied = directory && { type: 'directory' as const, attributes: directory.attributes };

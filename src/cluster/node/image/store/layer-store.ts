@@ -18,7 +18,7 @@ import { readRecord } from '../../runtime/disk-record.ts';
 import { ownIdentity } from '../../runtime/process-identity.ts';
 import { digestName } from './digest.ts';
 import { applyLayer, DEFAULT_ATTRIBUTES, DirectoryNode, parseListing } from './layer-tree.ts';
-import { LAYERS, LINKS, type StoreContext } from './store-context.ts';
+import { LAYERS, LAYER_LINKS_DIRECTORY, type StoreContext } from './store-context.ts';
 import { listDirectoryIfExists } from './workspace.ts';
 
 export interface LayerRecord {
@@ -119,7 +119,7 @@ export function linkLayer({ directory }: StoreContext, name: string): string {
   const hex = name.slice(name.lastIndexOf('-') + 1);
   for (let length = LINK_NAME_LENGTH; ; length++) {
     // A flattened directory gets a prefix, because it shares its top layer's digest.
-    const link = `${LINKS}/${name.startsWith('flat') ? 'f' : ''}${hex.slice(0, length)}`;
+    const link = `${LAYER_LINKS_DIRECTORY}/${name.startsWith('flat') ? 'f' : ''}${hex.slice(0, length)}`;
     try {
       symlinkSync(target, join(directory, link));
       return link;
@@ -147,7 +147,7 @@ export async function syncLayers({ directory, runner }: StoreContext): Promise<v
 }
 
 /** Names of layers that a power failure may have torn. */
-export function tornLayers(context: StoreContext): string[] {
+export function possiblyIncompleteLayers(context: StoreContext): string[] {
   const { bootId } = ownIdentity();
   return listDirectoryIfExists(join(context.directory, LAYERS)).filter((name) => {
     const layer = readLayer(context, name);

@@ -6,13 +6,13 @@ import { type BuiltEntry, type Layer } from './testing/archive-builder.ts';
 import {
   createTestImageStore,
   namesOfImage,
-  overlayRefusal,
+  overlayUnavailableReason,
   OWN_NAMESPACE,
 } from './testing/overlay-test-kit.ts';
 
 const CASES = 60;
 const bench = await createTestImageStore(OWN_NAMESPACE);
-const refusal = await overlayRefusal(bench);
+const refusal = await overlayUnavailableReason(bench);
 
 /** A directory is a map of its entries, a file undefined. */
 type Tree = Map<string, Tree | undefined>;

@@ -8,7 +8,7 @@ import { loadArchive } from './load.ts';
 import {
   createTestImageStore,
   OWN_NAMESPACE,
-  overlayRefusal,
+  overlayUnavailableReason,
   runInImage,
 } from './testing/overlay-test-kit.ts';
 import type { TarEntry } from '../../../../core/archive/tar-entry.ts';
@@ -17,7 +17,9 @@ import { TarReader } from '../../../../core/archive/tar-reader.ts';
 const bench = await createTestImageStore(OWN_NAMESPACE);
 const missing = missingTools(['umoci', 'skopeo', 'setcap']);
 const refusal =
-  missing.length > 0 ? `${missing.join(', ')} not installed` : await overlayRefusal(bench);
+  missing.length > 0
+    ? `${missing.join(', ')} not installed`
+    : await overlayUnavailableReason(bench);
 const isRoot = process.getuid?.() === 0;
 if (refusal !== undefined) process.stderr.write(`real images can't be made here: ${refusal}\n`);
 

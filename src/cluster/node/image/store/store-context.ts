@@ -28,7 +28,7 @@ export interface StoreContext {
 /** Directories of a store. */
 export const LAYERS = 'layers';
 /** Short links to the layers' files, because mount options must be short. */
-export const LINKS = 'l';
+export const LAYER_LINKS_DIRECTORY = 'l';
 export const IMAGES = 'images';
 /** One file for each name of an image. */
 export const IMAGE_NAMES_DIRECTORY = 'names';
@@ -42,7 +42,7 @@ export const CLUSTERS_DIRECTORY = 'users';
 
 export const STORE_DIRECTORIES = [
   LAYERS,
-  LINKS,
+  LAYER_LINKS_DIRECTORY,
   IMAGES,
   IMAGE_NAMES_DIRECTORY,
   IMPORTS,
@@ -72,6 +72,6 @@ export async function removeTrees(
   }
 }
 
-export function importsOf({ directory }: Pick<StoreContext, 'directory'>): string {
+export function importsDirectory({ directory }: Pick<StoreContext, 'directory'>): string {
   return join(directory, IMPORTS);
 }

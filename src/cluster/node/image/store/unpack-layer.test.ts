@@ -5,12 +5,16 @@ import { skipWithout } from '../../runtime/needs-tools.fixture.ts';
 import { hardLink, type Layer } from './testing/archive-builder.ts';
 import { attributeSuite } from './testing/attribute-suite.ts';
 import { mergeSuite } from './testing/merge-suite.ts';
-import { OWN_NAMESPACE, createTestImageStore, overlayRefusal } from './testing/overlay-test-kit.ts';
+import {
+  OWN_NAMESPACE,
+  createTestImageStore,
+  overlayUnavailableReason,
+} from './testing/overlay-test-kit.ts';
 
 beforeEach((context) => skipWithout(context, ['tar']));
 
 const bench = await createTestImageStore(OWN_NAMESPACE);
-const refusal = await overlayRefusal(bench);
+const refusal = await overlayUnavailableReason(bench);
 const victim = join(bench.directory, 'victim');
 writeFileSync(victim, 'untouched');
 

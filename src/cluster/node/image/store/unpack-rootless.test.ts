@@ -6,7 +6,7 @@ import { attributeSuite } from './testing/attribute-suite.ts';
 import { mergeSuite } from './testing/merge-suite.ts';
 import {
   createTestImageStore,
-  overlayRefusal,
+  overlayUnavailableReason,
   SINGLE_USER,
   type TestImageStore,
 } from './testing/overlay-test-kit.ts';
@@ -30,7 +30,7 @@ if (holder) {
 }
 
 async function describeLayers(title: string, bench: TestImageStore): Promise<void> {
-  const refusal = await overlayRefusal(bench);
+  const refusal = await overlayUnavailableReason(bench);
   describe.skipIf(refusal !== undefined && process.env['NOTHING_MISSING'] !== 'true')(title, () => {
     mergeSuite(bench);
     attributeSuite(bench);

@@ -13,7 +13,10 @@ export interface HiddenEntry {
  * Returns the whiteouts and their parent directories, in the order to write them. A whiteout that
  * hides nothing is omitted, because an overlay would show it as a file.
  */
-export function listHidden(own: DirectoryNode, lower: DirectoryNode | undefined): HiddenEntry[] {
+export function addWhiteoutsForOpaqueDirectories(
+  own: DirectoryNode,
+  lower: DirectoryNode | undefined,
+): HiddenEntry[] {
   const found: HiddenEntry[] = [];
   if (lower) collect({ own, lower, path: '', hides: false }, found);
   return found;

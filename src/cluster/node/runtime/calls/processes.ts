@@ -43,7 +43,7 @@ export function close(list: SyscallList, ...descriptors: Argument[]): void {
 }
 
 /** Resets `signal` to its default action. */
-export function defaultSignal(list: SyscallList, signal: number): void {
+export function resetSignalAction(list: SyscallList, signal: number): void {
   const action = list.bytes(Buffer.alloc(SIGNAL_ACTION_BYTES));
   list.call('rt_sigaction', [signal, action, 0, SIGNAL_SET_BYTES], { onError: 'continue' });
 }

@@ -122,7 +122,7 @@ export const CGROUP_VIEW = '/sys/fs/cgroup';
  * Returns the cgroup directories to mount in a container, keyed by their path in the container.
  * Programs read their limits there.
  */
-export function cgroupView(dirs: readonly string[]): ReadonlyMap<string, string> {
+export function containerCgroupMounts(dirs: readonly string[]): ReadonlyMap<string, string> {
   const [first] = dirs;
   if (first === undefined) return new Map();
   if (existsSync(join(first, 'cgroup.controllers'))) return new Map([[CGROUP_VIEW, first]]);

@@ -8,7 +8,7 @@ import { readTextOrEmpty } from '../../../../core/base/read-or-empty.ts';
 import { RootView } from '../root-view.ts';
 import type { ContainerMount } from '../runtime.ts';
 import { recordWritableMounts } from '../writable-places.ts';
-import { CGROUP_VIEW, cgroupView } from './cgroup.ts';
+import { CGROUP_VIEW, containerCgroupMounts } from './cgroup.ts';
 import { bindEntry, hostMounts, type FstabEntry, type HostMount } from './fstab.ts';
 import type { IdentityFile } from './identity-files.ts';
 import { addImageLayers, addImageVolume, addImageVolumes, addLayersVolume } from './image-root.ts';
@@ -148,7 +148,7 @@ function protectKernelFiles({ options, root, entries }: RootFsBuilder): void {
  * limits that they find there.
  */
 function addCgroups(draft: RootFsBuilder): void {
-  const groups = cgroupView(draft.options.cgroups);
+  const groups = containerCgroupMounts(draft.options.cgroups);
   if (groups.size === 0) return;
   if (!groups.has(CGROUP_VIEW)) {
     const source = join(draft.options.dir, 'cgroups');

@@ -13,7 +13,7 @@ import {
   enterClusterNamespace,
   removeClusterNamespace,
 } from './cluster-namespace.ts';
-import { agentAddress, partitionNodePods, healNodePartition } from './cut-off.ts';
+import { partitionedKubeletAddress, partitionNodePods, healNodePartition } from './cut-off.ts';
 import { createPodNamespaces, podNamespaces } from './pod-network.ts';
 import { installSyscallRunner } from '../caller-file.ts';
 import { probeSandbox } from './probe-sandbox.ts';
@@ -114,15 +114,15 @@ describe.skipIf(refusal !== undefined && process.env['NOTHING_MISSING'] !== 'tru
       await expectOnly(c, [c, d]);
       await expectOnly(a, [gateway, a, b, KUBERNETES_SERVICE_ADDRESS]);
       await expectOnly('0.0.0.0', [gateway, a, b, KUBERNETES_SERVICE_ADDRESS]);
-      expect(await reached(agentAddress(plan, 1), [c, d])).not.toContain(a);
+      expect(await reached(partitionedKubeletAddress(plan, 1), [c, d])).not.toContain(a);
     });
 
     test('node 0 can also be partitioned, although it shares its address with the host', async () => {
       await partitionNodePods(runner, plan, 0);
       await expectOnly(a, [a, b]);
       await expectOnly('0.0.0.0', served);
-      expect(await reached(agentAddress(plan, 0), [a, b])).not.toContain(c);
-      expect(await reached(agentAddress(plan, 1), [c, d])).not.toContain(a);
+      expect(await reached(partitionedKubeletAddress(plan, 0), [a, b])).not.toContain(c);
+      expect(await reached(partitionedKubeletAddress(plan, 1), [c, d])).not.toContain(a);
     });
 
     test('after healing, all pods are reachable again', async () => {

@@ -20,7 +20,7 @@ const NOWHERE = { table: 20, mac: '02:6f:72:64:00:05' } as const;
  * own address cannot be used, because node 0 shares it with the host, and each other node shares it
  * with its `hostNetwork` namespace.
  */
-export function agentAddress(plan: AddressPlan, nodeIndex: number): string {
+export function partitionedKubeletAddress(plan: AddressPlan, nodeIndex: number): string {
   return plan.podAddress(nodeIndex, 255);
 }
 
@@ -70,7 +70,7 @@ export async function partitionNodePods(
   nodeIndex: number,
 ): Promise<void> {
   const rules = rulesOf(plan, nodeIndex).map((rule) => `rule add ${rule}`);
-  const agent = `${agentAddress(plan, nodeIndex)}/${POD_NETWORK_PREFIX_LENGTH}`;
+  const agent = `${partitionedKubeletAddress(plan, nodeIndex)}/${POD_NETWORK_PREFIX_LENGTH}`;
   const script = `ip -force -batch - <<END 2>/dev/null
 ${prepare(plan)}
 addr replace ${agent} dev ${BRIDGE_NAME}

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Clock } from '../../../../core/base/clock.ts';
-import { recentMounts } from './fstab.ts';
+import { cachedHostMounts } from './fstab.ts';
 
 test.each([
   [0, 1000],
@@ -10,7 +10,7 @@ test.each([
   'a mount list that takes %i ms to read is cached for %i ms, and excludes the mounts of pods',
   (readMs, keptMs) => {
     let [nowMs, reads] = [0, 0];
-    const mounts = recentMounts({ now: () => nowMs } as Clock, () => {
+    const mounts = cachedHostMounts({ now: () => nowMs } as Clock, () => {
       [nowMs, reads] = [nowMs + readMs, reads + 1];
       const paths = ['/opt', '/run', '/run/netns/a', '/run/ordinal/shm/a'];
       return paths.map((path) => ({ path, options: [] }));

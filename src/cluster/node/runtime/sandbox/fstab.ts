@@ -77,7 +77,7 @@ export function hostMounts(): HostMount[] {
  * Caches the host's mounts, which rarely change. Pods' mounts make the table slow to read and are
  * filtered out.
  */
-export function recentMounts(clock: Clock, read = hostMounts): () => readonly HostMount[] {
+export function cachedHostMounts(clock: Clock, read = hostMounts): () => readonly HostMount[] {
   let mounts: readonly HostMount[] = [];
   let goodUntilMs = -Infinity;
   return () => {

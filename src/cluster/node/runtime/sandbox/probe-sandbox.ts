@@ -224,7 +224,7 @@ function abilities({ refusal, rootless, missing, steps }: Findings): SandboxAbil
     notes: [
       ...notes(facts),
       ...(hasEgress ? [] : [NO_EGRESS]),
-      ...(works('disk') ? [] : [NO_VOLUME_SIZES]),
+      ...(works('disk') ? [] : [VOLUME_SIZES_NOT_ENFORCED_NOTE]),
     ],
   };
   return { ...facts, runtime };
@@ -246,7 +246,7 @@ const NO_EGRESS =
   'Pods cannot reach addresses outside the cluster: egress requires vxlan in the kernel, ' +
   'and tc (from iproute2) or nft.';
 /** The note for a false `volumeSizes`. */
-export const NO_VOLUME_SIZES =
+export const VOLUME_SIZES_NOT_ENFORCED_NOTE =
   'Volumes can exceed the size of their PVCs: enforcing it requires root, loop devices ' +
   'and mkfs.ext4 (from e2fsprogs).';
 

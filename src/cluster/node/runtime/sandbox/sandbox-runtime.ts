@@ -32,7 +32,7 @@ import {
   deviceTemplate,
 } from './cluster-namespace.ts';
 import { prepareContainerRoot } from './container-root.ts';
-import { recentMounts } from './fstab.ts';
+import { cachedHostMounts } from './fstab.ts';
 import { findExecutable } from '../find-executable.ts';
 import { hideFiles } from './hidden-files.ts';
 import { identityFiles } from './identity-files.ts';
@@ -89,7 +89,7 @@ function sandboxDriver(options: SandboxRuntimeOptions): RuntimeDriver {
     file: join(stateDir, 'address.json'),
     address: (hostNumber: number) => podAddress(nodeIndex, hostNumber),
   });
-  const machineMounts = recentMounts(options.clock);
+  const machineMounts = cachedHostMounts(options.clock);
   const dialers = podDialers({ runner, clock: options.clock });
   let caller = '';
   const toolsFor = ({ id }: PodRecord) => ({ runner, caller, dir: podDirectory(stateDir, id) });

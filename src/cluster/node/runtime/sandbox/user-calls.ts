@@ -9,7 +9,7 @@ import { CAPABILITY_NAMES, containerCapabilities } from './capabilities.ts';
 import type { SandboxAbilities } from './probe-sandbox.ts';
 import { loadSeccompFilter } from './seccomp.ts';
 
-export interface UserCallsOptions {
+export interface BecomeUserOptions {
   readonly config: ContainerConfig;
   readonly abilities: Pick<SandboxAbilities, 'rootless' | 'userIds' | 'ids'>;
   /** Capabilities that we can pass on at all. */
@@ -30,14 +30,14 @@ const CAPABILITY_VERSION = 0x2008_0522;
  */
 export function needsUserNamespace(
   { user, layers }: Pick<ContainerConfig, 'user' | 'layers'>,
-  { rootless, userIds, ids }: UserCallsOptions['abilities'],
+  { rootless, userIds, ids }: BecomeUserOptions['abilities'],
 ): boolean {
   if (!rootless || userIds === 'none' || (layers && ids === 'all')) return false;
   return user.uid !== 0 || user.gid !== 0;
 }
 
 /** Adds the calls that set the container's user, groups, capabilities and privileges. */
-export function becomeUser(list: SyscallList, options: UserCallsOptions): void {
+export function becomeUser(list: SyscallList, options: BecomeUserOptions): void {
   const { config, abilities, available, entry } = options;
   const { user, privileged, allowPrivilegeEscalation } = config;
   const nested = needsUserNamespace(config, abilities);

@@ -114,10 +114,14 @@ function serve(
   const path = new URL(url, 'http://x').pathname.replace(/^\/v2\//, '');
   const found = stored.get(path) ?? stored.get(path.replace(/^.*\/(?=blobs\/)/, ''));
   if (!found)
-    return refuse(response, 404, { code: 'MANIFEST_UNKNOWN', message: 'manifest unknown' });
+    return sendRegistryError(response, 404, {
+      code: 'MANIFEST_UNKNOWN',
+      message: 'manifest unknown',
+    });
   const { mediaType, content } = found;
   const start = Number(/^bytes=(\d+)-$/.exec(headers.range ?? '')?.[1] ?? -1);
-  if (start >= content.length) return refuse(response, 416, { message: 'no such range' });
+  if (start >= content.length)
+    return sendRegistryError(response, 416, { message: 'no such range' });
   const part = start >= 0 ? content.subarray(start) : content;
   response.writeHead(start >= 0 ? 206 : 200, {
     'content-type': mediaType,
@@ -131,7 +135,7 @@ function serve(
 }
 
 /** An error in the registries' own form. */
-export function refuse(
+export function sendRegistryError(
   response: ServerResponse,
   status: number,
   error: { code?: string; message: string },

@@ -67,7 +67,7 @@ export async function createTestImageStore(
 }
 
 /** Why overlays can't be tried here, if so. */
-export async function overlayRefusal(bench: TestImageStore): Promise<string | undefined> {
+export async function overlayUnavailableReason(bench: TestImageStore): Promise<string | undefined> {
   try {
     if (noGnuPrograms) throw new Error(noGnuPrograms);
     await runInImage(bench, await bench.imageOf(['a']), ['true']);
@@ -85,7 +85,7 @@ export async function overlayRefusal(bench: TestImageStore): Promise<string | un
 export async function overlayTest(): Promise<typeof test> {
   const ended: (() => Promise<void>)[] = [];
   const bench = await createTestImageStore(OWN_NAMESPACE, {}, (remove) => ended.push(remove));
-  const refusal = await overlayRefusal(bench);
+  const refusal = await overlayUnavailableReason(bench);
   for (const remove of ended) await remove();
   const isSkipped = refusal !== undefined && process.env['NOTHING_MISSING'] !== 'true';
   return test.skipIf(isSkipped) as typeof test;
