@@ -12,7 +12,7 @@ import { abortRestores } from '../../tools/backup/unfinished/abort-restore.ts';
 import { stepWriter } from '../../tools/explain/write-step.ts';
 import { printJson, printUntrusted as print } from '../print-untrusted.ts';
 import type { RestoreCommandOptions } from './restore.ts';
-import { withSource } from './source-options.ts';
+import { backupReadOptionsOf } from './source-options.ts';
 
 /**
  * Aborts interrupted restores. Users may append `--abort` to their restore command, so `first` is
@@ -30,7 +30,7 @@ export async function abort(
   const restores = await abortRestores(
     cluster,
     set,
-    operationContextOf(withSource(first, set, options)),
+    operationContextOf(backupReadOptionsOf(first, set, options)),
   );
   const results = restores.map((restore) => {
     const aborted = restore.data === 'untouched';

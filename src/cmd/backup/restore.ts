@@ -16,7 +16,7 @@ import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
 import { stepWriter } from '../../tools/explain/write-step.ts';
 import { errorText } from '../command-line.ts';
 import { printStartMessage } from '../first-line.ts';
-import { withSource, type SourceOptions } from './source-options.ts';
+import { backupReadOptionsOf, type SourceOptions } from './source-options.ts';
 import { printJson, printUntrusted as print, type OutputOption } from '../print-untrusted.ts';
 import { textTable } from '../text-table.ts';
 import { warn } from '../until-interrupted.ts';
@@ -49,7 +49,7 @@ export async function restoreFrom(
     throw new OrdinalError('ORD_RESTORE_IN_PLACE', message);
   }
   if (options.previousTo) refuseRemoteTarget(options.previousTo, warn);
-  const [cluster, wanted] = [openCluster(options), withSource(from, set, options)];
+  const [cluster, wanted] = [openCluster(options), backupReadOptionsOf(from, set, options)];
   if (options.dryRun) return await printPlan(cluster, wanted);
   printStartMessage(`restoring ${set ?? 'the backup'}`);
   let replaced: { source: string; undo: readonly string[] } | undefined;

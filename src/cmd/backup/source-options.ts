@@ -20,7 +20,7 @@ export const sameCommandForBackup = (from: string) => (backup: string) => {
   return withLocalInvocation(['ordinal', ...words.with(at, source).map(shellWord)].join(' '));
 };
 
-export const withSource = <Options extends SourceOptions>(
+export const backupReadOptionsOf = <Options extends SourceOptions>(
   from: string,
   set: string | undefined,
   options: Options,

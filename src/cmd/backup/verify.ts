@@ -16,7 +16,7 @@ import {
 import { printStartMessage } from '../first-line.ts';
 import { outputWritten, printJson, printUntrusted as print } from '../print-untrusted.ts';
 import { warn } from '../until-interrupted.ts';
-import { withSource, type SourceOptions } from './source-options.ts';
+import { backupReadOptionsOf, type SourceOptions } from './source-options.ts';
 import { verifyNextNamespace } from '../../tools/backup/verify/verify-in-turn.ts';
 
 const LOG_LINES = 30;
@@ -32,7 +32,7 @@ export async function verify(
   set: string | undefined,
   options: VerifyCommandOptions,
 ): Promise<void> {
-  const [cluster, wanted] = [openCluster(options), withSource(from, set, options)];
+  const [cluster, wanted] = [openCluster(options), backupReadOptionsOf(from, set, options)];
   printStartMessage('verifying the backup');
   const printing = options.output === 'json' ? { onResult: printJson } : { onMember, onResult };
   try {

@@ -63,7 +63,7 @@ const DURATIONS = ['max-downtime', 'max-loss', 'timeout', 'outage'];
  * The command-line flags for repeating this run, with secrets hidden. Options from the options file
  * are omitted, because the file is read again.
  */
-export function repeatArguments(command: Command, hide: (text: string) => string): string[] {
+export function argumentsToRepeatRun(command: Command, hide: (text: string) => string): string[] {
   const valueOf = (name: string, text: string) => {
     if (name === 'password') return '***';
     // Secrets are hidden only in values and commands, so that a password such as "redis" does not

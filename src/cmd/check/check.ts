@@ -49,8 +49,8 @@ import { errorText } from '../command-line.ts';
 import { applyOptionsFile } from '../options-file.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
 import { chartSettingsFor, printEvidenceGaps } from './chart-advice.ts';
-import { repeatArguments, type CheckFlags } from './check-flags.ts';
-import { clusterCounter, clusterSourceOf } from './clusters.ts';
+import { argumentsToRepeatRun, type CheckFlags } from './check-flags.ts';
+import { parallelClusterEstimator, clusterSourceOf } from './clusters.ts';
 import { dryRunStores } from './dry-run.ts';
 import { printReport, printStores } from './print-report.ts';
 import { showMilestone, showProgress, showResult, showWait } from './progress.ts';
@@ -215,7 +215,7 @@ async function optionsOf(
     timeoutMs: flags.timeout,
     outageMs: flags.outage,
     allowsHostPrograms: flags.images === 'host',
-    clustersFor: clusterCounter(flags),
+    clustersFor: parallelClusterEstimator(flags),
     keep: flags.keep,
     secrets,
     makeFolder: () => mkdtempSync(join(tools.folder, 'state-')),
@@ -262,7 +262,7 @@ async function printFindings(
  * that `--explore` found, because that command needs the file.
  */
 function rerunOf({ command, flags, secrets }: Invocation, { exploration }: CheckRecord) {
-  const words = repeatArguments(command, secretRedactor(secrets));
+  const words = argumentsToRepeatRun(command, secretRedactor(secrets));
   const { seed = flags.seed ?? 0, failure } = exploration ?? {};
   const saved = failure ? saveOrWarn(() => saveSchedule(failure.steps, seed)) : flags.replay;
   return (name: RunName) => {

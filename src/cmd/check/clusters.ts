@@ -54,7 +54,7 @@ export async function clusterSourceOf(
  * Returns a function that computes how many clusters run in parallel. Call that function once the
  * first cluster runs, so that it can measure the cluster's memory use.
  */
-export function clusterCounter(flags: CheckFlags): (firstStartMs: number) => number {
+export function parallelClusterEstimator(flags: CheckFlags): (firstStartMs: number) => number {
   const freeAtFirst = freemem();
   return (firstStartMs) => {
     // Only one runs at a time, because two installations would share their cluster-scoped objects.

@@ -15,7 +15,7 @@ import {
 import type { DataDirectory } from '../../cluster/host/directory/data-directory.ts';
 import { ordinalCommand, quoteForUserShell } from '../../core/shell/printed-commands.ts';
 import { clusterLocationArguments } from '../../cluster/host/lifecycle/cluster-location.ts';
-import { countLines } from './status-lines.ts';
+import { objectCountLines } from './status-lines.ts';
 
 /** The counterpart of `status` in status.ts. */
 export async function statusInContainer(
@@ -53,7 +53,7 @@ export async function statusInContainer(
     `ports       ${carried ? portsText(carried) : `are not forwarded to this machine; to retry, run: ${up}`}`,
     ...(record.registryPort ? [`registry    localhost:${record.registryPort}`] : []),
     `runtime     ${inner.runtime}`,
-    ...countLines(inner as ClusterObjectCounts, directory),
+    ...objectCountLines(inner as ClusterObjectCounts, directory),
   );
   return 0;
 }

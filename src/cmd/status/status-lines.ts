@@ -7,7 +7,7 @@ import { isInContainer } from '../../cluster/host/container/container-record.ts'
 import type { DataDirectory } from '../../cluster/host/directory/data-directory.ts';
 import { ordinalCommand } from '../../core/shell/printed-commands.ts';
 
-export function countLines(counts: ClusterObjectCounts, directory: DataDirectory): string[] {
+export function objectCountLines(counts: ClusterObjectCounts, directory: DataDirectory): string[] {
   return [
     `nodes       ${counts.nodes}`,
     ...(counts.nodes === 0 ? [] : [`volumes     ${sizeText(counts.volumeSizes, directory)}`]),

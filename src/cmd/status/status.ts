@@ -14,7 +14,7 @@ import { dataDirectory, type DataDirectory } from '../../cluster/host/directory/
 import { readOwnerIfAny } from '../../cluster/host/directory/directory-owner.ts';
 import { isRemoteOwner } from '../../cluster/host/directory/owner-record.ts';
 import { statusInContainer } from './container-status.ts';
-import { countLines } from './status-lines.ts';
+import { objectCountLines } from './status-lines.ts';
 import { ordinalCommand, quoteForUserShell } from '../../core/shell/printed-commands.ts';
 import { formatHttpStatus, httpStatus } from '../../cluster/host/lifecycle/machine-ports.ts';
 import { clusterLocationArguments } from '../../cluster/host/lifecycle/cluster-location.ts';
@@ -71,7 +71,7 @@ export async function status({ dataDir, output }: StatusOptions): Promise<number
     ...(socksPort === 0 ? [] : [`socks       127.0.0.1:${socksPort}`]),
     `data        ${record.ofRoot?.dataDir ?? directory.root}`,
     `runtime     ${record.runtime}`,
-    ...countLines(counts, directory),
+    ...objectCountLines(counts, directory),
   ];
   process.stdout.write(`${lines.join('\n')}\n`);
   return 0;
