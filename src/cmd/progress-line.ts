@@ -1,7 +1,7 @@
 // Shows the progress of a transfer on one line of a terminal.
 import { formatBytes } from '../core/api/meta/byte-size.ts';
 import { humanDuration } from '../core/api/meta/duration.ts';
-import { steadyMs, systemClock, type Clock } from '../core/base/clock.ts';
+import { monotonicMs, systemClock, type Clock } from '../core/base/clock.ts';
 import type { Progress, OperationContext } from '../core/volume-copy/operation-context.ts';
 
 const REDRAW_MS = 200;
@@ -26,7 +26,7 @@ export function progressLine(
       transfer = undefined;
       return;
     }
-    const nowMs = steadyMs(clock);
+    const nowMs = monotonicMs(clock);
     transfer ??= { startMs: nowMs, startBytes: progress.bytes, drawnMs: -Infinity };
     if (nowMs - transfer.drawnMs < REDRAW_MS) return;
     transfer.drawnMs = nowMs;

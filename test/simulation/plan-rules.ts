@@ -7,7 +7,7 @@ import type {
 } from '../../src/core/api/generated/types.ts';
 import { controllerOf, nameOf, uidOf } from '../../src/core/api/meta/object.ts';
 import type { AnySet } from '../../src/core/api/ordinal/any-set.ts';
-import { parseOrdinals, rangeWith } from '../../src/core/api/ordinal/ordinal-ranges.ts';
+import { parseOrdinals, rangeContaining } from '../../src/core/api/ordinal/ordinal-ranges.ts';
 import { parseTime } from '../../src/core/base/pure/time.ts';
 import type { Action, Plan, Snapshot } from '../../src/statefulset/controller/plan/snapshot.ts';
 
@@ -190,7 +190,7 @@ function createAtRevision(seen: Seen): string | undefined {
 function recordedRevision({ status }: AnySet, pod: Pod): string | undefined {
   const { previous = [], revision, updated } = status?.rollout ?? {};
   return [...previous, { revision, members: updated }].find(({ members }) =>
-    rangeWith(parseOrdinals(members), ordinalOf(nameOf(pod))),
+    rangeContaining(parseOrdinals(members), ordinalOf(nameOf(pod))),
   )?.revision;
 }
 

@@ -1,6 +1,6 @@
 // Authenticates a request, routes it to the resource handlers or a system path, and sends the
 // reply. Every error becomes a Status (API-310 ff.).
-import { steadyMs, type Clock } from '../../core/base/clock.ts';
+import { monotonicMs, type Clock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import type { Logger } from '../../core/base/logger.ts';
 import { WEBHOOK_TUNNEL_PATH } from '../../core/base/webhook-line.ts';
@@ -304,7 +304,7 @@ export function createDispatcher(options: DispatcherOptions): Dispatcher {
       return info !== undefined && remoteApi(aggregation, exchange, info) === undefined;
     },
     async handle(exchange, track) {
-      const startMs = steadyMs(clock);
+      const startMs = monotonicMs(clock);
       const audited = newAudit(exchange, startMs);
       if (auditor) {
         exchange.onClose(() => auditor.complete(exchange, audited, exchange.reply.statusCode));
@@ -323,7 +323,7 @@ export function createDispatcher(options: DispatcherOptions): Dispatcher {
       // Drain an unread body, which would otherwise keep its HTTP/2 stream open and hold on to flow
       // control credit.
       exchange.body.resume();
-      const seconds = (steadyMs(clock) - startMs) / 1000;
+      const seconds = (monotonicMs(clock) - startMs) / 1000;
       metrics.observe(labelsOf(info, known), { code: exchange.reply.statusCode, seconds });
     },
     async ask(exchange) {

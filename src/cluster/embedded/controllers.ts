@@ -59,7 +59,10 @@ import { volumeGroupSnapshots } from '../../core/api/snapshot/group-snapshot-res
 import { isCloudDisk } from '../../core/api/storage/cloud-disk.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import { inSequence, type Runnable } from '../../core/base/runnable.ts';
-import type { ControllerContext, RemoteTypes } from '../../core/client/controller-context.ts';
+import type {
+  ControllerContext,
+  AggregatedApiResources,
+} from '../../core/client/controller-context.ts';
 import { HOST_IMAGE } from '../node/plan/choose-root.ts';
 import type { LinkedClusters } from '../../core/client/linked-clusters.ts';
 import { loadWhenNeeded, type LoadTrigger } from '../../core/client/load-when-needed.ts';
@@ -93,7 +96,7 @@ export interface ControllerSettings extends Pick<RuleContext, 'featureGates' | '
   /** The fencing sidecar. Without it, fencing is unavailable. */
   readonly guard?: GuardProgram | undefined;
   readonly servedTypes: ServedTypes;
-  readonly remoteTypes: RemoteTypes;
+  readonly remoteTypes: AggregatedApiResources;
   /** Access to linked clusters, if there is any. */
   readonly links?: LinkedClusters;
 }

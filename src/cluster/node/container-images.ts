@@ -3,7 +3,7 @@
 import type { Container, ImageVolumeSource, Pod, Secret } from '../../core/api/generated/types.ts';
 import { goDurationText } from '../../core/api/meta/go-duration.ts';
 import { namespaceOf, uidOf } from '../../core/api/meta/object.ts';
-import { steadyMs, type Clock } from '../../core/base/clock.ts';
+import { monotonicMs, type Clock } from '../../core/base/clock.ts';
 import { errorMessage } from '../../core/base/errors.ts';
 import { ContainerStartError } from './container-error.ts';
 import {
@@ -275,18 +275,18 @@ async function fetchImage(
   const { image = '' } = container;
   const events = options.events.about(pod, container.name);
   if (!service) throw new ImageFailure('failing', 'this node does not support images');
-  const startMs = steadyMs(clock);
+  const startMs = monotonicMs(clock);
   let toldMs = startMs;
   const onProgress = ({ doneBytes, totalBytes }: PullProgress) => {
-    if (steadyMs(clock) - toldMs < PROGRESS_EVENT_MS) return;
-    toldMs = steadyMs(clock);
+    if (monotonicMs(clock) - toldMs < PROGRESS_EVENT_MS) return;
+    toldMs = monotonicMs(clock);
     events.normal('Pulling', `Pulling image "${image}": ${megabytes(doneBytes, totalBytes)}`);
   };
   events.normal('Pulling', `Pulling image "${image}"`);
   try {
     const secrets = await pullSecrets(options, pod);
     const pulled = await service.pull({ image, secrets, onProgress });
-    const took = goDurationText(steadyMs(clock) - startMs);
+    const took = goDurationText(monotonicMs(clock) - startMs);
     const size = `Image size: ${pulled.sizeBytes} bytes.`;
     const text = `Successfully pulled image "${image}" in ${took} (${took} including waiting)`;
     events.normal('Pulled', `${text}. ${size}`);

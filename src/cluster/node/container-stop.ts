@@ -2,7 +2,7 @@
 // second, shorter request can bring forward.
 import type { Container, Pod } from '../../core/api/generated/types.ts';
 import { secondsToMs } from '../../core/api/meta/duration.ts';
-import { steadyMs, type Clock } from '../../core/base/clock.ts';
+import { monotonicMs, type Clock } from '../../core/base/clock.ts';
 import { errorMessage } from '../../core/base/errors.ts';
 import type { Logger } from '../../core/base/logger.ts';
 import { runLifecycleHook } from './lifecycle-hook.ts';
@@ -46,7 +46,7 @@ export class ContainerStop {
     this.#options = options;
     this.#request = request;
     this.#atOnce = request.graceSeconds === 0;
-    this.#deadlineMs = steadyMs(options.clock) + secondsToMs(request.graceSeconds);
+    this.#deadlineMs = monotonicMs(options.clock) + secondsToMs(request.graceSeconds);
   }
 
   /** Resolves when the container has ended. */
@@ -61,7 +61,7 @@ export class ContainerStop {
   /** Brings the deadline forward; a later one than before changes nothing. */
   shorten(graceSeconds: number): void {
     const { clock, runtime, logger } = this.#options;
-    const deadlineMs = steadyMs(clock) + graceSeconds * 1000;
+    const deadlineMs = monotonicMs(clock) + graceSeconds * 1000;
     if (deadlineMs >= this.#deadlineMs) return;
     this.#deadlineMs = deadlineMs;
     this.#atOnce = graceSeconds === 0;
@@ -76,7 +76,7 @@ export class ContainerStop {
 
   #secondsLeft(): number {
     if (this.#atOnce) return 0;
-    const seconds = (this.#deadlineMs - steadyMs(this.#options.clock)) / 1000;
+    const seconds = (this.#deadlineMs - monotonicMs(this.#options.clock)) / 1000;
     return Math.max(seconds, GRACE_SECONDS_MIN);
   }
 
@@ -84,7 +84,7 @@ export class ContainerStop {
     const { pod, container, containerId, podIP, name } = this.#request;
     const handler = container?.lifecycle?.preStop;
     if (container === undefined || handler === undefined) return;
-    const timeoutMs = Math.max(this.#deadlineMs - steadyMs(this.#options.clock), 0);
+    const timeoutMs = Math.max(this.#deadlineMs - monotonicMs(this.#options.clock), 0);
     const { signal } = this.#abort;
     const target = { container, containerId, podIP, timeoutMs, signal };
     const hook = runLifecycleHook(this.#options, handler, target).catch((error: unknown) => {

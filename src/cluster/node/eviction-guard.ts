@@ -1,7 +1,7 @@
 // Evicts pods that exceed their ephemeral storage limits, or that cause memory or disk pressure.
 import type { Pod } from '../../core/api/generated/types.ts';
 import type { KubernetesObject } from '../../core/api/meta/object.ts';
-import { sleep, steadyMs, type Clock } from '../../core/base/clock.ts';
+import { sleep, monotonicMs, type Clock } from '../../core/base/clock.ts';
 import { errorMessage } from '../../core/base/errors.ts';
 import type { Logger } from '../../core/base/logger.ts';
 import type { Runnable } from '../../core/base/runnable.ts';
@@ -74,7 +74,7 @@ export class EvictionManager implements Runnable {
       if (signal.aborted) return;
       try {
         await this.#checkLimits();
-        if (steadyMs(clock) < this.#restUntilMs) continue;
+        if (monotonicMs(clock) < this.#restUntilMs) continue;
         if (!(await this.#relieveMemory())) await this.#relieveDisk();
       } catch (error) {
         logger.warn('cannot check the resource usage of the node', { error: errorMessage(error) });
@@ -140,7 +140,7 @@ export class EvictionManager implements Runnable {
   ): boolean {
     const { clock, events, nodeName } = this.#options;
     const eviction = planEviction(resource, room, uses);
-    this.#restUntilMs = steadyMs(clock) + (eviction ? RELIEF_MS : IN_VAIN_MS);
+    this.#restUntilMs = monotonicMs(clock) + (eviction ? RELIEF_MS : IN_VAIN_MS);
     if (!eviction) return false;
     // Node events use the node's name as its UID.
     const metadata = { name: nodeName, uid: nodeName };

@@ -11,7 +11,7 @@ import {
   StatusError,
 } from '../../core/api/meta/status-error.ts';
 import { leases, nodes } from '../../core/api/resources.ts';
-import { sleep, steadyMs } from '../../core/base/clock.ts';
+import { sleep, monotonicMs } from '../../core/base/clock.ts';
 import { formatMicroTime } from '../../core/base/pure/time.ts';
 import type { Clock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
@@ -101,8 +101,9 @@ export class NodeStatusKeeper implements Runnable {
         // webhook that is rejecting the update.
         if (this.#node) return;
         if (error instanceof StatusError) {
-          rejectedSinceMs ??= steadyMs(clock);
-          if (steadyMs(clock) - rejectedSinceMs >= REJECTED_MS_MAX) throw rejected(nodeName, error);
+          rejectedSinceMs ??= monotonicMs(clock);
+          if (monotonicMs(clock) - rejectedSinceMs >= REJECTED_MS_MAX)
+            throw rejected(nodeName, error);
         } else {
           // A partitioned node gets no response, and keeps retrying without a time limit.
           rejectedSinceMs = undefined;
@@ -188,7 +189,7 @@ export class NodeStatusKeeper implements Runnable {
 
   /** Writes only after a change, or when a heartbeat is due. A deleted Node is recreated then. */
   async #checkStatus(): Promise<void> {
-    if (steadyMs(this.#options.clock) - this.#reportedMs < STATUS_REPORT_MS) {
+    if (monotonicMs(this.#options.clock) - this.#reportedMs < STATUS_REPORT_MS) {
       const node = await this.#find();
       if (node === undefined || sameStatus(node.status, await this.#status(node.status))) return;
     }
@@ -203,7 +204,7 @@ export class NodeStatusKeeper implements Runnable {
         // Stores the Node first, so that `start()` can continue with it even if the write fails.
         this.#node = node;
         this.#node = await (node === undefined ? this.#create() : this.#update(node));
-        this.#reportedMs = steadyMs(this.#options.clock);
+        this.#reportedMs = monotonicMs(this.#options.clock);
         return;
       } catch (error) {
         const isRace = isConflict(error) || isAlreadyExists(error) || isNotFound(error);

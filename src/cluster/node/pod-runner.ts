@@ -3,7 +3,7 @@ import { rm } from 'node:fs/promises';
 import type { Container, Pod } from '../../core/api/generated/types.ts';
 import { uidOf } from '../../core/api/meta/object.ts';
 import { backoffMs } from '../../core/base/pure/backoff.ts';
-import { sleep, steadyMs } from '../../core/base/clock.ts';
+import { sleep, monotonicMs } from '../../core/base/clock.ts';
 import type { Clock } from '../../core/base/clock.ts';
 import { errorMessage } from '../../core/base/errors.ts';
 import type { Logger } from '../../core/base/logger.ts';
@@ -135,7 +135,7 @@ export class PodRunner {
     } catch (error) {
       if (!(error instanceof VolumeError)) throw error;
       this.#tellVolumeFailure(pod, 'FailedUnMount', error);
-      return steadyMs(clock) + this.#retryDelay('volumes', VOLUME_RETRY);
+      return monotonicMs(clock) + this.#retryDelay('volumes', VOLUME_RETRY);
     }
     this.#options.report({ type: 'volumes-released' });
     images.forget(pod);
@@ -165,13 +165,13 @@ export class PodRunner {
     try {
       const mounted = await volumes.mount(pod, this.#facts(pod), { running });
       this.#failures.delete('volumes');
-      const nextMs = steadyMs(clock) + VOLUME_REFRESH_MS;
+      const nextMs = monotonicMs(clock) + VOLUME_REFRESH_MS;
       report({ type: 'volumes-mounted', pod, mounted, nextMs });
     } catch (error) {
       if (!(error instanceof VolumeError)) throw error;
       this.#tellVolumeFailure(pod, 'FailedMount', error);
       const retry = error.isAttaching ? ATTACH_RETRY : VOLUME_RETRY;
-      const nextMs = steadyMs(clock) + this.#retryDelay('volumes', retry);
+      const nextMs = monotonicMs(clock) + this.#retryDelay('volumes', retry);
       report({ type: 'volumes-failed', pod, nextMs });
     }
   }
@@ -210,7 +210,7 @@ export class PodRunner {
    * ImagePullBackOff.
    */
   #notePullFailure({ name, image = '' }: Container, { reason, message }: ContainerStartError) {
-    const nowMs = steadyMs(this.#options.clock);
+    const nowMs = monotonicMs(this.#options.clock);
     const retryAtMs = nowMs + this.#retryDelay(name, RESTART_BACKOFF);
     const later = {
       fromMs: nowMs + PULL_FAILURE_SHOWN_MS,
@@ -241,7 +241,7 @@ export class PodRunner {
     } catch (error) {
       const message = `Failed to create pod sandbox: ${errorMessage(error)}`;
       events.warning(pod, 'FailedCreatePodSandBox', message);
-      return steadyMs(clock) + this.#retryDelay('sandbox', SANDBOX_RETRY);
+      return monotonicMs(clock) + this.#retryDelay('sandbox', SANDBOX_RETRY);
     }
   }
 
@@ -291,7 +291,7 @@ export class PodRunner {
       } catch (error) {
         const message = `Pod resize error: ${errorMessage(error)}`;
         events.about(pod, container.name).warning('ResizeError', message);
-        retryAtMs = steadyMs(clock) + this.#retryDelay(containerId, SANDBOX_RETRY);
+        retryAtMs = monotonicMs(clock) + this.#retryDelay(containerId, SANDBOX_RETRY);
       }
     }
     return retryAtMs;
@@ -300,7 +300,7 @@ export class PodRunner {
   #noteStartFailure(name: string, { reason, message }: ContainerStartError): void {
     const restarts = restartDelays(this.#options.maxRestartDelayMs);
     const limits = reason === 'RunContainerError' ? restarts : CONFIG_RETRY;
-    const retryAtMs = steadyMs(this.#options.clock) + this.#retryDelay(name, limits);
+    const retryAtMs = monotonicMs(this.#options.clock) + this.#retryDelay(name, limits);
     this.#options.report({ type: 'start-failed', name, failure: { reason, message, retryAtMs } });
     this.#options.poke();
   }

@@ -1,10 +1,13 @@
 // Syncs one pod after each change, one sync at a time: takes a snapshot, plans, and carries out the
 // actions. Stops and hooks run in the background, and report back.
 import { claimNameOf } from '../../core/api/core/volume/claims-of-pod.ts';
-import { isEndedByNode, NODE_SHUTDOWN_POD_STATUS } from '../../core/api/core/node/node-shutdown.ts';
+import {
+  isTerminatedByNodeShutdown,
+  NODE_SHUTDOWN_POD_STATUS,
+} from '../../core/api/core/node/node-shutdown.ts';
 import type { Pod } from '../../core/api/generated/types.ts';
 import { keyOf, uidOf } from '../../core/api/meta/object.ts';
-import { steadyMs, type Clock, type Timer } from '../../core/base/clock.ts';
+import { monotonicMs, type Clock, type Timer } from '../../core/base/clock.ts';
 import { errorMessage } from '../../core/base/errors.ts';
 import type { Logger } from '../../core/base/logger.ts';
 import type { ContainerRuntime } from './runtime/runtime.ts';
@@ -93,7 +96,7 @@ export class PodWorker {
     // A pod that is marked as shut down but still runs is not failed: the server was killed before
     // it could stop the pod.
     const runs = this.#state.containers(uidOf(pod)).some(({ state }) => state === 'running');
-    return isEndedByNode(pod) && !runs ? NODE_SHUTDOWN_POD_STATUS : undefined;
+    return isTerminatedByNodeShutdown(pod) && !runs ? NODE_SHUTDOWN_POD_STATUS : undefined;
   }
 
   /** The pod, with the resources that the node has granted it. */
@@ -178,7 +181,7 @@ export class PodWorker {
       } catch (error) {
         const pod = podLogName(this.#pod);
         this.#options.logger.warn('cannot sync the pod', { pod, error: errorMessage(error) });
-        this.#wakeAt(steadyMs(this.#options.clock) + RETRY_MS);
+        this.#wakeAt(monotonicMs(this.#options.clock) + RETRY_MS);
       }
     }
   }
@@ -197,7 +200,7 @@ export class PodWorker {
     probes.sync(pod, probed, { podIP, ending: actions.ending });
     const isTooEarly = actions.createSandbox && !(await this.#mayStart(pod));
     const retryAtMs = isTooEarly
-      ? steadyMs(clock) + RETRY_MS
+      ? monotonicMs(clock) + RETRY_MS
       : await this.#runner.apply(pod, actions, { gone: this.#gone });
     const wakeAtMs = earliest(actions.wakeAtMs, retryAtMs);
     this.#refreshAt(actions.ending || actions.ended ? undefined : this.#state.refreshAtMs);
@@ -217,7 +220,7 @@ export class PodWorker {
       admit,
       admitResize,
       grant: this.#grant,
-      snapshot: this.#state.snapshot(pod, { gone, nowMs, steadyMs: steadyMs(clock) }),
+      snapshot: this.#state.snapshot(pod, { gone, nowMs, steadyMs: monotonicMs(clock) }),
       runtimeName: runtime.name,
       hostIP,
     };
@@ -271,13 +274,15 @@ export class PodWorker {
         () => this.#refreshAt(this.#state.refreshAtMs),
         () => this.poke(),
       );
-    this.#refresh = clock.schedule(Math.max(atMs - steadyMs(clock), 0), () => this.#begin(refresh));
+    this.#refresh = clock.schedule(Math.max(atMs - monotonicMs(clock), 0), () =>
+      this.#begin(refresh),
+    );
   }
 
   #wakeAt(atMs: number | undefined): void {
     this.#timer?.cancel();
     if (atMs === undefined || this.#stopped) return;
-    const delayMs = Math.max(atMs - steadyMs(this.#options.clock), 0);
+    const delayMs = Math.max(atMs - monotonicMs(this.#options.clock), 0);
     this.#timer = this.#options.clock.schedule(delayMs, () => this.poke());
   }
 }

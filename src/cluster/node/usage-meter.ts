@@ -3,7 +3,7 @@
 import type { StatsFs } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import os from 'node:os';
-import { steadyMs, type Clock } from '../../core/base/clock.ts';
+import { monotonicMs, type Clock } from '../../core/base/clock.ts';
 import { errorMessage } from '../../core/base/errors.ts';
 import type { Logger } from '../../core/base/logger.ts';
 import type {
@@ -69,7 +69,7 @@ export class UsageMeter {
 
   /** Metrics that are at most a second old. */
   async usage(): Promise<NodeUsage> {
-    const nowMs = steadyMs(this.#options.clock);
+    const nowMs = monotonicMs(this.#options.clock);
     if (this.#last && nowMs - this.#last.atMs < REUSE_MS_MAX) return this.#last.usage;
     this.#measuring ??= this.#measure(nowMs).finally(() => (this.#measuring = undefined));
     return this.#measuring;
@@ -176,7 +176,7 @@ export class UsageMeter {
     { cpuNanoseconds, memoryBytes }: { cpuNanoseconds: number; memoryBytes: number },
   ): Usage {
     const { clock } = this.#options;
-    const [atMs, nowMs] = [clock.now(), steadyMs(clock)];
+    const [atMs, nowMs] = [clock.now(), monotonicMs(clock)];
     samples.set(id, { atMs: nowMs, cpuNanoseconds });
     const base = this.#base.get(id) ?? { atMs: nowMs - (atMs - startedAtMs), cpuNanoseconds: 0 };
     const windowMs = Math.max(Math.round(nowMs - base.atMs), 1);

@@ -34,7 +34,7 @@ import { openLocation } from '../../tools/backup/storage/open-place.ts';
 import { systemClock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
-import { listOf } from '../../core/volume-copy/plan/tar-messages.ts';
+import { abbreviatedList } from '../../core/volume-copy/plan/tar-messages.ts';
 import { printJson, printUntrusted as print, type OutputOption } from '../print-untrusted.ts';
 import { textTable } from '../text-table.ts';
 import { warn } from '../until-interrupted.ts';
@@ -151,7 +151,7 @@ async function checkAge(
   const overdue = await overdueBackups(backups, { ...limit, policy });
   if (overdue.length > 0) {
     stale.push(
-      `retention has not deleted ${listOf(overdue)}; if the bucket locks objects, set --keep-within to at least that period`,
+      `retention has not deleted ${abbreviatedList(overdue)}; if the bucket locks objects, set --keep-within to at least that period`,
     );
   }
   const unverified = limit.verified ? unverifiedBackups(backups, limit) : [];

@@ -1,7 +1,7 @@
 // `ordinal backup prune` and `release`, which need no cluster.
 import { OrdinalError } from '../../core/base/errors.ts';
 import { countWithNoun } from '../../core/base/pure/text.ts';
-import { listOf } from '../../core/volume-copy/plan/tar-messages.ts';
+import { abbreviatedList } from '../../core/volume-copy/plan/tar-messages.ts';
 import { operationContextOf } from '../../core/volume-copy/operation-context.ts';
 import { repairAdvice } from '../../tools/backup/restic/damage-marks.ts';
 import { type PruneOptions, pruneBackups } from '../../tools/backup/retention/prune-backups.ts';
@@ -37,7 +37,7 @@ export async function prune(
   }
   const failed = result.repositories?.filter(({ failure }) => failure !== undefined) ?? [];
   if (failed.length > 0) {
-    const message = `${listOf(failed.map(({ repository }) => repository))} could not be checked and pruned`;
+    const message = `${abbreviatedList(failed.map(({ repository }) => repository))} could not be checked and pruned`;
     const damaged = failed.find(({ isDamaged }) => isDamaged);
     const action = damaged
       ? repairAdvice(damaged.repository)
@@ -46,7 +46,9 @@ export async function prune(
   }
   if (result.refused.length === 0) return;
   const action = 'check the permissions and the object lock of the bucket';
-  throw new OrdinalError('ORD_S3', `${listOf(result.refused)} could not be deleted`, { action });
+  throw new OrdinalError('ORD_S3', `${abbreviatedList(result.refused)} could not be deleted`, {
+    action,
+  });
 }
 
 export async function releaseHeldBackup(
@@ -59,7 +61,7 @@ export async function releaseHeldBackup(
   if (output === 'json') printJson(result);
   else if (stillHeldFor)
     print(
-      `released ${released} for namespace ${namespace}; it is still held for ${listOf(stillHeldFor)}\n`,
+      `released ${released} for namespace ${namespace}; it is still held for ${abbreviatedList(stillHeldFor)}\n`,
     );
   else print(`released ${released}; --keep may now delete it\n`);
 }

@@ -1,7 +1,7 @@
 // `ordinal restore`: prints what was restored, or what would be.
 import { keyOf } from '../../core/api/meta/object.ts';
 import { countWithNoun } from '../../core/base/pure/text.ts';
-import { listOf } from '../../core/volume-copy/plan/tar-messages.ts';
+import { abbreviatedList } from '../../core/volume-copy/plan/tar-messages.ts';
 import { namespaceIn, scopeOf } from '../../tools/backup/format/backup-format.ts';
 import type {
   PreviousDataOptions,
@@ -81,7 +81,7 @@ export async function restoreFrom(
   }
   if (options.output === 'json') return printJson({ ...result, replaced });
   const older = result.olderBackups
-    ? `, and some namespaces from ${listOf(result.olderBackups)}`
+    ? `, and some namespaces from ${abbreviatedList(result.olderBackups)}`
     : '';
   const existing = kept === 0 ? '' : `; ${kept} already existed`;
   const what =

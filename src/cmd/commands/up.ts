@@ -3,7 +3,7 @@ import { Command, InvalidArgumentError, Option } from 'commander';
 import { goDurationMs } from '../../core/api/meta/go-duration.ts';
 import {
   isPodNetwork,
-  POD_NETWORK_RULE,
+  VALID_POD_NETWORK_TEXT,
   USUAL_POD_NETWORK,
 } from '../../core/api/core/node/pod-network.ts';
 import { loggerAt } from '../../core/base/console-logger.ts';
@@ -182,7 +182,7 @@ function nodeOptions(): Option[] {
 
 function podNetwork(text: string): string {
   if (isPodNetwork(text.trim())) return text.trim();
-  throw new InvalidArgumentError(`must be ${POD_NETWORK_RULE}`);
+  throw new InvalidArgumentError(`must be ${VALID_POD_NETWORK_TEXT}`);
 }
 
 function ingressOptions(): Option[] {

@@ -30,7 +30,7 @@ function valueOf(type: TypeRef, depth: number): fc.Arbitrary<Json> {
     case 'map':
       return fc.dictionary(texts, valueOf(type.value, depth), { maxKeys: 2 });
     default:
-      return depth > DEPTH_MAX ? fc.constant({}) : objectOf(type.name, depth);
+      return depth > DEPTH_MAX ? fc.constant({}) : arbitraryObjectOf(type.name, depth);
   }
 }
 
@@ -46,7 +46,7 @@ function memberOf(owner: string, { name, type }: FieldModel, depth: number): fc.
 const memo = new Map<string, fc.Arbitrary<Json>>();
 
 /** An object with a few of the members of its type. */
-export function objectOf(name: string, depth = 0): fc.Arbitrary<Json> {
+export function arbitraryObjectOf(name: string, depth = 0): fc.Arbitrary<Json> {
   const key = `${name} ${depth}`;
   const known = memo.get(key);
   if (known) return known;

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { beforeAll, describe, test } from 'vitest';
 import { loadSchemaCompilers } from '../../cluster/apiserver/custom-resources/load-engines.ts';
 import { assertDefined } from '../base/pure/assert.ts';
-import { objectOf } from './any-object.fixture.ts';
+import { arbitraryObjectOf } from './any-object.fixture.ts';
 import { NOW, ruleContext } from './kind-rules.fixture.ts';
 import { rulesFor } from '../../cluster/apiserver/served-kinds.ts';
 import { DecodeError } from './meta/decode-context.ts';
@@ -33,8 +33,8 @@ describe('updates of any object of any kind', () => {
     const rules = assertDefined(rulesFor(resource), resource.kind);
     const context = ruleContext();
     const property = fc.property(
-      objectOf(resource.model),
-      objectOf(resource.model),
+      arbitraryObjectOf(resource.model),
+      arbitraryObjectOf(resource.model),
       (before, after) => {
         const old = decoded(before, resource.model);
         const object = decoded(after, resource.model);

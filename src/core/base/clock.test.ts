@@ -1,31 +1,31 @@
 // The wall clock and the monotonic clock.
 import { afterEach, expect, test, vi } from 'vitest';
-import { steadyMs, systemClock } from './clock.ts';
+import { monotonicMs, systemClock } from './clock.ts';
 import { ManualClock } from './manual-clock.ts';
 
 afterEach(() => void vi.useRealTimers());
 
 test('steadyMs() is not affected when the wall clock is set', () => {
   const clock = new ManualClock();
-  const [timeMs, startMs] = [clock.now(), steadyMs(clock)];
+  const [timeMs, startMs] = [clock.now(), monotonicMs(clock)];
   clock.advance(1000);
   clock.jump(-3600_000);
-  expect([clock.now() - timeMs, steadyMs(clock) - startMs]).toEqual([1000 - 3600_000, 1000]);
+  expect([clock.now() - timeMs, monotonicMs(clock) - startMs]).toEqual([1000 - 3600_000, 1000]);
 });
 
 test('steadyMs() falls back to now() for a clock without monotonic time', () => {
-  expect(steadyMs({ now: () => 17 })).toBe(17);
+  expect(monotonicMs({ now: () => 17 })).toBe(17);
 });
 
 test.each([{}, { toFake: ['Date', 'setTimeout'] as const }])(
   'fake timers (%o) also advance the monotonic clock',
   ({ toFake }) => {
-    const beforeMs = steadyMs(systemClock);
+    const beforeMs = monotonicMs(systemClock);
     vi.useFakeTimers(toFake ? { toFake: [...toFake] } : {});
-    const startMs = steadyMs(systemClock);
+    const startMs = monotonicMs(systemClock);
     expect(Math.abs(startMs - beforeMs)).toBeLessThan(60_000);
     vi.advanceTimersByTime(3600_000);
-    expect(steadyMs(systemClock) - startMs).toBe(3600_000);
+    expect(monotonicMs(systemClock) - startMs).toBe(3600_000);
   },
 );
 

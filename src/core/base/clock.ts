@@ -23,7 +23,7 @@ export interface Clock {
 }
 
 /** Monotonic time for measuring durations. It does not advance while the machine sleeps. */
-export function steadyMs(clock: Pick<Clock, 'now' | 'steadyNow'>): number {
+export function monotonicMs(clock: Pick<Clock, 'now' | 'steadyNow'>): number {
   return clock.steadyNow?.() ?? clock.now();
 }
 

@@ -25,7 +25,7 @@ export interface ControllerContext {
 }
 
 /** The resources of aggregated API servers. */
-export interface RemoteTypes {
+export interface AggregatedApiResources {
   /** The resources of the servers that are currently available. */
   resources(): readonly ResourceDefinition[];
   /** The group versions whose discovery is failing, such as `wardle.example.com/v1alpha1`. */

@@ -1,6 +1,6 @@
 // Repeats requests while their server is unavailable: an API server, a kubelet or a bucket.
 import { humanDuration } from '../api/meta/duration.ts';
-import { keepAlive, sleep, steadyMs, systemClock, type Clock } from '../base/clock.ts';
+import { keepAlive, sleep, monotonicMs, systemClock, type Clock } from '../base/clock.ts';
 import { errorMessage } from '../base/errors.ts';
 import { unlessAborted } from './abort.ts';
 
@@ -33,7 +33,7 @@ export class ServerUnavailableError extends Error {
  * Retries requests during the outages of one server. All requests share one time limit, so that a
  * cleanup after a timeout does not wait all over again.
  */
-export class Outages {
+export class OutageRetrier {
   readonly #server: string;
   readonly #patience: OutageOptions;
   #sinceMs: number | undefined;
@@ -61,9 +61,9 @@ export class Outages {
         return result;
       } catch (error) {
         if (!(error instanceof ServerUnavailableError)) throw error;
-        this.#sinceMs ??= steadyMs(clock);
+        this.#sinceMs ??= monotonicMs(clock);
         sinceMs ??= this.#sinceMs;
-        const waitedMs = steadyMs(clock) - sinceMs;
+        const waitedMs = monotonicMs(clock) - sinceMs;
         if (waitedMs >= BRIEF_MS) signal.throwIfAborted();
         if (waitedMs >= limitMs) throw error.cause;
         if (waitedMs >= BRIEF_MS && !this.#isReported) {

@@ -11,7 +11,7 @@ import { isNotFound, StatusError } from '../api/meta/status-error.ts';
 import { OrdinalError } from '../base/errors.ts';
 import { createClient } from './create-client.ts';
 import type { OpenCluster } from './open-cluster.ts';
-import { Outages, ServerUnavailableError, type OutageOptions } from './outage.ts';
+import { OutageRetrier, ServerUnavailableError, type OutageOptions } from './outage.ts';
 import type { Transport, TransportRequest, WatchHandler } from './transport.ts';
 
 /** The timeout of the /readyz probe, so that a server that drops packets does not delay Ctrl-C. */
@@ -30,7 +30,7 @@ type Readiness = 'ready' | 'refused' | 'silent';
 
 class PatientTransport implements Transport {
   readonly #inner: Transport;
-  readonly #outages: Outages;
+  readonly #outages: OutageRetrier;
   /**
    * The result of /readyz just after the server's first response. It is the baseline for later
    * checks, because some proxies always refuse that path.
@@ -40,7 +40,7 @@ class PatientTransport implements Transport {
 
   constructor(inner: Transport, patience: OutageOptions) {
     this.#inner = inner;
-    this.#outages = new Outages('the API server', patience);
+    this.#outages = new OutageRetrier('the API server', patience);
   }
 
   readonly watch = (request: TransportRequest, handler: WatchHandler) =>

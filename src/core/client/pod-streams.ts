@@ -23,7 +23,7 @@ function urlOf({ server }: HttpConnection, target: ContainerName, subresource: s
 /** The length at which a log line is cut, because a program may never print a newline. */
 const LINE_LENGTH_MAX = 16_384;
 
-export interface LogReading extends ContainerName {
+export interface ReadLogOptions extends ContainerName {
   /** The query parameters of the log request, such as `follow` and `tailLines`. */
   readonly query: Readonly<Record<string, string>>;
   /** Called when the server starts to respond. */
@@ -34,7 +34,10 @@ export interface LogReading extends ContainerName {
 }
 
 /** Resolves at the end of the log. Throws on a server error or a broken stream. */
-export async function readLogLines(connection: HttpConnection, reading: LogReading): Promise<void> {
+export async function readLogLines(
+  connection: HttpConnection,
+  reading: ReadLogOptions,
+): Promise<void> {
   const { query, onLine, signal } = reading;
   const url = urlOf(connection, reading, 'log');
   for (const [name, value] of Object.entries(query)) url.searchParams.set(name, value);

@@ -1,5 +1,5 @@
 // A token bucket on the injected clock: allows bursts, then a steady rate.
-import { steadyMs, type Clock } from '../base/clock.ts';
+import { monotonicMs, type Clock } from '../base/clock.ts';
 
 export interface TokenBucketOptions {
   readonly perSecond: number;
@@ -16,7 +16,7 @@ export class TokenBucket {
   constructor(options: TokenBucketOptions) {
     this.#options = options;
     this.#tokens = options.burst;
-    this.#filledMs = steadyMs(options.clock);
+    this.#filledMs = monotonicMs(options.clock);
   }
 
   /** Takes a token in advance; returns how many (whole) milliseconds to wait before using it. */
@@ -36,8 +36,8 @@ export class TokenBucket {
 
   #fill(): void {
     const { clock, perSecond, burst } = this.#options;
-    const passedMs = Math.max(steadyMs(clock) - this.#filledMs, 0);
-    this.#filledMs = steadyMs(clock);
+    const passedMs = Math.max(monotonicMs(clock) - this.#filledMs, 0);
+    this.#filledMs = monotonicMs(clock);
     this.#tokens = Math.min(this.#tokens + (passedMs / 1000) * perSecond, burst);
   }
 }

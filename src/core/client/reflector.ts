@@ -8,7 +8,7 @@ import type { Status } from '../api/generated/types.ts';
 import { isExpired, StatusError } from '../api/meta/status-error.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
 import { backoffMs } from '../base/pure/backoff.ts';
-import { steadyMs, type Clock } from '../base/clock.ts';
+import { monotonicMs, type Clock } from '../base/clock.ts';
 import { sleep } from '../base/clock.ts';
 import { errorMessage } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
@@ -120,7 +120,7 @@ export class Reflector<T extends KubernetesObject> implements Runnable {
   get failure(): InformerFailure | undefined {
     if (!this.#failing) return undefined;
     const { message, sinceMs } = this.#failing;
-    return { message, forMs: steadyMs(this.#options.clock) - sinceMs };
+    return { message, forMs: monotonicMs(this.#options.clock) - sinceMs };
   }
 
   /** Resolves immediately; data arrives at the sink later. */
@@ -136,12 +136,12 @@ export class Reflector<T extends KubernetesObject> implements Runnable {
   async #run(): Promise<void> {
     const { clock, logger, resource } = this.#options;
     while (!this.#stopping.signal.aborted) {
-      const startMs = steadyMs(clock);
+      const startMs = monotonicMs(clock);
       const startVersion = this.#version;
       let failure: unknown;
       try {
         await this.#session();
-        if (steadyMs(clock) - startMs < SHORT_WATCH_MS)
+        if (monotonicMs(clock) - startMs < SHORT_WATCH_MS)
           failure = new Error('the watch ended at once');
       } catch (error) {
         if (this.#fallsBack(error, startVersion)) continue;
@@ -151,7 +151,7 @@ export class Reflector<T extends KubernetesObject> implements Runnable {
       if (failure === undefined || this.#stopping.signal.aborted) continue;
       const delayMs = this.#nextDelayMs(failure);
       const fields = { resource: resource.resource, error: errorMessage(failure), delayMs };
-      this.#failing = { sinceMs: steadyMs(clock), ...this.#failing, message: fields.error };
+      this.#failing = { sinceMs: monotonicMs(clock), ...this.#failing, message: fields.error };
       if (this.#failures > 1) logger.warn('watch failed, retrying', fields);
       else logger.debug('watch ended, retrying', fields);
       await sleep(clock, delayMs, this.#stopping.signal);
@@ -289,8 +289,8 @@ export class Reflector<T extends KubernetesObject> implements Runnable {
 
   #nextDelayMs(failure: unknown): number {
     const { clock, random } = this.#options;
-    if (steadyMs(clock) - this.#lastFailureMs > BACKOFF_RESET_MS) this.#failures = 0;
-    this.#lastFailureMs = steadyMs(clock);
+    if (monotonicMs(clock) - this.#lastFailureMs > BACKOFF_RESET_MS) this.#failures = 0;
+    this.#lastFailureMs = monotonicMs(clock);
     const baseMs = this.#failures === 0 ? FIRST_RETRY_MS : backoffMs(this.#failures - 1, BACKOFF);
     this.#failures++;
     const askedSeconds =

@@ -1,6 +1,6 @@
 // Polls the API until it shows something, with a deadline.
 import { humanDuration } from '../api/meta/duration.ts';
-import { sleep, steadyMs, systemClock, type Clock, keepAlive } from '../base/clock.ts';
+import { sleep, monotonicMs, systemClock, type Clock, keepAlive } from '../base/clock.ts';
 import { OrdinalError } from '../base/errors.ts';
 
 const POLLS = { firstMs: 50, growth: 1.2 };
@@ -51,17 +51,17 @@ export async function poll<T>(
   isDone: (seen: T) => boolean,
   { timeoutMs, clock = systemClock, signal, isEager, intervalMs }: PollOptions,
 ): Promise<{ readonly last: T; readonly timedOut: boolean }> {
-  const deadlineMs = steadyMs(clock) + timeoutMs;
+  const deadlineMs = monotonicMs(clock) + timeoutMs;
   let stalledMs = 0;
   const { firstMs, growth } = isEager ? EAGER_POLLS : POLLS;
   for (let pauseMs = firstMs; ; pauseMs = Math.min(pauseMs * growth, POLL_MS_MAX)) {
     signal?.throwIfAborted();
-    const startMs = steadyMs(clock);
+    const startMs = monotonicMs(clock);
     const last = await look();
     if (isDone(last)) return { last, timedOut: false };
-    const lookMs = steadyMs(clock) - startMs;
+    const lookMs = monotonicMs(clock) - startMs;
     if (lookMs > STALLED_MS) stalledMs ||= lookMs;
-    if (steadyMs(clock) > deadlineMs + stalledMs) return { last, timedOut: true };
+    if (monotonicMs(clock) > deadlineMs + stalledMs) return { last, timedOut: true };
     await keepAlive(clock, sleep(clock, intervalMs ?? pauseMs, signal));
   }
 }

@@ -1,5 +1,5 @@
 // Runs one watch as a promise, with an idle timeout.
-import { steadyMs, type Clock, type Timer } from '../base/clock.ts';
+import { monotonicMs, type Clock, type Timer } from '../base/clock.ts';
 import type { WatchEvent, WatchHandler, WatchStream } from './transport.ts';
 
 export interface WatchSessionOptions {
@@ -29,7 +29,7 @@ export function runWatch(options: WatchSessionOptions): Promise<WatchEnd> {
     const connection = new AbortController();
     let over = false;
     let stream: WatchStream | undefined;
-    let lastMs = steadyMs(clock);
+    let lastMs = monotonicMs(clock);
     const finish = (settle: () => void) => {
       if (over) return;
       over = true;
@@ -43,16 +43,16 @@ export function runWatch(options: WatchSessionOptions): Promise<WatchEnd> {
     const fail = (error: unknown) => finish(() => reject(error));
     // One timer checks the time of the last event, instead of being reset for each event.
     const checkSilence = () => {
-      const remainingMs = lastMs + options.silenceMs() - steadyMs(clock);
+      const remainingMs = lastMs + options.silenceMs() - monotonicMs(clock);
       if (remainingMs > 0) timer = clock.schedule(remainingMs, checkSilence);
       else finish(() => resolve('silent'));
     };
     let timer: Timer = clock.schedule(options.silenceMs(), checkSilence);
     const handler: WatchHandler = {
-      wait: (delayMs) => (lastMs = Math.max(lastMs, steadyMs(clock) + delayMs)),
+      wait: (delayMs) => (lastMs = Math.max(lastMs, monotonicMs(clock) + delayMs)),
       event: (event) => {
         if (over) return;
-        lastMs = steadyMs(clock);
+        lastMs = monotonicMs(clock);
         try {
           options.event(event);
         } catch (error) {

@@ -1,7 +1,7 @@
 // The FIFO queue between event handlers and workers. A key is queued at most once and processed by
 // one worker at a time. It is requeued if added during processing (SS-806, SS-836).
 import { backoffMs } from '../base/pure/backoff.ts';
-import { steadyMs, type Clock, type Timer } from '../base/clock.ts';
+import { monotonicMs, type Clock, type Timer } from '../base/clock.ts';
 import { TokenBucket } from './rate-limiter.ts';
 
 /** SS-837: per key 5 ms x 2^n up to 1000 s; in total 10 a second with a burst of 100. */
@@ -56,7 +56,7 @@ export class WorkQueue {
   addAfter(key: string, delayMs: number): void {
     if (this.#shutDown) return;
     if (delayMs <= 0) return this.add(key);
-    const dueMs = steadyMs(this.#clock) + delayMs;
+    const dueMs = monotonicMs(this.#clock) + delayMs;
     const delayed = this.#delayed.get(key);
     if (delayed !== undefined && delayed.dueMs <= dueMs) return;
     delayed?.timer.cancel();

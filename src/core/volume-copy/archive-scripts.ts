@@ -74,7 +74,7 @@ const DECOMPRESS: Readonly<Record<Compression, string>> = { zst: 'zstd -q -d', g
  * Prints the tools that the image has, one per line. It checks for the GNU versions, because
  * BusyBox's programs lack the options that we use.
  */
-export const LIST_TOOLS = `for tool in zstd gzip sha1sum tee find node; do
+export const LIST_TOOLS_SCRIPT = `for tool in zstd gzip sha1sum tee find node; do
   command -v $tool >/dev/null && echo $tool
 done
 case $(tar --version 2>&1) in *'GNU tar'*) echo GNU tar;; esac
@@ -225,7 +225,7 @@ export const topLevelFindExpression = (path: string) =>
   `${dataEntries(path)} ! -name ${STAGING_DIRECTORY}`;
 
 /** Empties a volume. The script also works with the `rm` of BusyBox, which has fewer options. */
-export function emptyScript(path: WritablePath, kind: DataKind): string {
+export function emptyVolumeScript(path: WritablePath, kind: DataKind): string {
   if (kind === 'raw') {
     // Zeroes the device, because not every driver provides empty ones. `blkdiscard --zeroout` is
     // the fallback for devices that cannot discard their blocks.

@@ -3,7 +3,7 @@ import type { Event, OwnerReference, Pod } from '../api/generated/types.ts';
 import { nameOf, uidOf, controllerOf, isTerminating } from '../api/meta/object.ts';
 import { ignoring, isForbidden, isNotFound } from '../api/meta/status-error.ts';
 import { configMaps, events, nodes, persistentVolumeClaims, pods } from '../api/resources.ts';
-import { steadyMs, systemClock } from '../base/clock.ts';
+import { monotonicMs, systemClock } from '../base/clock.ts';
 import { OrdinalError } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
 import { OUTAGE_MS_MAX } from '../client/outage.ts';
@@ -67,7 +67,7 @@ class HelperWatch {
   readonly #helper: AwaitedHelper;
   readonly #work: OperationContext;
   readonly #reported = new Set<string>();
-  #eventsReadMs = steadyMs(systemClock);
+  #eventsReadMs = monotonicMs(systemClock);
   #unschedulableSinceMs: number | undefined;
   #mayGrow: boolean | undefined;
 
@@ -113,7 +113,7 @@ class HelperWatch {
   }
 
   async #onUnschedulable(reason: string): Promise<void> {
-    const nowMs = steadyMs(systemClock);
+    const nowMs = monotonicMs(systemClock);
     this.obstacle = reason;
     this.#unschedulableSinceMs ??= nowMs;
     if (nowMs - this.#unschedulableSinceMs < UNSCHEDULABLE_MS_MAX) return;
@@ -129,8 +129,8 @@ class HelperWatch {
    * because storage drivers retry failed operations.
    */
   async #readEvents(pod: Pod | undefined): Promise<void> {
-    if (steadyMs(systemClock) - this.#eventsReadMs < EVENTS_EVERY_MS) return;
-    this.#eventsReadMs = steadyMs(systemClock);
+    if (monotonicMs(systemClock) - this.#eventsReadMs < EVENTS_EVERY_MS) return;
+    this.#eventsReadMs = monotonicMs(systemClock);
     for (const { reason, message = '' } of await this.#warningsOf(pod)) {
       if (reason === 'FailedCreate' && !pod) throw this.#failure(`was refused: ${message}`);
       // Only this event shows that the pod failed, because the Job and its pod are deleted right

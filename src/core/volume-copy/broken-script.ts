@@ -37,11 +37,11 @@ export async function repeatIfBroken<T>(step: (isRepeated: boolean) => Promise<T
 }
 
 /** Every process of the script inherits the ID, by which `stopScript` finds it. */
-export function markedCommand(id: string, script: string): string[] {
+export function commandWithScriptId(id: string, script: string): string[] {
   return ['sh', '-c', 'export ORDINAL_SCRIPT=$0; exec sh -c "$1"', id, script];
 }
 
-/** As `markedCommand`, for a program with its arguments. */
+/** As `commandWithScriptId`, for a program with its arguments. */
 export function markedProgram(id: string, shell: string, command: readonly string[]): string[] {
   return [shell, '-c', 'export ORDINAL_SCRIPT=$0; exec "$@"', id, ...command];
 }

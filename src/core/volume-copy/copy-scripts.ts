@@ -1,7 +1,7 @@
 // The shell scripts that copy the volume at /old into the one at /new, within one helper pod. They
 // also work with BusyBox. What they report becomes the termination message of the container.
 import type { WritablePath } from '../volume-guard/plan/reason.ts';
-import { emptyScript } from './archive-scripts.ts';
+import { emptyVolumeScript } from './archive-scripts.ts';
 
 /**
  * A `find` command that skips `lost+found`, which belongs to the file system and which only root
@@ -24,7 +24,7 @@ closed=$(${find('/old')} ! -type l -exec sh -c \\
  * and links. If the storage does not allow changing owners, the script leaves the root directory
  * unchanged and reports the files whose owner was not preserved.
  */
-export const copyScript = (to: WritablePath) => `{ ${emptyScript(to, 'tar')}; } || exit
+export const copyScript = (to: WritablePath) => `{ ${emptyVolumeScript(to, 'tar')}; } || exit
 set -e
 probe=${to}/.ordinal-probe
 : >$probe

@@ -27,7 +27,7 @@ import {
   outputOf,
 } from './helper-job.ts';
 import { withoutPlacement } from './plan/placement.ts';
-import { listOf } from './plan/tar-messages.ts';
+import { abbreviatedList } from './plan/tar-messages.ts';
 import type { OperationContext } from './operation-context.ts';
 
 export async function examineVolumeAt(
@@ -146,7 +146,7 @@ export async function checkWritable(
   if (exitCode === 0 && closed.length === 0) return;
   const message =
     exitCode === 0
-      ? `the helper pod lacks the permissions of root, and cannot empty these directories of PVC ${claim}: ${listOf(closed)}`
+      ? `the helper pod lacks the permissions of root, and cannot empty these directories of PVC ${claim}: ${abbreviatedList(closed)}`
       : `the helper pod cannot write to PVC ${claim}: ${stderr.toString().trim()}`;
   const action =
     'correct the permissions of the volume, or restore a copy with --new-name or --new-namespace';

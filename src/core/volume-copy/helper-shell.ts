@@ -7,8 +7,8 @@ import { systemRandom } from '../base/random.ts';
 import { ExecFailure, StreamFailure } from '../client/exec-stream.ts';
 import { execInPod, type ExecCommand, type ExecOutcome } from '../client/exec.ts';
 import type { OpenCluster } from '../client/open-cluster.ts';
-import { Outages, ServerUnavailableError } from '../client/outage.ts';
-import { BrokenScript, markedCommand, stopScript } from './broken-script.ts';
+import { OutageRetrier, ServerUnavailableError } from '../client/outage.ts';
+import { BrokenScript, commandWithScriptId, stopScript } from './broken-script.ts';
 import { interruptionsWithoutKubelet } from './leased-job.ts';
 import { progressOf } from './plan/pod-progress.ts';
 import type { OperationContext } from './operation-context.ts';
@@ -26,18 +26,18 @@ export class HelperShell {
   readonly #cluster: OpenCluster;
   readonly #pod: Pod;
   readonly #work: OperationContext;
-  readonly #outages: Outages;
+  readonly #outages: OutageRetrier;
 
   constructor(cluster: OpenCluster, pod: Pod, work: OperationContext) {
     [this.#cluster, this.#pod, this.#work] = [cluster, pod, work];
-    this.#outages = new Outages(`the kubelet of node ${pod.spec?.nodeName}`, work);
+    this.#outages = new OutageRetrier(`the kubelet of node ${pod.spec?.nodeName}`, work);
   }
 
   async exec(script: string, streams: Streams, signals: AbortSignal[]): Promise<ExecOutcome> {
     const id = systemRandom.uuid();
     const signal = AbortSignal.any([...signals, ...(streams.signal ? [streams.signal] : [])]);
     try {
-      return await this.#run(markedCommand(id, script), { ...streams, signal });
+      return await this.#run(commandWithScriptId(id, script), { ...streams, signal });
     } catch (cause) {
       signal.throwIfAborted();
       if (cause instanceof OrdinalError) throw cause;

@@ -4,7 +4,7 @@ import type { Job, OwnerReference, PodTemplateSpec } from '../api/generated/type
 import { uidOf } from '../api/meta/object.ts';
 import { ignoring, isNotFound } from '../api/meta/status-error.ts';
 import { jobs } from '../api/other-resources.ts';
-import { steadyMs, systemClock } from '../base/clock.ts';
+import { monotonicMs, systemClock } from '../base/clock.ts';
 import { nameSuffix, systemRandom } from '../base/random.ts';
 import type { Client } from '../client/client.ts';
 import { OUTAGE_MS_MAX } from '../client/outage.ts';
@@ -58,7 +58,7 @@ export async function createLeasedJob(
 ): Promise<LeasedJob> {
   const { namespace, name } = request;
   const api = client.resource(jobs);
-  const startMs = steadyMs(systemClock);
+  const startMs = monotonicMs(systemClock);
   const job = await api.create(jobFor(request));
   const endLease = keepLease({
     startMs,
@@ -125,7 +125,7 @@ interface Lease {
 }
 
 function keepLease({ startMs, renew, onExpiry }: Lease): () => void {
-  const ageMs = () => steadyMs(systemClock) - startMs;
+  const ageMs = () => monotonicMs(systemClock) - startMs;
   const expireAt = (seconds: number) =>
     systemClock.schedule(Math.max(seconds * 1000 - ageMs(), 0), onExpiry);
   let expiry = expireAt(LEASE_SECONDS);

@@ -2,7 +2,7 @@
 import { type WritablePath, writable } from '../volume-guard/plan/reason.ts';
 import { STORAGE_ENTRIES } from '../volume-guard/plan/storage-entries.ts';
 import {
-  emptyScript,
+  emptyVolumeScript,
   STAGING_DIRECTORY,
   TAR_CREATE,
   TAR_EXTRACT,
@@ -49,7 +49,7 @@ export function swapScript(path: WritablePath): string {
   const findStaged = topLevelFindExpression(staged);
   return `root=$(${TAR_CREATE} --no-recursion --file=- --directory=${staged} . | base64)
 chmod u+rwx ${staged} || exit
-{ ${emptyScript(path, 'tar')}; } || exit
+{ ${emptyVolumeScript(path, 'tar')}; } || exit
 ${findStaged} -type d ! -perm -u+w -exec sh -c ${moveLocked} ${path} {} + || exit
 ${findStaged} -exec mv -t ${path} {} + || exit
 for one in ${STORAGE_ENTRIES.map((name) => `'${name}'`).join(' ')}; do

@@ -11,12 +11,12 @@ import {
   CHECKPOINT_BYTES,
   CONTENT_DIGEST_LINE_PREFIX,
   DIGEST_LINE_PREFIX,
-  emptyScript,
+  emptyVolumeScript,
 } from './archive-scripts.ts';
 import {
   FAILURE_LINE_PREFIX,
   inspectScript,
-  LIST_TOOLS,
+  LIST_TOOLS_SCRIPT,
   listScript,
   packScript,
 } from './archive-scripts.ts';
@@ -31,7 +31,7 @@ import type { FileSelection, SelectionOutput } from './archive-scripts.ts';
 import { decompress } from './decompress.ts';
 import { outputOf, type Shell } from './helper-job.ts';
 import { OutputReceipt } from './output-receipt.ts';
-import { listOf, summarizeExtraction } from './plan/tar-messages.ts';
+import { abbreviatedList, summarizeExtraction } from './plan/tar-messages.ts';
 import { timeoutOf, type OperationContext } from './operation-context.ts';
 
 export interface MountedVolume extends ArchiveFormat {
@@ -62,7 +62,7 @@ export async function checkTools(
   shell: Shell,
   uses: readonly (keyof typeof NEEDS)[],
 ): Promise<ImageTools> {
-  const tools = new Set((await outputOf(shell, LIST_TOOLS)).split('\n'));
+  const tools = new Set((await outputOf(shell, LIST_TOOLS_SCRIPT)).split('\n'));
   const has = (tool: string) => tools.has(tool) || (tool === 'gzip' && tools.has('zstd'));
   const missing = [...new Set(uses.flatMap((use) => NEEDS[use]))].filter((one) => !has(one));
   if (missing.length > 0) {
@@ -284,7 +284,7 @@ export async function emptyVolume(
   shell: Shell,
   { path, kind }: WithWritablePath<MountedVolume>,
 ): Promise<void> {
-  await outputOf(shell, emptyScript(path, kind));
+  await outputOf(shell, emptyVolumeScript(path, kind));
 }
 
 interface Report {
@@ -334,7 +334,8 @@ function watchTransfer(what: string, work: OperationContext) {
   };
   let bytes = 0;
   const failure = ({ failed, messages }: Pick<Report, 'failed' | 'messages'>) => {
-    const reason = messages.length > 0 ? listOf(messages, '; ') : `${failed.join(', ')} failed`;
+    const reason =
+      messages.length > 0 ? abbreviatedList(messages, '; ') : `${failed.join(', ')} failed`;
     return new OrdinalError('ORD_VOLUME_DATA', `${what} failed: ${reason}`);
   };
   return {

@@ -1,6 +1,6 @@
 // The metrics of a controller. They have the names of controller-runtime, so that its dashboards
 // and alerts work for them.
-import { steadyMs, type Clock } from '../../core/base/clock.ts';
+import { monotonicMs, type Clock } from '../../core/base/clock.ts';
 import type { Histogram, Metric, MetricSink } from '../../core/base/metric-registry.ts';
 import {
   TerminalError,
@@ -52,7 +52,7 @@ export function withReconcileMetrics(reconcile: Reconcile, options: Measuring): 
   const labels = { controller: name };
   const queue = { ...labels, name };
   const begunMs = new Map<string, number>();
-  const secondsSince = (ms: number) => (steadyMs(clock) - ms) / 1000;
+  const secondsSince = (ms: number) => (monotonicMs(clock) - ms) / 1000;
   // Prometheus' `rate` needs a zero sample before the first error.
   for (const metric of [ERRORS, TERMINAL]) metrics.set(metric, labels, 0);
   metrics.set(RETRIES, queue, 0);
@@ -62,7 +62,7 @@ export function withReconcileMetrics(reconcile: Reconcile, options: Measuring): 
     metrics.set(LONGEST, queue, Math.max(0, ...[...begunMs.values()].map(secondsSince)));
   });
   return async (key, signal) => {
-    const startMs = steadyMs(clock);
+    const startMs = monotonicMs(clock);
     begunMs.set(key, startMs);
     try {
       return await reconcile(key, signal);

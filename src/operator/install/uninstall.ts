@@ -10,7 +10,7 @@ import { customResourceDefinitions } from '../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { builtinResources, clusterRoleBindings, leases } from '../../core/api/resources.ts';
 import { assertDefined } from '../../core/base/pure/assert.ts';
-import { steadyMs, type Clock } from '../../core/base/clock.ts';
+import { monotonicMs, type Clock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
 import { poll } from '../../core/client/until-seen.ts';
@@ -36,7 +36,7 @@ const NAMED_OBJECTS_MAX = 5;
 
 /** Safe to repeat. Throws OrdinalError `ORD_UNINSTALL` and `ORD_TIMEOUT`, and StatusError. */
 export async function uninstall(options: UninstallOptions): Promise<void> {
-  const run = { ...options, deadlineMs: steadyMs(options.clock) + options.timeoutMs };
+  const run = { ...options, deadlineMs: monotonicMs(options.clock) + options.timeoutMs };
   const installed = await findInstalled(run.client, await namespaceOf(run));
   const running = installed.filter((object) => !outlivesController(object));
   const definitions = installed.filter(isDefinition);
@@ -158,7 +158,7 @@ async function untilDeleted(
   object: KubernetesObject,
   step: () => Promise<boolean | undefined>,
 ): Promise<void> {
-  const polling = { clock, timeoutMs: deadlineMs - steadyMs(clock), intervalMs: POLL_MS };
+  const polling = { clock, timeoutMs: deadlineMs - monotonicMs(clock), intervalMs: POLL_MS };
   if (!(await poll(step, Boolean, polling)).timedOut) return;
   const awaited = `the deletion of ${object.kind} ${keyOf(object)}`;
   const message = `timed out after ${timeoutMs / 1000}s waiting for ${awaited}`;

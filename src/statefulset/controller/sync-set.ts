@@ -15,9 +15,13 @@ import {
   isNotFoundOrConflict,
 } from '../../core/api/meta/status-error.ts';
 import { reportedStall } from '../../core/api/ordinal/accepted-spec.ts';
-import { isDivided, type AnySet, type AnySetStatus } from '../../core/api/ordinal/any-set.ts';
+import {
+  isMultiClusterSet,
+  type AnySet,
+  type AnySetStatus,
+} from '../../core/api/ordinal/any-set.ts';
 import { controllerRevisions, pods as podResource } from '../../core/api/resources.ts';
-import { steadyMs, type Clock } from '../../core/base/clock.ts';
+import { monotonicMs, type Clock } from '../../core/base/clock.ts';
 import { errorMessage } from '../../core/base/errors.ts';
 import type { Logger } from '../../core/base/logger.ts';
 import type { Client } from '../../core/client/client.ts';
@@ -123,14 +127,15 @@ export async function syncSet(key: string, context: SyncContext): Promise<Reconc
   // once. The cache's delete event requeues the key.
   if (writes.isGone({ key, uid: uidOf(set) })) return;
   if (await awaitsAdoption(set, context)) return { requeueAfterMs: ADOPTION_MS };
-  if (isDivided(set)) {
+  if (isMultiClusterSet(set)) {
     await context.onDivided(set);
     if (!refusedDivision(set)) return;
   }
   const { set: accepted, stall } = await acceptSpec(set, localMembers(set, context), context);
   const retryMs = stall && set.kind === 'OrdinalSet' ? STALLED_MS[stall.reason] : Infinity;
-  if (!accepted && !isDivided(set)) await refuseSet(set, stall, context);
-  const dueMs = accepted && !isDivided(accepted) ? await syncAccepted(accepted, context) : Infinity;
+  if (!accepted && !isMultiClusterSet(set)) await refuseSet(set, stall, context);
+  const dueMs =
+    accepted && !isMultiClusterSet(accepted) ? await syncAccepted(accepted, context) : Infinity;
   const requeueAfterMs = Math.min(retryMs, dueMs);
   return requeueAfterMs === Infinity ? undefined : { requeueAfterMs };
 }
@@ -142,7 +147,7 @@ export async function syncSet(key: string, context: SyncContext): Promise<Reconc
 const refusedDivision = (set: AnySet) => (set.status?.division ? undefined : reportedStall(set));
 
 function localMembers(set: AnySet, { caches, client }: SyncContext): Members {
-  const refusal = isDivided(set) ? refusedDivision(set) : undefined;
+  const refusal = isMultiClusterSet(set) ? refusedDivision(set) : undefined;
   return {
     pods: () => caches.candidatePods(set).filter((pod) => isMemberOf(set, pod)),
     claim: (name) => caches.claims.get({ namespace: namespaceOf(set), name }),
@@ -259,7 +264,7 @@ async function observe(set: AnySet, selector: Selector, context: SyncContext) {
     lostForMs,
     budgets: hasBudgets(set) ? budgets?.list(namespaceOf(set)) : undefined,
     group: caches.group(set),
-    endingForMs: context.endingPods.look(keyOf(set), pods, steadyMs(clock)),
+    endingForMs: context.endingPods.look(keyOf(set), pods, monotonicMs(clock)),
     ...context.lastLeaders.look(set, pods, clock),
     nowMs,
     options,
@@ -320,7 +325,7 @@ async function saveStatus(set: AnySet, status: AnySetStatus, context: SyncContex
     const written = await writeStatus(set, status, { resource, client, clock, cached });
     if (!written) return undefined;
     writes.record({ key, uid: uidOf(set) }, 'sets', written);
-    statusPace.written(key, steadyMs(clock));
+    statusPace.written(key, monotonicMs(clock));
     return written;
   } catch (error) {
     if (isNotFoundOrConflict(error)) await noteIfGone(set, context);
@@ -366,7 +371,7 @@ async function carryOut(
   if (messageDueMs > 0) return { status, error, statusDueMs: messageDueMs };
   const isSettled = decided.stages.length === 0 && decided.waits.length === 0;
   if (!isSettled && statusPace.mayWait(set, status)) {
-    const statusDueMs = statusPace.waitMs(key, steadyMs(clock));
+    const statusDueMs = statusPace.waitMs(key, monotonicMs(clock));
     if (statusDueMs > 0) return { status, error, statusDueMs };
   }
   try {

@@ -10,7 +10,7 @@ import {
 } from '../../core/api/meta/object.ts';
 import { ORDINAL_GROUP, type AnySet } from '../../core/api/ordinal/any-set.ts';
 import { DATABASES_GROUP } from '../../core/api/ordinal/operator-names.ts';
-import { sleep, steadyMs, type Clock } from '../../core/base/clock.ts';
+import { sleep, monotonicMs, type Clock } from '../../core/base/clock.ts';
 import type { Client } from '../../core/client/client.ts';
 import { verifiedRolloutState } from '../../statefulset/rollout/checked-state.ts';
 import type { ExplainedKind } from '../explain/plan/explain-any.ts';
@@ -57,7 +57,7 @@ export async function awaitRollouts(
   waiting: RolloutWaitOptions,
 ): Promise<RolloutOutcome[]> {
   const { clock, signal, timeoutMs } = waiting;
-  const startMs = steadyMs(clock);
+  const startMs = monotonicMs(clock);
   const open = new Set(
     applied.filter(({ object }) => hasRollout(object)).map((one) => follower(one, waiting)),
   );
@@ -65,7 +65,7 @@ export async function awaitRollouts(
   while (open.size > 0 && !outcomes.some(({ is }) => is === 'stuck')) {
     await sleep(clock, POLL_MS, signal);
     signal.throwIfAborted();
-    const isLate = steadyMs(clock) - startMs >= timeoutMs;
+    const isLate = monotonicMs(clock) - startMs >= timeoutMs;
     for (const look of open) {
       const outcome = await look(isLate);
       if (!outcome) continue;
@@ -85,14 +85,14 @@ function follower({ object: applied, kind }: AppliedObject, waiting: RolloutWait
     ? { custom: { resource, name } }
     : { object: { kind: applied.kind as ExplainedKind, name } };
   let troubles: StuckSince = new Map();
-  let askedMs = steadyMs(clock);
+  let askedMs = monotonicMs(clock);
   return async (isLate: boolean): Promise<RolloutOutcome | undefined> => {
     const object = await client.resource(resource).get({ namespace, name });
     const phase = await phaseOf(object, waiting);
     if (phase === 'Complete') return { object, is: 'complete', explanations: [] };
-    if (phase === 'Running' && !isLate && steadyMs(clock) - askedMs < WHY_MS) return undefined;
+    if (phase === 'Running' && !isLate && monotonicMs(clock) - askedMs < WHY_MS) return undefined;
     const explanations = await why(client, { clock, namespace, writeStep, ...subject });
-    askedMs = steadyMs(clock);
+    askedMs = monotonicMs(clock);
     const verdict = judgeWaits(explanations, troubles, askedMs);
     troubles = verdict.troubles;
     if (phase === 'Failed' || verdict.isStuck) return { object, is: 'stuck', explanations };

@@ -9,7 +9,7 @@ import {
 } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFoundOrForbidden, isNotFound } from '../../core/api/meta/status-error.ts';
 import { readKeyPair, type UnusableSecret } from '../../core/api/networking/tls-secret.ts';
-import { isDivided, ordinalSets, type AnySet } from '../../core/api/ordinal/any-set.ts';
+import { isMultiClusterSet, ordinalSets, type AnySet } from '../../core/api/ordinal/any-set.ts';
 import { withDefaults } from '../../core/api/ordinal/ordinalset-defaults.ts';
 import * as others from '../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
@@ -87,7 +87,7 @@ export async function readForKind(question: FactsRequest): Promise<FactsResult> 
   const fills = readClaimUsage(client, asked.length > 0 ? asked : base.facts.pods);
   const more = await allOf({
     fills,
-    roles: ordinal.some(isDivided) ? readRoles(client, selection) : undefined,
+    roles: ordinal.some(isMultiClusterSet) ? readRoles(client, selection) : undefined,
     storageClasses: base.facts.storageClasses ?? fills.then((all) => readClasses(client, all)),
     releasedVolumes: readReleased(question, base.facts),
     nodes:

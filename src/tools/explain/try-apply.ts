@@ -22,7 +22,7 @@ import { formatTime } from '../../core/base/pure/time.ts';
 import { errorMessage } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
 import {
-  applyPatch,
+  createClientSideApplyPatch,
   lastApplied,
   withAnnotations,
   withLastApplied,
@@ -72,7 +72,7 @@ async function prepare(manifest: KubernetesObject, target: Omit<Target, 'nowMs'>
   const applied = target.applied as JsonObject | undefined;
   const recorded = target.isOfHelm ? manifest : withLastApplied(manifest);
   const body = live
-    ? applyPatch(applied ?? lastApplied(live), withAnnotations(recorded), schema)
+    ? createClientSideApplyPatch(applied ?? lastApplied(live), withAnnotations(recorded), schema)
     : forCreation(recorded);
   const contentType = `application/${type ? 'strategic-merge-patch' : 'merge-patch'}+json`;
   const send = async (query: typeof WRITE) =>

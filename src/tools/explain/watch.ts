@@ -1,6 +1,6 @@
 // Reports the events of a cluster live.
 import { StatusError } from '../../core/api/meta/status-error.ts';
-import { sleep, steadyMs, type Clock } from '../../core/base/clock.ts';
+import { sleep, monotonicMs, type Clock } from '../../core/base/clock.ts';
 import { errorMessage } from '../../core/base/errors.ts';
 import type { Random } from '../../core/base/random.ts';
 import { unlessAborted } from '../../core/client/abort.ts';
@@ -42,9 +42,9 @@ export async function watch(client: Client, options: WatchOptions): Promise<void
     options.begun?.(unread ?? []);
     let isLost = false;
     while (!signal.aborted) {
-      const startMs = steadyMs(clock);
+      const startMs = monotonicMs(clock);
       if (!isLost) reporter.look();
-      await sleep(clock, Math.max(PERIOD_MS, (steadyMs(clock) - startMs) / SHARE), signal);
+      await sleep(clock, Math.max(PERIOD_MS, (monotonicMs(clock) - startMs) / SHARE), signal);
       const fault = await faultOf(client, signal);
       if (signal.aborted || isLost === (fault !== undefined)) continue;
       isLost = !isLost;

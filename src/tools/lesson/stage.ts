@@ -18,7 +18,7 @@ import {
   statefulSets,
 } from '../../core/api/resources.ts';
 import { assert } from '../../core/base/pure/assert.ts';
-import { sleep, steadyMs, type Clock } from '../../core/base/clock.ts';
+import { sleep, monotonicMs, type Clock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
 import type { HttpConnection } from '../../core/client/connection/http-transport.ts';
@@ -72,11 +72,11 @@ export class LessonObjects {
    * signal's reason if it aborts.
    */
   async until(what: string, isSo: () => Promise<boolean> | boolean): Promise<void> {
-    const endMs = steadyMs(this.clock) + TIMEOUT_MS;
+    const endMs = monotonicMs(this.clock) + TIMEOUT_MS;
     for (;;) {
       this.#signal.throwIfAborted();
       if (await isSo()) return;
-      if (steadyMs(this.clock) > endMs) {
+      if (monotonicMs(this.clock) > endMs) {
         throw new OrdinalError('ORD_LESSON_STUCK', `the lesson timed out waiting until ${what}`, {
           action: 'run ordinal doctor to check this machine',
         });

@@ -8,7 +8,7 @@ import { finishVolumeReturns, returnVolume } from '../../core/volume-guard/give-
 import { notEmptyText, reserveCommand } from '../../core/volume-guard/plan/look.ts';
 import { UNEXAMINED, isUnexamined, type LossReason } from '../../core/volume-guard/plan/reason.ts';
 import { withoutClusterFields } from '../backup/objects/stored-objects.ts';
-import { steadyMs, type Clock } from '../../core/base/clock.ts';
+import { monotonicMs, type Clock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import { copyRequestOf, type CopyRoute } from './copy-order.ts';
 import type { VolumeCopySession, PodOperations } from './pod-operations.ts';
@@ -188,9 +188,9 @@ export class VolumeTransfer {
 
   async pass(isLast: boolean): Promise<CopyPassProgress> {
     const { clock } = this.#options;
-    const startMs = steadyMs(clock);
+    const startMs = monotonicMs(clock);
     const results = await Promise.all(this.#copies.map((copy) => copy.pass(isLast)));
-    const tookMs = steadyMs(clock) - startMs;
+    const tookMs = monotonicMs(clock) - startMs;
     if (!isLast) {
       const gains = tookMs < 0.7 * (this.#earlyMs.at(-1) ?? Infinity);
       const isWorthMore = this.#earlyMs.push(tookMs) < EARLY_PASSES_MAX && gains;

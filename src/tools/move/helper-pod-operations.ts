@@ -24,7 +24,7 @@ import {
 } from '../../core/volume-copy/helper-job.ts';
 import type { Helper, HelperRequest } from '../../core/volume-copy/helper-job.ts';
 import { userOf } from '../../core/volume-copy/plan/member.ts';
-import { listOf, ownersWarning } from '../../core/volume-copy/plan/tar-messages.ts';
+import { abbreviatedList, ownersWarning } from '../../core/volume-copy/plan/tar-messages.ts';
 import { runningUserOf } from '../../core/volume-copy/running-user.ts';
 import { checkTools } from '../../core/volume-copy/volume-archive.ts';
 import { timeoutOf, type OperationContext } from '../../core/volume-copy/operation-context.ts';
@@ -182,7 +182,7 @@ function warnOfOwners(
 ) {
   if (unowned.length === 0) return;
   const files = unowned.map((path) => path.replace(/^\d+/, (index) => claims[Number(index)] ?? ''));
-  warn(`${ownersWarning(isRoot)}: ${listOf(files)}`);
+  warn(`${ownersWarning(isRoot)}: ${abbreviatedList(files)}`);
 }
 
 /** The agent's code is sent on stdin, because it is too long for a request URL. */

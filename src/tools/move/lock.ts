@@ -9,7 +9,7 @@ import {
 } from '../../core/api/meta/status-error.ts';
 import { leases } from '../../core/api/resources.ts';
 import type { SetName } from '../backup/objects/set-name.ts';
-import { sleep, steadyMs, type Clock } from '../../core/base/clock.ts';
+import { sleep, monotonicMs, type Clock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import { formatMicroTime } from '../../core/base/pure/time.ts';
 import type { MoveCluster } from './site.ts';
@@ -50,10 +50,10 @@ export async function lock(site: MoveCluster, set: SetName, options: LockOptions
   };
   let seen = await read();
   const { renewTime } = seen?.spec ?? {};
-  const untilMs = steadyMs(clock) + DURATION_SECONDS * 1000;
+  const untilMs = monotonicMs(clock) + DURATION_SECONDS * 1000;
   // One more renewal is tolerated, because it may have been in flight when its command was killed.
   const times = new Set([renewTime]);
-  while (seen && seen.spec?.holderIdentity !== mover && steadyMs(clock) < untilMs) {
+  while (seen && seen.spec?.holderIdentity !== mover && monotonicMs(clock) < untilMs) {
     await sleep(clock, POLL_MS, signal);
     signal.throwIfAborted();
     seen = await read();

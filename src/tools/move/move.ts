@@ -13,7 +13,7 @@ import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import { podDisruptionBudgets, pods } from '../../core/api/resources.ts';
 import type { OperationContext } from '../../core/volume-copy/operation-context.ts';
 import { overrideVariantsOf } from '../backup/objects/set-objects.ts';
-import { steadyMs, type Clock } from '../../core/base/clock.ts';
+import { monotonicMs, type Clock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import { beginMove } from './begin.ts';
 import { createTargetObjects } from './bring-objects.ts';
@@ -256,7 +256,7 @@ class Mover {
     const { clock, isAtOnce = record.isAtOnce } = this.#options;
     const view = { home, away, record: { ...record, isAtOnce } };
     const { uid, atMs = 0 } = this.#handedOver ?? {};
-    const handedOver = steadyMs(clock) - atMs < HANDED_OVER_MS ? uid : undefined;
+    const handedOver = monotonicMs(clock) - atMs < HANDED_OVER_MS ? uid : undefined;
     const { state: copy, copiedClaims, isTriedOut } = this.carrier;
     const progress = {
       copy,
@@ -442,7 +442,7 @@ class Mover {
     tell({ type: 'hands-over', pods: [nameOf(pod)] });
     try {
       await operations.runHook(sites[side], { set: sets[side], pod, hook });
-      this.#handedOver = { uid: uidOf(pod), atMs: steadyMs(clock) };
+      this.#handedOver = { uid: uidOf(pod), atMs: monotonicMs(clock) };
     } catch (error) {
       this.#waiter.signal.throwIfAborted();
       warn(`handOver in ${nameOf(pod)}: ${errorMessage(error)}`);

@@ -1,6 +1,6 @@
 // The polling intervals and the timeout of a move.
 import { humanDuration } from '../../core/api/meta/duration.ts';
-import { sleep, steadyMs, type Clock } from '../../core/base/clock.ts';
+import { sleep, monotonicMs, type Clock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 
 /** A short interval, because polling delays add to a member's downtime. */
@@ -38,7 +38,7 @@ export class MovePoller {
   /** Pauses once. Throws OrdinalError `ORD_TIMEOUT` if there has been no step for too long. */
   async pause(what: string, how: { isUrgent?: boolean; pauseMs?: number } = {}): Promise<void> {
     const { clock, timeoutMs, onLongWait, onIdle } = this.#options;
-    const nowMs = steadyMs(clock);
+    const nowMs = monotonicMs(clock);
     // The timeout counts from the last step, because a flapping pod changes the wait without any
     // progress.
     const waiting = (this.#waiting ??= { what, sinceMs: nowMs, isTold: false });

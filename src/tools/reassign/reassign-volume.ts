@@ -8,7 +8,7 @@ import {
   isNotFound,
 } from '../../core/api/meta/status-error.ts';
 import { persistentVolumeClaims, persistentVolumes, pods } from '../../core/api/resources.ts';
-import { sleep, steadyMs, type Clock } from '../../core/base/clock.ts';
+import { sleep, monotonicMs, type Clock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
@@ -55,7 +55,7 @@ export async function reassignVolume(
   options: ReassignOptions,
 ): Promise<string> {
   const { client, clock, timeoutMs, onStep } = options;
-  const deadlineMs = steadyMs(clock) + timeoutMs;
+  const deadlineMs = monotonicMs(clock) + timeoutMs;
   let volumeName = request.volume;
   // Owners need no check if the PVC keeps its name, because they can then do no harm.
   let areOwnersChecked = request.from === request.to;
@@ -83,7 +83,7 @@ export async function reassignVolume(
     if (await perform(step, target).catch(ignoring(isConflict))) {
       onStep(step.do);
       if (step.do === 'restore') return target.volume.name;
-    } else if (steadyMs(clock) < deadlineMs) {
+    } else if (monotonicMs(clock) < deadlineMs) {
       await sleep(clock, POLL_MS);
     } else {
       const until = step.do === 'wait' ? step.until : 'others stop changing the volume';

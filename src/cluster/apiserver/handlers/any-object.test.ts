@@ -1,7 +1,7 @@
 // For any object of any kind, the server responds with an object or a Status and never crashes.
 import fc from 'fast-check';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { objectOf } from '../../../core/api/any-object.fixture.ts';
+import { arbitraryObjectOf } from '../../../core/api/any-object.fixture.ts';
 import type { Status } from '../../../core/api/generated/types.ts';
 import { resourcePath } from '../../../core/api/resource-definition.ts';
 import { builtinResources } from '../../../core/api/resources.ts';
@@ -20,7 +20,7 @@ describe('any object of any kind', () => {
     'never causes an unexpected server error on create: %s',
     async (_, resource) => {
       const path = resourcePath(resource, { namespace: 'default' });
-      const property = fc.asyncProperty(objectOf(resource.model), async (value) => {
+      const property = fc.asyncProperty(arbitraryObjectOf(resource.model), async (value) => {
         const body = { ...(value as object), apiVersion: '', kind: '', metadata: { name: 'any' } };
         const reply = await api.call<Status>(`POST ${path}?dryRun=All`, { body });
         // Upstream answers 500 to a binding to something else than a node.

@@ -5,7 +5,7 @@ import { storedVersionConversion } from '../../../core/api/other-forms.ts';
 import { builtinSchema, emptyObject } from '../../../core/api/meta/apply/builtin-schema.ts';
 import {
   managedFieldsAfterUpdate,
-  sameOwners,
+  sameManagedFields,
 } from '../../../core/api/meta/apply/field-manager.ts';
 import type { FieldManagement } from '../../../core/api/meta/apply/field-manager.ts';
 import { resetFilter } from '../../../core/api/meta/apply/reset-fields.ts';
@@ -131,7 +131,7 @@ export function keepEmptyManagedFields({ metadata }: KubernetesObject, sent: Jso
 export function keepManagedFieldsTimes(object: KubernetesObject, old: KubernetesObject): void {
   const { managedFields } = object.metadata;
   const before = old.metadata.managedFields;
-  if (managedFields === before || !sameOwners(managedFields, before)) return;
+  if (managedFields === before || !sameManagedFields(managedFields, before)) return;
   const kept = { ...object.metadata, managedFields: before };
   if (jsonEqual({ ...object, metadata: kept }, old)) setManagedFields(object, before);
 }

@@ -3,7 +3,7 @@ import type { Status } from '../../../core/api/generated/types.ts';
 import { zeroValuedFields } from '../../../core/api/meta/zero-object.ts';
 import { internalError, statusError } from '../../../core/api/meta/status-error.ts';
 import { groupVersion } from '../../../core/api/resource-definition.ts';
-import { steadyMs, type Timer } from '../../../core/base/clock.ts';
+import { monotonicMs, type Timer } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { RevisionCompactedError } from '../../storage/store.ts';
 import { INITIAL_EVENTS_END, asSynthesizedObject } from '../api-request.ts';
@@ -109,9 +109,9 @@ class WatchSession {
     const { lifeMs, options } = this.#plan;
     this.#timers.life = clock.schedule(lifeMs, () => this.#end());
     if (!options.allowWatchBookmarks) return;
-    const endMs = steadyMs(clock) + lifeMs;
+    const endMs = monotonicMs(clock) + lifeMs;
     const arm = () => {
-      const leftMs = endMs - LAST_BOOKMARK_MS - steadyMs(clock);
+      const leftMs = endMs - LAST_BOOKMARK_MS - monotonicMs(clock);
       if (leftMs <= 0) return;
       this.#timers.bookmark = clock.schedule(Math.min(BOOKMARK_INTERVAL_MS, leftMs), () => {
         // The store delivers events in the event loop turn that publishes them, so a bookmark at

@@ -8,7 +8,7 @@ import {
   atomicTypes,
   mergeRule,
   retainKeysFields,
-  setLists,
+  listsMergedAsSets,
 } from '../../../core/api/meta/merge-keys.ts';
 import { fieldSlotsOf } from '../../../core/api/meta/protobuf/field-numbers.ts';
 import type { FieldModel, ObjectType, Scalar, TypeRef } from '../../../core/api/meta/type-model.ts';
@@ -60,7 +60,7 @@ function mergeExtensions(path: string, type: TypeRef): Schema {
   if (type.form !== 'list') return {};
   const keys = associativeLists.get(path);
   if (keys) return { 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': keys };
-  return { 'x-kubernetes-list-type': setLists.has(path) ? 'set' : 'atomic' };
+  return { 'x-kubernetes-list-type': listsMergedAsSets.has(path) ? 'set' : 'atomic' };
 }
 
 function fieldSchema(owner: string, field: FieldModel, docs: TypeDocs): Schema {

@@ -3,7 +3,7 @@
 // counting after a GOAWAY. Open streams continue, and clients retry the requests that were in
 // flight.
 import { constants, type Http2SecureServer, type ServerHttp2Session } from 'node:http2';
-import { steadyMs, type Clock } from '../../../core/base/clock.ts';
+import { monotonicMs, type Clock } from '../../../core/base/clock.ts';
 
 /**
  * The number of cancelled requests that triggers a GOAWAY. It is half of nghttp2's limit, because
@@ -19,7 +19,9 @@ interface Cancelled {
 
 export function drainCancellingClients(http: Http2SecureServer, clock: Clock): void {
   const bySession = new WeakMap<ServerHttp2Session, Cancelled>();
-  http.on('session', (session) => bySession.set(session, { count: 0, sinceMs: steadyMs(clock) }));
+  http.on('session', (session) =>
+    bySession.set(session, { count: 0, sinceMs: monotonicMs(clock) }),
+  );
   http.on('request', (request) => {
     if (request.httpVersionMajor !== 2) return;
     const { stream } = request;
@@ -27,7 +29,7 @@ export function drainCancellingClients(http: Http2SecureServer, clock: Clock): v
     stream.once('close', () => {
       const cancelled = session && bySession.get(session as ServerHttp2Session);
       if (!cancelled || stream.rstCode === constants.NGHTTP2_NO_ERROR) return;
-      const nowMs = steadyMs(clock);
+      const nowMs = monotonicMs(clock);
       const forgiven = ((nowMs - cancelled.sinceMs) / 1_000) * FORGIVEN_PER_SECOND;
       cancelled.count = Math.max(cancelled.count - forgiven, 0) + 1;
       cancelled.sinceMs = nowMs;

@@ -2,7 +2,7 @@
 import type { Http2SecureServer, ServerHttp2Session } from 'node:http2';
 import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
-import { steadyMs, type Clock } from '../../../core/base/clock.ts';
+import { monotonicMs, type Clock } from '../../../core/base/clock.ts';
 
 /**
  * The idle timeout. It is longer than that of clients (90 s), so that the client closes the
@@ -27,7 +27,7 @@ export function endIdleConnections(http: Http2SecureServer, clock: Clock): void 
 
   const look = () => {
     timer = undefined;
-    const latestMs = steadyMs(clock) - IDLE_MS_MAX;
+    const latestMs = monotonicMs(clock) - IDLE_MS_MAX;
     for (const { open, idleSinceMs, end } of connections.values()) {
       if (open === 0 && idleSinceMs <= latestMs) end();
     }
@@ -40,7 +40,7 @@ export function endIdleConnections(http: Http2SecureServer, clock: Clock): void 
     timer = undefined;
   };
   const add = (key: Duplex | ServerHttp2Session, end: () => void) => {
-    connections.set(key, { open: 0, idleSinceMs: steadyMs(clock), end });
+    connections.set(key, { open: 0, idleSinceMs: monotonicMs(clock), end });
     key.once('close', () => forget(key));
     timer ??= clock.schedule(POLL_MS, look);
   };
@@ -56,7 +56,7 @@ export function endIdleConnections(http: Http2SecureServer, clock: Clock): void 
     connection.open += 1;
     reply.once('close', () => {
       connection.open -= 1;
-      connection.idleSinceMs = steadyMs(clock);
+      connection.idleSinceMs = monotonicMs(clock);
     });
   });
   // Upgraded connections have no idle timeout.

@@ -3,7 +3,7 @@
 // the connection. In earlier versions the connection would hang, so we detect that and close it.
 // New connections then get HTTP/1.1 for a while, so that the client's retry succeeds.
 import type { Http2SecureServer, ServerHttp2Session } from 'node:http2';
-import { steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
+import { monotonicMs, type Clock, type Timer } from '../../../core/base/clock.ts';
 import { systemErrorCode } from '../../../core/base/errors.ts';
 
 const LOOK_EVERY_MS = 250;
@@ -38,7 +38,7 @@ export function createLongHeaderFallback(clock: Clock): LongHeaderFallback {
   let timer: Timer | undefined;
 
   const preferPlain = () => {
-    plainUntilMs = steadyMs(clock) + PLAIN_MS;
+    plainUntilMs = monotonicMs(clock) + PLAIN_MS;
   };
   const lookAll = () => {
     timer = undefined;
@@ -55,7 +55,7 @@ export function createLongHeaderFallback(clock: Clock): LongHeaderFallback {
   };
   return {
     choose(offered) {
-      const isPlain = steadyMs(clock) < plainUntilMs;
+      const isPlain = monotonicMs(clock) < plainUntilMs;
       const wanted = isPlain ? ['http/1.1', 'h2'] : ['h2', 'http/1.1'];
       return wanted.find((protocol) => offered.includes(protocol));
     },

@@ -1,6 +1,6 @@
 // Creates and deletes VolumeAttachments for the CSI volumes of scheduled pods. Each driver's
 // external attacher acts on them.
-import { steadyMs } from '../../../core/base/clock.ts';
+import { monotonicMs } from '../../../core/base/clock.ts';
 import { claimKeys } from '../../../core/api/core/volume/claims-of-pod.ts';
 import type {
   Node,
@@ -77,7 +77,7 @@ export function createAttachDetachController(
     name: 'persistentvolume-attach-detach',
     informers: Object.values(informers),
     async reconcile(name) {
-      const nowMs = steadyMs(clock);
+      const nowMs = monotonicMs(clock);
       const isOverdue = (sinceMs: number) => nowMs - sinceMs >= UNMOUNT_MS_MAX;
       const late = [...unwantedSince].filter(([, sinceMs]) => isOverdue(sinceMs));
       const overdue = new Set(late.map(([attachment]) => attachment));

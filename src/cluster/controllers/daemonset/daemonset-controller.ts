@@ -1,5 +1,5 @@
 // The DaemonSet controller, which keeps one pod on each node that is eligible for a DaemonSet.
-import { steadyMs } from '../../../core/base/clock.ts';
+import { monotonicMs } from '../../../core/base/clock.ts';
 import type { DaemonSet, Node, Pod } from '../../../core/api/generated/types.ts';
 import { semanticEqual } from '../../../core/api/meta/json-equal.ts';
 import { isTerminating, keyOf, splitKey, uidOf } from '../../../core/api/meta/object.ts';
@@ -152,7 +152,7 @@ async function carryOut(
   const failures = context.failures.get(uidOf(set)) ?? new Map();
   for (const node of failed) {
     const count = (failures.get(node)?.count ?? 0) + 1;
-    context.failures.set(uidOf(set), failures.set(node, { count, lastMs: steadyMs(clock) }));
+    context.failures.set(uidOf(set), failures.set(node, { count, lastMs: monotonicMs(clock) }));
   }
   let error: unknown;
   try {
@@ -170,5 +170,8 @@ async function carryOut(
 function failureWait(set: DaemonSet, node: string, { failures, clock }: SyncContext): number {
   const known = failures.get(uidOf(set))?.get(node);
   if (!known) return 0;
-  return Math.max(known.lastMs + backoffMs(known.count - 1, FAILED_BACKOFF) - steadyMs(clock), 0);
+  return Math.max(
+    known.lastMs + backoffMs(known.count - 1, FAILED_BACKOFF) - monotonicMs(clock),
+    0,
+  );
 }

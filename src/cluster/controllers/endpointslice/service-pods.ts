@@ -1,5 +1,5 @@
 // Services and the pods they select, from the informers: shared by both controllers of this folder.
-import { steadyMs } from '../../../core/base/clock.ts';
+import { monotonicMs } from '../../../core/base/clock.ts';
 import type { Pod, Service } from '../../../core/api/generated/types.ts';
 import { jsonEqual, semanticEqual } from '../../../core/api/meta/json-equal.ts';
 import { matches } from '../../../core/api/meta/labels.ts';
@@ -199,12 +199,12 @@ export function createServicePods(
     return Math.min(Math.max(size * PERIOD_MS_PER_POD, PERIOD_MS_MIN), periodMsMax);
   });
   const wake: ServicePods['wake'] = (queue, key) =>
-    queue.enqueueAfter(key, pace.waitMs(key, steadyMs(clock)));
+    queue.enqueueAfter(key, pace.waitMs(key, monotonicMs(clock)));
   return {
     services: selection.services,
     pods: selection.pods,
     wake,
-    written: (key) => pace.written(key, steadyMs(clock)),
+    written: (key) => pace.written(key, monotonicMs(clock)),
     selected: (service) => [...(selection.podsOf(keyOf(service))?.values() ?? [])],
     watch: {
       informer: selection.services,

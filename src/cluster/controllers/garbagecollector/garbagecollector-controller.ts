@@ -14,7 +14,10 @@ import {
 } from '../../../core/api/meta/object.ts';
 import { customResourceDefinitions } from '../../../core/api/other-resources.ts';
 import type { Runnable } from '../../../core/base/runnable.ts';
-import type { ControllerContext, RemoteTypes } from '../../../core/client/controller-context.ts';
+import type {
+  ControllerContext,
+  AggregatedApiResources,
+} from '../../../core/client/controller-context.ts';
 import { createController } from '../../../core/client/controller.ts';
 import { createEventRecorder } from '../../../core/client/event-recorder.ts';
 import type { Informer } from '../../../core/client/informer.ts';
@@ -29,7 +32,7 @@ const POLL_MS = 5_000;
 
 export function createGarbageCollector(
   context: ControllerContext,
-  { remoteTypes }: { readonly remoteTypes: RemoteTypes },
+  { remoteTypes }: { readonly remoteTypes: AggregatedApiResources },
 ): Runnable {
   const { client, informers, clock, random, logger, metrics } = context;
   const graph = new OwnerGraph(informers);

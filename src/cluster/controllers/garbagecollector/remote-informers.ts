@@ -6,7 +6,10 @@ import {
   type Verb,
 } from '../../../core/api/resource-definition.ts';
 import type { Runnable } from '../../../core/base/runnable.ts';
-import type { ControllerContext, RemoteTypes } from '../../../core/client/controller-context.ts';
+import type {
+  ControllerContext,
+  AggregatedApiResources,
+} from '../../../core/client/controller-context.ts';
 import type { LiveInformers } from './live-informers.ts';
 
 const NEEDED: readonly Verb[] = ['list', 'watch', 'get', 'patch', 'delete'];
@@ -19,7 +22,7 @@ const keyOf = (resource: ResourceDefinition) => `${groupVersion(resource)} ${res
  */
 export function followRemoteTypes(
   { informers }: ControllerContext,
-  remoteTypes: RemoteTypes,
+  remoteTypes: AggregatedApiResources,
   live: LiveInformers,
 ): Runnable {
   const look = () => {

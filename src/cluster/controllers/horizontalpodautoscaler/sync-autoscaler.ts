@@ -1,5 +1,5 @@
 // Syncs one autoscaler: reads its target's scale and the pods' usage, and rescales.
-import { steadyMs } from '../../../core/base/clock.ts';
+import { monotonicMs } from '../../../core/base/clock.ts';
 import type {
   CustomResourceDefinition,
   HorizontalPodAutoscaler,
@@ -147,7 +147,7 @@ async function lookAtMetrics(
     const desiredReplicas = scaler.status?.desiredReplicas ?? 0;
     return { conditions: [GOT_SCALE, condition], status: { ...known, desiredReplicas } };
   }
-  const nowMs = steadyMs(clock);
+  const nowMs = monotonicMs(clock);
   const key = keyOf(scaler);
   const first = { proposals: [{ atMs: nowMs, replicas: current }], changes: [] };
   const history = histories.get(key) ?? first;
@@ -283,7 +283,7 @@ async function resize(
   recorder.event(scaler, 'Normal', event);
   const key = keyOf(scaler);
   const history = histories.get(key) ?? { proposals: [], changes: [] };
-  const changes = [...history.changes, { atMs: steadyMs(clock), by: to - from }];
+  const changes = [...history.changes, { atMs: monotonicMs(clock), by: to - from }];
   histories.set(key, { ...history, changes });
   const message = `the HPA controller was able to update the target scale to ${to}`;
   return { isDone: true, condition: { type, status: 'True', reason: 'SucceededRescale', message } };

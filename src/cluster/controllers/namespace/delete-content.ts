@@ -11,7 +11,7 @@ import { builtinResources, pods } from '../../../core/api/resources.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { parseTime } from '../../../core/base/pure/time.ts';
 import type { Client, ObjectName, ResourceClient } from '../../../core/client/client.ts';
-import type { RemoteTypes } from '../../../core/client/controller-context.ts';
+import type { AggregatedApiResources } from '../../../core/client/controller-context.ts';
 import type { RemainingContent } from './plan/deletion-conditions.ts';
 
 interface Left {
@@ -88,7 +88,7 @@ async function customResources(client: Client): Promise<ResourceDefinition[]> {
 export async function deleteContent(
   client: Client,
   namespace: Namespace,
-  { nowMs, remoteTypes }: { nowMs: number; remoteTypes: RemoteTypes },
+  { nowMs, remoteTypes }: { nowMs: number; remoteTypes: AggregatedApiResources },
 ): Promise<RemainingContent> {
   const left = { ...nothing(), silent: remoteTypes.silent() };
   const attempt = async (resource: ResourceDefinition) => {

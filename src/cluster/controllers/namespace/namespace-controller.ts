@@ -10,7 +10,7 @@ import { formatTime } from '../../../core/base/pure/time.ts';
 import type {
   ControllerContext,
   ReconcileResult,
-  RemoteTypes,
+  AggregatedApiResources,
 } from '../../../core/client/controller-context.ts';
 import { createController } from '../../../core/client/controller.ts';
 import { watchObjects } from '../../../core/client/watches.ts';
@@ -23,7 +23,7 @@ const POLL_MS = 500;
 
 export function createNamespaceController(
   context: ControllerContext,
-  { remoteTypes }: { readonly remoteTypes: RemoteTypes },
+  { remoteTypes }: { readonly remoteTypes: AggregatedApiResources },
 ): Runnable {
   const { client, informers, clock, logger, metrics } = context;
   const informer = informers.informer(namespaces);

@@ -1,6 +1,6 @@
 // Periodically checks the heartbeats of all nodes, and updates their conditions, pods and taints
 // (SS-941). The decisions are in plan/.
-import { steadyMs } from '../../../core/base/clock.ts';
+import { monotonicMs } from '../../../core/base/clock.ts';
 import type { Lease, Node, Pod } from '../../../core/api/generated/types.ts';
 import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { nameOf, uidOf } from '../../../core/api/meta/object.ts';
@@ -98,7 +98,7 @@ export class NodeMonitor {
   /** Extends all grace periods by the time that this process was paused or suspended. */
   #forgiveAbsence(): void {
     const { clock, periodMs } = this.#options;
-    const nowMs = steadyMs(clock);
+    const nowMs = monotonicMs(clock);
     const awayMs = this.#lookedMs === undefined ? 0 : nowMs - this.#lookedMs - periodMs;
     this.#lookedMs = nowMs;
     if (awayMs <= periodMs) return;
@@ -155,7 +155,7 @@ export class NodeMonitor {
     const name = nameOf(node);
     const lease = leases.get({ namespace: LEASE_NAMESPACE, name });
     const known = this.#health.get(name);
-    const nowMs = steadyMs(clock);
+    const nowMs = monotonicMs(clock);
     return judgeHealth({ node, lease, known, nowMs, timeMs: clock.now(), graceMs, startupGraceMs });
   }
 
@@ -210,7 +210,7 @@ export class NodeMonitor {
       for (const node of all) await this.#attempt(node, () => this.#markReachable(node));
     } else if (turn === 'leave') {
       logger.info('nodes are ready again');
-      const seenMs = steadyMs(clock);
+      const seenMs = monotonicMs(clock);
       for (const [name, health] of this.#health) this.#health.set(name, { ...health, seenMs });
     }
   }

@@ -1,7 +1,7 @@
 // Events about PVCs. Each is recorded when it is new and then every 15 seconds, not at every sync.
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { keyOf } from '../../../core/api/meta/object.ts';
-import { steadyMs, type Clock } from '../../../core/base/clock.ts';
+import { monotonicMs, type Clock } from '../../../core/base/clock.ts';
 import type { EventRecorder } from '../../../core/client/controller-context.ts';
 import type { ClaimEvent } from './plan/plan-claim.ts';
 
@@ -20,7 +20,7 @@ export class ClaimEvents {
 
   tell(claim: PersistentVolumeClaim, { type, reason, message }: ClaimEvent): void {
     const text = `${claim.metadata.uid} ${reason} ${message}`;
-    const timeMs = steadyMs(this.#clock);
+    const timeMs = monotonicMs(this.#clock);
     const last = this.#told.get(keyOf(claim));
     if (last?.text === text && timeMs - last.timeMs < RESYNC_MS) return;
     this.#told.set(keyOf(claim), { text, timeMs });

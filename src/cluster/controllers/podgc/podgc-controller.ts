@@ -1,7 +1,7 @@
 // Deletes the pods that no kubelet will clean up: pods on deleted or out-of-service nodes,
 // terminating pods that were never scheduled, and the oldest terminated pods beyond the limit
 // (SS-946, SS-947, SS-950).
-import { steadyMs } from '../../../core/base/clock.ts';
+import { monotonicMs } from '../../../core/base/clock.ts';
 import type { Pod, PodCondition, PodStatus } from '../../../core/api/generated/types.ts';
 import { setCondition } from '../../../core/api/meta/conditions.ts';
 import { namespacedName, uidOf } from '../../../core/api/meta/object.ts';
@@ -34,9 +34,9 @@ export function createPodGcController(context: ControllerContext): Runnable {
     for (const name of missingSince.keys()) if (!missing.has(name)) missingSince.delete(name);
     const gone = new Set<string>();
     for (const name of missing) {
-      const sinceMs = missingSince.get(name) ?? steadyMs(clock);
+      const sinceMs = missingSince.get(name) ?? monotonicMs(clock);
       missingSince.set(name, sinceMs);
-      const isDue = steadyMs(clock) - sinceMs >= QUARANTINE_MS;
+      const isDue = monotonicMs(clock) - sinceMs >= QUARANTINE_MS;
       if (isDue && (await isGone(client, name))) gone.add(name);
     }
     return gone;

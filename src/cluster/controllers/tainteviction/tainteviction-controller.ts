@@ -1,5 +1,5 @@
 // Evicts pods from nodes with NoExecute taints once their tolerations have run out (SS-943).
-import { steadyMs } from '../../../core/base/clock.ts';
+import { monotonicMs } from '../../../core/base/clock.ts';
 import type { Node, Pod, PodCondition } from '../../../core/api/generated/types.ts';
 import { findCondition, setCondition } from '../../../core/api/meta/conditions.ts';
 import { semanticEqual } from '../../../core/api/meta/json-equal.ts';
@@ -60,7 +60,7 @@ export function createTaintEvictionController(context: ControllerContext): Runna
       const uid = uidOf(pod);
       const taints = taintsOf(pod);
       const tolerations = pod.spec?.tolerations ?? [];
-      const nowMs = steadyMs(clock);
+      const nowMs = monotonicMs(clock);
       const plan = planEviction({ taints, tolerations, sinceMs: running.get(uid), nowMs });
       if (plan.do === 'wait') {
         if (!running.has(uid)) running.set(uid, nowMs);

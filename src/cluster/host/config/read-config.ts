@@ -1,6 +1,6 @@
 // Reads a cluster configuration file: kind's format, extended with k3d's fields and some of
 // Ordinal's.
-import { isPodNetwork, POD_NETWORK_RULE } from '../../../core/api/core/node/pod-network.ts';
+import { isPodNetwork, VALID_POD_NETWORK_TEXT } from '../../../core/api/core/node/pod-network.ts';
 import { EMULATED_VERSIONS, type EmulatedVersion } from '../../../core/api/emulated-version.ts';
 import { gatesOf } from '../../../core/api/feature-gates.ts';
 import type { ClusterLayout } from '../../embedded/layout.ts';
@@ -217,6 +217,6 @@ function readNetworking({ networking, kubeAPI }: Fields) {
   }
   const port = apiServerPort.value === -1 ? 0 : (apiServerPort.port() ?? hostPort.port());
   const podNetwork = isPodNetwork(podSubnet.value) ? podSubnet.value : undefined;
-  if (!podNetwork) podSubnet.noEffect(`it must be ${POD_NETWORK_RULE}`);
+  if (!podNetwork) podSubnet.noEffect(`it must be ${VALID_POD_NETWORK_TEXT}`);
   return { port, podNetwork, httpPort: httpPort.port(), httpsPort: httpsPort.port() };
 }

@@ -1,7 +1,7 @@
 // Waits until the cluster in a container is reachable from the host. A container engine in a
 // virtual machine publishes a port only some time after the container has opened it.
 import { get } from 'node:http';
-import { sleep, steadyMs, systemClock } from '../../../core/base/clock.ts';
+import { sleep, monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import type { ErrorCode } from '../../../core/base/error-codes.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { ContainerRecord } from './container-record.ts';
@@ -19,9 +19,9 @@ export async function untilReady(
   engine: ContainerEngine,
   { name, port }: ContainerRecord,
 ): Promise<void> {
-  const endMs = steadyMs(systemClock) + READY_MS;
+  const endMs = monotonicMs(systemClock) + READY_MS;
   let restartsBefore: number | undefined;
-  for (let look = 0; steadyMs(systemClock) < endMs; look++) {
+  for (let look = 0; monotonicMs(systemClock) < endMs; look++) {
     if (await isReady(port)) return;
     if (look % POLLS_PER_STATE === 0) {
       const { status, restarts } = await containerState(engine, name);

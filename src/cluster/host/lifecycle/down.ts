@@ -2,7 +2,7 @@
 // killed.
 import { readdirSync, rmdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { sleep, steadyMs, systemClock } from '../../../core/base/clock.ts';
+import { sleep, monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { writeRegistries } from '../config/write-registries.ts';
 import { commandRunner } from '../../node/runtime/command-runner.ts';
@@ -152,13 +152,13 @@ async function stopServer(
     );
     process.exit(130);
   });
-  let deadlineMs = steadyMs(systemClock) + STOP_MS_MAX;
+  let deadlineMs = monotonicMs(systemClock) + STOP_MS_MAX;
   let isSaid = now;
   while (isRunning(server)) {
     const pods = readServerRecord(directory)?.record.stopping?.pods ?? [];
     if (pods.length > 0) {
       const leftMs = Math.max(...pods.map(({ untilMs }) => untilMs)) - systemClock.now();
-      deadlineMs = Math.max(deadlineMs, steadyMs(systemClock) + leftMs + STOP_MS_MAX);
+      deadlineMs = Math.max(deadlineMs, monotonicMs(systemClock) + leftMs + STOP_MS_MAX);
       const hurry = ordinalCommand('down', '--now', ...place);
       if (!isSaid)
         process.stderr.write(
@@ -166,7 +166,7 @@ async function stopServer(
         );
       isSaid = true;
     }
-    if (steadyMs(systemClock) > deadlineMs) {
+    if (monotonicMs(systemClock) > deadlineMs) {
       throw new OrdinalError('ORD_STOP', `the server process ${server.pid} did not exit`, {
         action: `check its log, or kill it with ${shell.kill(server.pid)} and run \`ordinal down\` again`,
       });

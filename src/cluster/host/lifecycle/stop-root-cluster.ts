@@ -1,7 +1,7 @@
 // `ordinal down` by the user who called sudo to start the cluster: asks root's server to stop.
 import { rmSync } from 'node:fs';
 import { pods } from '../../../core/api/resources.ts';
-import { sleep, steadyMs, systemClock } from '../../../core/base/clock.ts';
+import { sleep, monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { isAlive } from '../../node/runtime/process-identity.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
@@ -38,9 +38,9 @@ async function endServer(
   const graces = items.map(({ spec }) => spec?.terminationGracePeriodSeconds ?? 0);
   const graceMs = now ? 0 : Math.max(0, ...graces) * 1000;
   await askToStop(client, now);
-  const endMs = steadyMs(systemClock) + graceMs + STOP_MS_MAX;
+  const endMs = monotonicMs(systemClock) + graceMs + STOP_MS_MAX;
   while (isAlive(server)) {
-    if (steadyMs(systemClock) > endMs) {
+    if (monotonicMs(systemClock) > endMs) {
       const action = `kill it with sudo kill -9 ${server.pid}`;
       throw new OrdinalError('ORD_STOP', `the server process ${server.pid} did not exit`, {
         action,

@@ -3,7 +3,7 @@
 // exits. While no network process runs, the server answers the pods' DNS queries itself.
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
-import { steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
+import { monotonicMs, type Clock, type Timer } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { Logger } from '../../../core/base/logger.ts';
 import type { ZoneContent, ZoneMirror } from '../../net/dns/cluster-dns.ts';
@@ -230,7 +230,7 @@ class Link implements NetworkProcessClient {
   #served(dns: MachineDns): void {
     const { clock, onMachineDns } = this.#options;
     this.#orderedMs = undefined;
-    this.#servedMs = steadyMs(clock);
+    this.#servedMs = monotonicMs(clock);
     onMachineDns(dns);
   }
 
@@ -239,7 +239,7 @@ class Link implements NetworkProcessClient {
     if (this.#isEnding) return;
     const { clock, logger } = this.#options;
     logger.warn('the network process exited and is being restarted');
-    const isSteady = steadyMs(clock) - this.#servedMs > STEADY_MS;
+    const isSteady = monotonicMs(clock) - this.#servedMs > STEADY_MS;
     void this.#fallBack().then(() => {
       this.#timer = clock.schedule(isSteady ? 0 : AGAIN_MS, () => this.#connect());
     });
@@ -249,7 +249,7 @@ class Link implements NetworkProcessClient {
   #missing(): void {
     const { clock, order } = this.#options;
     if (this.#isEnding) return;
-    const nowMs = steadyMs(clock);
+    const nowMs = monotonicMs(clock);
     const isLate = this.#orderedMs !== undefined && nowMs - this.#orderedMs > START_MS_MAX;
     if (this.#orderedMs === undefined || isLate) {
       if (!this.#isWanted) return void this.#fallBack();

@@ -17,7 +17,7 @@ import { STATE_ANNOTATION, tunnelStateOf } from '../../../core/api/multicluster/
 import type { LinkTunnel } from '../../../core/api/multicluster/link-tunnel.ts';
 import {
   assignLinkedPodNetworks,
-  type LinkedPods,
+  type LinkedPodNetworkMapping,
 } from '../../../core/api/multicluster/stand-ins.ts';
 import { secrets } from '../../../core/api/resources.ts';
 import type { Timer } from '../../../core/base/clock.ts';
@@ -52,7 +52,7 @@ interface Kept {
   podNetwork: PeerAnnouncement['podNetwork'];
   told?: PeerAnnouncement['exports'];
   /** The other cluster's pod network, and the addresses that represent it in this cluster. */
-  pods?: LinkedPods | undefined;
+  pods?: LinkedPodNetworkMapping | undefined;
   exports?: ClusterSetPeer['exports'];
   forgetting?: Timer | undefined;
 }

@@ -5,7 +5,7 @@ import { ordinalSets } from '../../../core/api/ordinal/any-set.ts';
 import { listAll } from '../../../core/client/list-all.ts';
 import { LINK_SECRETS, readLink } from '../../../core/api/multicluster/link-secret.ts';
 import { tunnelStateOf, type TunnelAddress } from '../../../core/api/multicluster/link-tunnel.ts';
-import type { LinkedPods } from '../../../core/api/multicluster/stand-ins.ts';
+import type { LinkedPodNetworkMapping } from '../../../core/api/multicluster/stand-ins.ts';
 import { secrets } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
 
@@ -20,7 +20,7 @@ export interface ListedLink {
   readonly reachedAt?: string | undefined;
   readonly listensAt?: string | undefined;
   /** The pod network of the other cluster. */
-  readonly pods?: LinkedPods | undefined;
+  readonly pods?: LinkedPodNetworkMapping | undefined;
   readonly message?: string | undefined;
 }
 

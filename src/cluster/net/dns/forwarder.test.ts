@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { connect, createServer, type AddressInfo } from 'node:net';
 import { decode, encode, type Answer } from 'dns-packet';
 import { afterEach, describe, expect, test } from 'vitest';
-import { steadyMs, systemClock } from '../../../core/base/clock.ts';
+import { monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { silentLogger } from '../../../core/base/logger.ts';
 import { ManualClock } from '../../../core/base/manual-clock.ts';
 import { systemRandom } from '../../../core/base/random.ts';
@@ -227,11 +227,11 @@ test.each([
   'an AAAA query that the resolver ignores gets NOERROR or SERVFAIL, depending on when another was answered: %s',
   async (_, otherMs, rcode, afterMs) => {
     const clock = new ManualClock();
-    const askedMs = steadyMs(clock);
+    const askedMs = monotonicMs(clock);
     const forwarder: Forwarder = {
       forward: () => new Promise((end) => clock.schedule(6000, () => end(undefined))),
       get answeredMs() {
-        return steadyMs(clock) >= askedMs + otherMs ? askedMs + otherMs : -Infinity;
+        return monotonicMs(clock) >= askedMs + otherMs ? askedMs + otherMs : -Infinity;
       },
       stop: () => {},
     };
@@ -249,7 +249,7 @@ test.each([
       clock.advance(100);
       await new Promise(setImmediate);
     }
-    expect(steadyMs(clock) - askedMs).toBe(afterMs);
+    expect(monotonicMs(clock) - askedMs).toBe(afterMs);
     expect(decode(answer as Buffer)).toMatchObject({ rcode, answers: [] });
   },
 );

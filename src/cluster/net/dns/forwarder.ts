@@ -2,7 +2,7 @@
 // TCP queries are forwarded over TCP. Nothing is cached, because the resolvers have caches.
 import type { Socket as UdpSocket } from 'node:dgram';
 import type { Duplex } from 'node:stream';
-import { steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
+import { monotonicMs, type Clock, type Timer } from '../../../core/base/clock.ts';
 import type { Random } from '../../../core/base/random.ts';
 import { askByTcp } from './ask-by-tcp.ts';
 
@@ -99,7 +99,7 @@ class ResolverClient implements Forwarder {
   }
 
   #inOrder(): readonly Resolver[] {
-    const nowMs = steadyMs(this.#options.clock);
+    const nowMs = monotonicMs(this.#options.clock);
     const isSilent = (one: Resolver) => (this.#silent.get(nameOf(one)) ?? 0) > nowMs;
     const all = this.#options.resolvers();
     return [...all.filter((one) => !isSilent(one)), ...all.filter(isSilent)];
@@ -133,7 +133,7 @@ class ResolverClient implements Forwarder {
     // next attempt.
     sender?.send(message, resolver.port, resolver.address, () => {});
     entry.timer = clock.schedule(TRY_MS, () => {
-      this.#silent.set(nameOf(resolver), steadyMs(clock) + SILENT_MS);
+      this.#silent.set(nameOf(resolver), monotonicMs(clock) + SILENT_MS);
       this.#attempt(id);
     });
   }
@@ -152,7 +152,7 @@ class ResolverClient implements Forwarder {
       else this.#attempt(id);
       return;
     }
-    this.answeredMs = steadyMs(this.#options.clock);
+    this.answeredMs = monotonicMs(this.#options.clock);
     this.#finish(id, Buffer.from(message));
   }
 

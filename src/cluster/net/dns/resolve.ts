@@ -1,7 +1,7 @@
 // Answers one query from the cluster's zone, or forwards it. Follows the CNAME of an ExternalName
 // Service, because the pods' stub resolvers do not.
 import { decode, encode, type Answer, type Packet } from 'dns-packet';
-import { steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
+import { monotonicMs, type Clock, type Timer } from '../../../core/base/clock.ts';
 import {
   answerBytesMax,
   answerFromZone,
@@ -79,7 +79,7 @@ async function unlessIgnored(
   { clock, forwarder }: ResolveOptions,
   answer: Promise<Buffer | undefined>,
 ): Promise<Buffer | 'ignored' | undefined> {
-  const sinceMs = steadyMs(clock) - IPV6_TIMEOUT_MS;
+  const sinceMs = monotonicMs(clock) - IPV6_TIMEOUT_MS;
   for (;;) {
     let timer: Timer | undefined;
     const patience = new Promise<'late'>((done) => {

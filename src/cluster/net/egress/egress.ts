@@ -2,7 +2,7 @@
 // access policy, and opens the sockets that carry the traffic.
 import { createSocket, type Socket as UdpSocket } from 'node:dgram';
 import type { Server, Socket } from 'node:net';
-import { steadyMs, type Clock } from '../../../core/base/clock.ts';
+import { monotonicMs, type Clock } from '../../../core/base/clock.ts';
 import type { Random } from '../../../core/base/random.ts';
 import { dialFirst } from '../transport/dial.ts';
 import { LinkedEgress } from './linked-egress.ts';
@@ -153,7 +153,7 @@ function remembered({ clock, ownAddresses }: EgressOptions): () => ReadonlySet<s
   let known: ReadonlySet<string> = new Set();
   let readMs = -Infinity;
   return () => {
-    const nowMs = steadyMs(clock);
+    const nowMs = monotonicMs(clock);
     if (Math.abs(nowMs - readMs) > ADDRESSES_MS) {
       known = new Set(ownAddresses());
       readMs = nowMs;

@@ -1,6 +1,6 @@
 // Sends the traffic for pods of linked clusters to the server, which has the tunnels.
 import type { Socket } from 'node:net';
-import { steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
+import { monotonicMs, type Clock, type Timer } from '../../../core/base/clock.ts';
 import { readMessages, withLengthPrefix } from '../dns/tcp-messages.ts';
 import { datagramOf, udpHeader, type Packet } from './packet.ts';
 import type { VxlanSocket } from './packet-socket.ts';
@@ -53,7 +53,7 @@ export class LinkedEgress {
     const { source, sourcePort, destination, destinationPort } = packet;
     const key = `${source} ${sourcePort} ${destination} ${destinationPort}`;
     const flow = this.#flows.get(key) ?? this.#open(key, packet);
-    flow.lastMs = steadyMs(this.#options.clock);
+    flow.lastMs = monotonicMs(this.#options.clock);
     this.#flows.delete(key); // marks it as most recently used
     this.#flows.set(key, flow);
     if (flow.waitingBytes > WAITING_BYTES_MAX) return;
@@ -78,7 +78,7 @@ export class LinkedEgress {
     const forget = () => void (this.#flows.get(key) === flow && this.#close(key));
     const opened = (upstream: Socket) => {
       readMessages(upstream, (data) => {
-        flow.lastMs = steadyMs(clock);
+        flow.lastMs = monotonicMs(clock);
         wire.send(udpHeader({ ...back, destinationPort: sourcePort }, data.length), data);
       });
       return upstream.once('end', forget).once('close', forget).resume();
@@ -92,7 +92,7 @@ export class LinkedEgress {
   #sweepIdle(): void {
     const { clock } = this.#options;
     for (const [key, { lastMs }] of this.#flows) {
-      if (steadyMs(clock) - lastMs > IDLE_MS) this.#close(key);
+      if (monotonicMs(clock) - lastMs > IDLE_MS) this.#close(key);
     }
     const again = () => clock.schedule(SWEEP_MS, () => this.#sweepIdle());
     this.#sweep = this.#flows.size === 0 ? undefined : again();

@@ -1,7 +1,7 @@
 // UDP egress, with one host socket for each pod socket. Replies are accepted only from peers that
 // the pod has sent to.
 import type { Socket } from 'node:dgram';
-import { steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
+import { monotonicMs, type Clock, type Timer } from '../../../core/base/clock.ts';
 import { systemErrorCode } from '../../../core/base/errors.ts';
 import { datagramOf, udpHeader, icmpUnreachablePacket, type Packet } from './packet.ts';
 import type { AccessDecision, Destination } from './plan/access.ts';
@@ -95,7 +95,7 @@ class Flows implements UdpGateway {
   #flowOf({ source, sourcePort }: Packet): Flow {
     const key = `${source} ${sourcePort}`;
     const flow = this.#flows.get(key) ?? this.#open({ address: source, port: sourcePort });
-    flow.lastMs = steadyMs(this.#options.clock);
+    flow.lastMs = monotonicMs(this.#options.clock);
     this.#flows.delete(key); // marks it as most recently used
     this.#flows.set(key, flow);
     return flow;
@@ -106,12 +106,18 @@ class Flows implements UdpGateway {
     const [oldest] = this.#flows.keys();
     if (oldest !== undefined && this.#flows.size >= FLOWS_MAX) this.#close(oldest);
     const socket = createSocket();
-    const flow: Flow = { socket, pod, peers: new Map(), lastMs: steadyMs(clock), answered: false };
+    const flow: Flow = {
+      socket,
+      pod,
+      peers: new Map(),
+      lastMs: monotonicMs(clock),
+      answered: false,
+    };
     socket.on('error', () => {}); // reported to the sender, above
     socket.on('message', (data, remote) => {
       const source = flow.peers.get(`${remote.address} ${remote.port}`);
       if (source === undefined) return;
-      flow.lastMs = steadyMs(clock);
+      flow.lastMs = monotonicMs(clock);
       flow.answered = true;
       const { address: destination, port: destinationPort } = pod;
       const ends = { source, sourcePort: remote.port, destination, destinationPort };
@@ -122,7 +128,7 @@ class Flows implements UdpGateway {
   }
 
   #sweepIdle(): void {
-    const nowMs = steadyMs(this.#options.clock);
+    const nowMs = monotonicMs(this.#options.clock);
     for (const [key, { lastMs, answered }] of this.#flows) {
       if (nowMs - lastMs > (answered ? IDLE_ANSWERED_MS : IDLE_MS)) this.#close(key);
     }

@@ -1,6 +1,6 @@
 // Proxies UDP from Service and host addresses to pods. Each flow gets its own source port, which
 // routes the replies back.
-import { steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
+import { monotonicMs, type Clock, type Timer } from '../../../core/base/clock.ts';
 import type { TargetEndpoint } from './plan/traffic.ts';
 import { datagramOf, udpHeader, type Packet } from '../egress/packet.ts';
 import { isSameTarget } from './service-table.ts';
@@ -54,7 +54,7 @@ export class ClusterDatagrams {
     if (!flow) return false;
     const { wire, clock, address: source } = this.#options;
     flow.answer = asked.answer;
-    flow.lastMs = steadyMs(clock);
+    flow.lastMs = monotonicMs(clock);
     const { address: destination, port: destinationPort } = flow.target;
     const ends = { source, sourcePort: flow.port, destination, destinationPort };
     wire.send(udpHeader(ends, asked.data.length), asked.data);
@@ -67,7 +67,7 @@ export class ClusterDatagrams {
     const from = { address: packet.source, port: packet.sourcePort };
     const isAnswer = packet.destination === this.#options.address && flow;
     if (!isAnswer || !isSameTarget(flow.target, from)) return false;
-    flow.lastMs = steadyMs(this.#options.clock);
+    flow.lastMs = monotonicMs(this.#options.clock);
     flow.answer(datagramOf(packet));
     return true;
   }
@@ -97,7 +97,7 @@ export class ClusterDatagrams {
   #sweepIdle(): void {
     const { clock } = this.#options;
     for (const [port, { key, lastMs }] of this.#byPort) {
-      if (steadyMs(clock) - lastMs <= IDLE_MS) continue;
+      if (monotonicMs(clock) - lastMs <= IDLE_MS) continue;
       this.#byPort.delete(port);
       this.#byKey.delete(key);
     }

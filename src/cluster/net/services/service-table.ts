@@ -1,6 +1,6 @@
 // Looks up a Service by address and port, and picks an endpoint as the kernel rules would.
 import { inNetwork } from '../../../core/api/meta/ip-address.ts';
-import { steadyMs, type Clock } from '../../../core/base/clock.ts';
+import { monotonicMs, type Clock } from '../../../core/base/clock.ts';
 import type { Random } from '../../../core/base/random.ts';
 import type { PortTraffic, TargetEndpoint, TrafficPlan } from './plan/traffic.ts';
 import type { Destination } from '../egress/plan/access.ts';
@@ -54,7 +54,7 @@ export class ServiceTable {
     const own = near?.find(({ from }) => inNetwork(client, from));
     const targets = near ? (own?.targets ?? []) : port.targets;
     if (affinitySeconds === undefined) return this.#anyOf(targets);
-    const nowMs = steadyMs(this.#clock);
+    const nowMs = monotonicMs(this.#clock);
     const key = `${port.name} ${client}`;
     const known = this.#clients.get(key);
     const isKnown = known !== undefined && known.untilMs > nowMs;

@@ -3,7 +3,7 @@ import { watch, type FSWatcher } from 'node:fs';
 import { mkdir, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { backoffMs } from '../../../core/base/pure/backoff.ts';
-import { steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
+import { monotonicMs, type Clock, type Timer } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { Logger } from '../../../core/base/logger.ts';
 import type { Runnable } from '../../../core/base/runnable.ts';
@@ -130,15 +130,15 @@ export class PluginRegistry implements Runnable {
     if (this.#isStopped) return;
     const waiting = [...this.#plugins.values()].filter(({ driver }) => driver === undefined);
     const times = waiting.map(({ retryAtMs }) => retryAtMs);
-    if (this.#watcher === undefined) times.push(steadyMs(clock) + POLL_MS);
+    if (this.#watcher === undefined) times.push(monotonicMs(clock) + POLL_MS);
     if (times.length === 0) return;
-    const delayMs = Math.max(Math.min(...times) - steadyMs(clock), 0);
+    const delayMs = Math.max(Math.min(...times) - monotonicMs(clock), 0);
     this.#timer = clock.schedule(delayMs, () => this.#look(undefined));
   }
 
   async #take(path: string, plugin: Plugin): Promise<void> {
     const { clock, logger } = this.#options;
-    if (plugin.driver !== undefined || steadyMs(clock) < plugin.retryAtMs) return;
+    if (plugin.driver !== undefined || monotonicMs(clock) < plugin.retryAtMs) return;
     const registration = createGrpcSocketCaller(path, clock);
     try {
       const info = await registration(GET_INFO, {});
@@ -154,7 +154,7 @@ export class PluginRegistry implements Runnable {
       plugin.driver = name;
       logger.info('storage driver registered', { driver: name });
     } catch (error) {
-      plugin.retryAtMs = steadyMs(clock) + backoffMs(plugin.failures++, RETRY);
+      plugin.retryAtMs = monotonicMs(clock) + backoffMs(plugin.failures++, RETRY);
       logger.debug('cannot register the storage driver', { path, error: errorMessage(error) });
     }
   }

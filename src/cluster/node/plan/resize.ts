@@ -1,6 +1,6 @@
 // In-place resizing: compares the resources of running containers with those allocated to them.
 import type { Container, Pod, ResourceRequirements } from '../../../core/api/generated/types.ts';
-import { mustRestart } from '../../../core/api/core/pod/resize-rules.ts';
+import { resizeNeedsRestart } from '../../../core/api/core/pod/resize-rules.ts';
 import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 import type { ContainerView } from './pod-snapshot.ts';
 
@@ -25,7 +25,7 @@ export function resizeActionFor(
 ): 'update' | 'restart' | undefined {
   const changed = changedResources(container, running);
   if (changed.length === 0) return undefined;
-  return mustRestart(container, changed) ? 'restart' : 'update';
+  return resizeNeedsRestart(container, changed) ? 'restart' : 'update';
 }
 
 /** The resources in the pod's current spec. */

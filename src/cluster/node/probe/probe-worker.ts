@@ -2,7 +2,7 @@
 // that has never been ready gets extra runs between periods. Extra runs can only make the container
 // ready earlier, because a failed extra run is neither counted nor reported.
 import type { Probe } from '../../../core/api/generated/types.ts';
-import { steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
+import { monotonicMs, type Clock, type Timer } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { failedProbe } from './probe-outcome.ts';
 import type { ProbeOutcome } from './probe-outcome.ts';
@@ -53,7 +53,7 @@ export class ProbeWorker {
     // A start time in the future means that the clock was set back.
     const ageMs = Math.max(clock.now() - startedAtMs, 0);
     const delayMs = Math.max((probe.initialDelaySeconds ?? 0) * 1000 - ageMs, 0);
-    this.#dueMs = steadyMs(clock) + delayMs;
+    this.#dueMs = monotonicMs(clock) + delayMs;
     this.#schedule();
   }
 
@@ -65,7 +65,7 @@ export class ProbeWorker {
   #schedule(): void {
     const { clock, probe, kind } = this.#options;
     const eager = kind === 'readiness' && !this.#wasReady && (probe.successThreshold ?? 1) === 1;
-    const leftMs = Math.max(this.#dueMs - steadyMs(clock), 0);
+    const leftMs = Math.max(this.#dueMs - monotonicMs(clock), 0);
     const extra = eager && this.#last === false && this.#extraDelayMs < leftMs;
     const delayMs = extra ? this.#extraDelayMs : leftMs;
     if (extra) this.#extraDelayMs *= 2;
@@ -75,7 +75,7 @@ export class ProbeWorker {
   async #tick(extra: boolean): Promise<void> {
     const { clock, probe, run } = this.#options;
     const periodMs = (probe.periodSeconds ?? 10) * 1000;
-    if (!extra) this.#dueMs = steadyMs(clock) + periodMs;
+    if (!extra) this.#dueMs = monotonicMs(clock) + periodMs;
     const outcome = await run().catch((error: unknown) => failedProbe(errorMessage(error)));
     if (this.#stopped) return;
     if (!extra || outcome.success) this.#record(outcome);

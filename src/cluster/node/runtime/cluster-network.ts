@@ -1,5 +1,5 @@
 // The address plan of the cluster namespace, in one place.
-import { prefixOf, USUAL_POD_NETWORK } from '../../../core/api/core/node/pod-network.ts';
+import { firstTwoOctetsOf, USUAL_POD_NETWORK } from '../../../core/api/core/node/pod-network.ts';
 import { inNetwork } from '../../../core/api/meta/ip-address.ts';
 import { assert } from '../../../core/base/pure/assert.ts';
 
@@ -45,7 +45,7 @@ export interface AddressPlan {
 }
 
 export function addressPlan(podNetwork = USUAL_POD_NETWORK): AddressPlan {
-  const prefix = prefixOf(podNetwork);
+  const prefix = firstTwoOctetsOf(podNetwork);
   const clusterNetworks = [podNetwork, SERVICE_NETWORK];
   const podAddress = (nodeIndex: number, hostNumber: number) => {
     assert(nodeIndex >= 0 && nodeIndex < NODES_MAX, `node index ${nodeIndex} fits the plan`);
@@ -64,7 +64,7 @@ export function addressPlan(podNetwork = USUAL_POD_NETWORK): AddressPlan {
 }
 
 /** The gateway of the pod or node with this address. */
-export const gatewayOf = (address: string): string => `${prefixOf(address)}0.1`;
+export const gatewayOf = (address: string): string => `${firstTwoOctetsOf(address)}0.1`;
 
 /**
  * Derives the MAC from the IP address, so that ARP caches stay valid when the address is reused.

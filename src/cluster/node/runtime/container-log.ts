@@ -14,7 +14,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { sleep, steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
+import { sleep, monotonicMs, type Clock, type Timer } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { Logger } from '../../../core/base/logger.ts';
 import type { CommandRunner } from './command-runner.ts';
@@ -293,9 +293,9 @@ export class ContainerLog {
 
   async #relaysEnded(): Promise<void> {
     const { dir, clock } = this.#options;
-    const deadlineMs = steadyMs(clock) + RELAY_WAIT_MS_MAX;
+    const deadlineMs = monotonicMs(clock) + RELAY_WAIT_MS_MAX;
     const running = () => hasReader(join(dir, 'o')) || hasReader(join(dir, 'e'));
-    while (running() && steadyMs(clock) < deadlineMs) await sleep(clock, RELAY_POLL_MS);
+    while (running() && monotonicMs(clock) < deadlineMs) await sleep(clock, RELAY_POLL_MS);
   }
 
   #release(): void {

@@ -2,7 +2,7 @@
 // container from before a kubelet restart is tracked like any other.
 import { existsSync, statSync, watch, type FSWatcher } from 'node:fs';
 import { join } from 'node:path';
-import { sleep, steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
+import { sleep, monotonicMs, type Clock, type Timer } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { Logger } from '../../../core/base/logger.ts';
 import { readTextOrEmpty } from '../../../core/base/read-or-empty.ts';
@@ -243,7 +243,7 @@ export class Container {
 
   #follow(): void {
     this.#phase = 'following';
-    this.#followedSinceMs = steadyMs(this.#options.clock);
+    this.#followedSinceMs = monotonicMs(this.#options.clock);
     this.#readStart();
     this.log.open();
     try {
@@ -307,7 +307,7 @@ export class Container {
    * kubelet died.
    */
   #mayStillStart(): boolean {
-    return steadyMs(this.#options.clock) - this.#followedSinceMs < SHIM_WAIT_MS_MAX;
+    return monotonicMs(this.#options.clock) - this.#followedSinceMs < SHIM_WAIT_MS_MAX;
   }
 
   #outcome({

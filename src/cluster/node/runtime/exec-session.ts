@@ -5,7 +5,7 @@ import { Socket } from 'node:net';
 import { join } from 'node:path';
 import { PassThrough, type Readable, type Writable } from 'node:stream';
 import { assertDefined } from '../../../core/base/pure/assert.ts';
-import { sleep, steadyMs, type Clock } from '../../../core/base/clock.ts';
+import { sleep, monotonicMs, type Clock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { shellExitCode, type CommandRunner } from './command-runner.ts';
 import type { OutputListener } from './container-log.ts';
@@ -132,10 +132,10 @@ export function attachSession(options: AttachOptions): ExecSession {
  * starting. Returns undefined if no process reads that stdin any more.
  */
 export async function openContainerStdin(dir: string, clock: Clock): Promise<Writable | undefined> {
-  const deadlineMs = steadyMs(clock) + READER_WAIT_MS_MAX;
+  const deadlineMs = monotonicMs(clock) + READER_WAIT_MS_MAX;
   for (;;) {
     const fd = openWriter(join(dir, 'in'));
-    if (fd === undefined && steadyMs(clock) < deadlineMs) {
+    if (fd === undefined && monotonicMs(clock) < deadlineMs) {
       await sleep(clock, READER_POLL_MS);
       continue;
     }

@@ -5,7 +5,7 @@ import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Duplex } from 'node:stream';
 import { assertDefined } from '../../../core/base/pure/assert.ts';
-import { sleep, steadyMs, type Clock } from '../../../core/base/clock.ts';
+import { sleep, monotonicMs, type Clock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { Logger } from '../../../core/base/logger.ts';
 import type { Random } from '../../../core/base/random.ts';
@@ -412,9 +412,9 @@ export class PodRuntime implements ContainerRuntime {
   /** Waits until `rootPid` or one of its descendants has a terminal, and sets its size. */
   async #resize(container: Container, rootPid: number, size: TerminalSize): Promise<void> {
     const { clock, logger } = this.#options;
-    const deadlineMs = steadyMs(clock) + TERMINAL_WAIT_MS_MAX;
+    const deadlineMs = monotonicMs(clock) + TERMINAL_WAIT_MS_MAX;
     let number = terminalOf(rootPid);
-    while (number === undefined && processStat(rootPid) && steadyMs(clock) < deadlineMs) {
+    while (number === undefined && processStat(rootPid) && monotonicMs(clock) < deadlineMs) {
       await sleep(clock, TERMINAL_POLL_MS);
       number = terminalOf(rootPid);
     }

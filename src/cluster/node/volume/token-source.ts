@@ -2,7 +2,7 @@
 import type { Pod, ServiceAccountTokenProjection } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import { parseTime } from '../../../core/base/pure/time.ts';
-import { steadyMs, type Clock } from '../../../core/base/clock.ts';
+import { monotonicMs, type Clock } from '../../../core/base/clock.ts';
 import type { ObjectReader } from './object-reader.ts';
 import { VolumeError } from './volume-error.ts';
 
@@ -60,7 +60,7 @@ export function createTokenSource(reader: ObjectReader, clock: Clock): TokenSour
     });
     const { token, expirationTimestamp = '' } = reply.status ?? {};
     if (token === undefined) throw new VolumeError('the server sent no service account token');
-    lastIssuedMs.set(podUid, steadyMs(clock));
+    lastIssuedMs.set(podUid, monotonicMs(clock));
     const nowMs = clock.now();
     const endMs = parseTime(expirationTimestamp) ?? nowMs + expirationSeconds * 1000;
     const issued = { token, expirationTimestamp };
@@ -76,7 +76,8 @@ export function createTokenSource(reader: ObjectReader, clock: Clock): TokenSour
       entries.set(key, entry);
       return entry.issued;
     },
-    vouchesFor: (podUid) => steadyMs(clock) - (lastIssuedMs.get(podUid) ?? -Infinity) < JUST_NOW_MS,
+    vouchesFor: (podUid) =>
+      monotonicMs(clock) - (lastIssuedMs.get(podUid) ?? -Infinity) < JUST_NOW_MS,
     forget(podUid) {
       lastIssuedMs.delete(podUid);
       for (const [key, entry] of entries) if (entry.podUid === podUid) entries.delete(key);

@@ -2,7 +2,7 @@
 // there while pods use it. A raw block volume has no file system, and pods get its loop device.
 import { link, mkdir, open, rename, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { sleep, steadyMs, type Clock } from '../../../core/base/clock.ts';
+import { sleep, monotonicMs, type Clock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { exists } from '../../../core/base/path-exists.ts';
 import { runOrThrow, type CommandRunner } from '../runtime/command-runner.ts';
@@ -302,9 +302,9 @@ class Disks implements VolumeDisks {
    */
   async #untilUnused(path: string): Promise<void> {
     const { clock } = this.#options;
-    const deadlineMs = steadyMs(clock) + UNMOUNT_WAIT_MS_MAX;
+    const deadlineMs = monotonicMs(clock) + UNMOUNT_WAIT_MS_MAX;
     while ((await this.#deviceOf(path)) !== '') {
-      if (steadyMs(clock) > deadlineMs) {
+      if (monotonicMs(clock) > deadlineMs) {
         const message = `a process outside the node still uses the disk image ${diskFile(path)}`;
         throw new OrdinalError('ORD_VOLUME_DISK', message);
       }

@@ -93,7 +93,7 @@ function validateResources(resources: readonly string[], path: FieldPath): Cause
 }
 
 /** Validates `failurePolicy` and `matchPolicy`, if they are set. */
-export function validatePolicies(
+export function validateFailureAndMatchPolicy(
   { failurePolicy, matchPolicy }: { failurePolicy?: string; matchPolicy?: string },
   path: FieldPath,
 ): Causes {
@@ -112,7 +112,10 @@ export function validateMatchResources(match: MatchResources | undefined, path: 
   if (!match) return [];
   const { matchPolicy, namespaceSelector, objectSelector } = match;
   const causes: StatusCause[] = [];
-  addAll(causes, validatePolicies(matchPolicy === undefined ? {} : { matchPolicy }, path));
+  addAll(
+    causes,
+    validateFailureAndMatchPolicy(matchPolicy === undefined ? {} : { matchPolicy }, path),
+  );
   addAll(causes, validateLabelSelector(namespaceSelector, path.child('namespaceSelector')));
   addAll(causes, validateLabelSelector(objectSelector, path.child('objectSelector')));
   for (const list of ['resourceRules', 'excludeResourceRules'] as const) {

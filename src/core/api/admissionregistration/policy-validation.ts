@@ -33,7 +33,7 @@ import {
   validateMatchConditions,
   validateMatchResources,
   validateMutatedOperations,
-  validatePolicies,
+  validateFailureAndMatchPolicy,
 } from './match-validation.ts';
 
 const SPEC = fieldPath('spec');
@@ -57,7 +57,10 @@ type Spec = Partial<ValidatingAdmissionPolicySpec> | Partial<MutatingAdmissionPo
 function validateCommon(spec: Spec, mutating: boolean): Causes {
   const { failurePolicy, matchConstraints: match, paramKind, variables = [] } = spec;
   const causes: StatusCause[] = [];
-  addAll(causes, validatePolicies(failurePolicy === undefined ? {} : { failurePolicy }, SPEC));
+  addAll(
+    causes,
+    validateFailureAndMatchPolicy(failurePolicy === undefined ? {} : { failurePolicy }, SPEC),
+  );
   if (paramKind) addAll(causes, validateParamKind(paramKind, SPEC.child('paramKind')));
   const matchPath = SPEC.child('matchConstraints');
   if (match === undefined) causes.push(required(matchPath));

@@ -4,7 +4,7 @@ import type { GroupFacts } from '../group-facts.ts';
 const SIDE_EFFECT_CLASSES = ['None', 'NoneOnDryRun', 'Some', 'Unknown'];
 const OPERATION_TYPES = ['*', 'CONNECT', 'CREATE', 'DELETE', 'UPDATE'];
 
-export const admissionregistrationFacts: GroupFacts = {
+export const admissionregistrationTypeFacts: GroupFacts = {
   models: [
     'V1MutatingAdmissionPolicy',
     'V1MutatingAdmissionPolicyBinding',

@@ -24,7 +24,11 @@ import {
   validateDns1123Subdomain,
   validatePortNumber,
 } from '../meta/names.ts';
-import { validateMatchConditions, validatePolicies, validateRule } from './match-validation.ts';
+import {
+  validateMatchConditions,
+  validateFailureAndMatchPolicy,
+  validateRule,
+} from './match-validation.ts';
 
 const SIDE_EFFECTS = ['None', 'NoneOnDryRun'];
 const REVIEW_VERSIONS = ['v1', 'v1beta1'];
@@ -60,7 +64,7 @@ function validateWebhook(webhook: Webhook, path: FieldPath): Causes {
     ...(failurePolicy === undefined ? {} : { failurePolicy }),
     ...(matchPolicy === undefined ? {} : { matchPolicy }),
   };
-  addAll(causes, validatePolicies(policies, path));
+  addAll(causes, validateFailureAndMatchPolicy(policies, path));
   if (sideEffects === undefined) {
     causes.push(
       required(path.child('sideEffects'), `must specify one of ${SIDE_EFFECTS.join(', ')}`),

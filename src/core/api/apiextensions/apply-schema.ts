@@ -39,7 +39,7 @@ const deduced: TypeSchema = {
 };
 
 /** The schema of whole objects. */
-export function applySchema(schema: Schema): TypeSchema {
+export function toServerSideApplySchema(schema: Schema): TypeSchema {
   return { map: objectSchema(schema, true) };
 }
 

@@ -11,7 +11,7 @@ import type { Json, KubernetesObject } from '../meta/object.ts';
 import type { ResourceDefinition, Verb } from '../resource-definition.ts';
 import type { CustomResource } from '../resource-definition.ts';
 import type { CustomKind } from './custom-resource.ts';
-import { applySchema } from './apply-schema.ts';
+import { toServerSideApplySchema } from './apply-schema.ts';
 import { customRules } from './custom-rules.ts';
 import { prune } from './prune.ts';
 import { withDefaults } from './schema-defaults.ts';
@@ -121,7 +121,7 @@ function customKind(
     columns: version.additionalPrinterColumns ?? [],
     selectable: (version.selectableFields ?? []).map(({ jsonPath }) => jsonPath.replace(/^\./, '')),
     scale: version.subresources?.scale,
-    applySchema: applySchema(schema),
+    applySchema: toServerSideApplySchema(schema),
     apiVersions: new Set(spec.versions.map(({ name }) => `${spec.group}/${name}`)),
     isEnding: definition.metadata.deletionTimestamp !== undefined,
     deprecation: deprecationOf(definition, resource),

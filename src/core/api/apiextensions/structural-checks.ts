@@ -6,7 +6,7 @@ import { compareBytewise } from '../meta/canonical-json.ts';
 import { forbidden, invalidValue, required } from '../meta/field-errors.ts';
 import type { FieldPath } from '../meta/field-errors.ts';
 import { jsonEqual } from '../meta/json-equal.ts';
-import { checkNested, checkPattern } from './structural-nested-checks.ts';
+import { checkJunctorSchema, checkPattern } from './structural-nested-checks.ts';
 import {
   additionalSchema,
   isEmbedded,
@@ -78,10 +78,10 @@ function checkCombinations(schema: Schema, path: FieldPath): Causes {
   const isAllOf = jsonEqual(allOf[0]?.anyOf, INT_OR_STRING);
   for (const [index, one] of allOf.entries()) {
     const spared = isAllOf && index === 0 ? { ...one, anyOf: [] } : one;
-    addAll(causes, checkNested(spared, path.child('allOf').index(index)));
+    addAll(causes, checkJunctorSchema(spared, path.child('allOf').index(index)));
   }
   addAll(causes, checkEach(schema.oneOf ?? [], path.child('oneOf')));
-  if (schema.not) addAll(causes, checkNested(schema.not, path.child('not')));
+  if (schema.not) addAll(causes, checkJunctorSchema(schema.not, path.child('not')));
   addAll(causes, checkPattern(schema, path));
   return causes;
 }
@@ -89,7 +89,7 @@ function checkCombinations(schema: Schema, path: FieldPath): Causes {
 function checkEach(schemas: readonly Schema[], path: FieldPath): Causes {
   const causes: StatusCause[] = [];
   for (const [index, schema] of schemas.entries())
-    addAll(causes, checkNested(schema, path.index(index)));
+    addAll(causes, checkJunctorSchema(schema, path.index(index)));
   return causes;
 }
 

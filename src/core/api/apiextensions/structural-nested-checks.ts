@@ -23,19 +23,19 @@ const FORBIDDEN: ReadonlyArray<readonly [keyof Schema, string]> = [
 ];
 
 /** Recursively validates a schema inside allOf, anyOf, oneOf or not. */
-export function checkNested(schema: Schema, path: FieldPath): Causes {
+export function checkJunctorSchema(schema: Schema, path: FieldPath): Causes {
   const causes: StatusCause[] = [];
   for (const name of ['anyOf', 'allOf', 'oneOf'] as const) {
     for (const [index, one] of (schema[name] ?? []).entries()) {
-      addAll(causes, checkNested(one, path.child(name).index(index)));
+      addAll(causes, checkJunctorSchema(one, path.child(name).index(index)));
     }
   }
-  if (schema.not) addAll(causes, checkNested(schema.not, path.child('not')));
+  if (schema.not) addAll(causes, checkJunctorSchema(schema.not, path.child('not')));
   addAll(causes, checkPattern(schema, path));
   const items = itemsOf(schema);
-  if (items) addAll(causes, checkNested(items, path.child('items')));
+  if (items) addAll(causes, checkJunctorSchema(items, path.child('items')));
   for (const [name, property] of Object.entries(schema.properties ?? {})) {
-    addAll(causes, checkNested(property, path.child('properties').key(name)));
+    addAll(causes, checkJunctorSchema(property, path.child('properties').key(name)));
   }
   for (const [name, message] of FORBIDDEN) {
     if (isSet(schema[name])) causes.push(forbidden(path.child(name), message));

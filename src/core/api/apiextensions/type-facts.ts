@@ -1,7 +1,7 @@
 // Upstream type metadata for apiextensions.k8s.io that the client package lacks.
 import type { GroupFacts } from '../group-facts.ts';
 
-export const apiextensionsFacts: GroupFacts = {
+export const apiextensionsTypeFacts: GroupFacts = {
   models: ['V1CustomResourceDefinition'],
   types: {
     ApiextensionsV1ServiceReference: {

@@ -1,7 +1,7 @@
 // Upstream type metadata for apiregistration.k8s.io that the client package lacks.
 import type { GroupFacts } from '../group-facts.ts';
 
-export const apiregistrationFacts: GroupFacts = {
+export const apiregistrationTypeFacts: GroupFacts = {
   models: ['V1APIService'],
   types: {
     APIService: {

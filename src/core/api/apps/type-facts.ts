@@ -1,7 +1,7 @@
 // Upstream type metadata for apps that the client package lacks.
 import type { GroupFacts } from '../group-facts.ts';
 
-export const appsFacts: GroupFacts = {
+export const appsTypeFacts: GroupFacts = {
   models: ['V1StatefulSet', 'V1Deployment', 'V1ReplicaSet', 'V1DaemonSet', 'V1ControllerRevision'],
   types: {
     ControllerRevision: { numbers: 'metadata data revision' },

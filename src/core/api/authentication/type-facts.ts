@@ -1,7 +1,7 @@
 // Upstream type metadata for authentication.k8s.io that the client package lacks.
 import type { GroupFacts } from '../group-facts.ts';
 
-export const authenticationFacts: GroupFacts = {
+export const authenticationTypeFacts: GroupFacts = {
   models: ['AuthenticationV1TokenRequest', 'V1TokenReview', 'V1SelfSubjectReview'],
   types: {
     BoundObjectReference: {

@@ -1,7 +1,7 @@
 // Upstream type metadata for authorization.k8s.io that the client package lacks.
 import type { GroupFacts } from '../group-facts.ts';
 
-export const authorizationFacts: GroupFacts = {
+export const authorizationTypeFacts: GroupFacts = {
   models: [
     'V1SubjectAccessReview',
     'V1SelfSubjectAccessReview',

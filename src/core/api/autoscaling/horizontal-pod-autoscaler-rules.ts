@@ -116,7 +116,11 @@ export function validateReplicas(
 type Scaled = Partial<CrossVersionObjectReference> | undefined;
 
 /** Decides how strictly the apiVersion of `scaleTargetRef` is validated. */
-export function targetRules(target: Scaled, old: Scaled, exists: boolean): ReferenceRules {
+export function scaleTargetRefStrictness(
+  target: Scaled,
+  old: Scaled,
+  exists: boolean,
+): ReferenceRules {
   const same =
     (target?.apiVersion ?? '') === (old?.apiVersion ?? '') &&
     (target?.kind ?? '') === (old?.kind ?? '');
@@ -136,7 +140,7 @@ function validateSpec(spec: Spec, old: Spec | undefined): Causes {
   const { minReplicas, metrics = [], behavior, scaleTargetRef: target } = spec;
   const causes: StatusCause[] = [];
   addAll(causes, validateReplicas(spec, old));
-  const rules = targetRules(target, old?.scaleTargetRef, old !== undefined);
+  const rules = scaleTargetRefStrictness(target, old?.scaleTargetRef, old !== undefined);
   addAll(causes, validateTarget(target, SPEC.child('scaleTargetRef'), rules));
   const metricsPath = SPEC.child('metrics');
   for (const [index, metric] of metrics.entries()) {

@@ -1,7 +1,7 @@
 // Upstream type metadata for autoscaling that the client package lacks.
 import type { GroupFacts } from '../group-facts.ts';
 
-export const autoscalingFacts: GroupFacts = {
+export const autoscalingTypeFacts: GroupFacts = {
   models: ['V1Scale', 'V2HorizontalPodAutoscaler', 'V1HorizontalPodAutoscaler'],
   types: {
     ContainerResourceMetricSource: {

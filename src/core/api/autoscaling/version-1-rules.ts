@@ -10,7 +10,7 @@ import {
 } from '../core/object-meta-validation.ts';
 import { defineKind } from '../define-kind.ts';
 import { fieldPath, invalidValue } from '../meta/field-errors.ts';
-import { targetRules, validateReplicas } from './horizontal-pod-autoscaler-rules.ts';
+import { scaleTargetRefStrictness, validateReplicas } from './horizontal-pod-autoscaler-rules.ts';
 import { validateTarget } from './metric-validation.ts';
 
 type Spec = Partial<NonNullable<HorizontalPodAutoscalerV1['spec']>>;
@@ -56,7 +56,7 @@ function validateSpec(spec: Spec, old: Spec | undefined): Causes {
   const causes: StatusCause[] = [];
   addAll(causes, validateReplicas(spec, old));
   const { scaleTargetRef: target } = spec;
-  const rules = targetRules(target, old?.scaleTargetRef, old !== undefined);
+  const rules = scaleTargetRefStrictness(target, old?.scaleTargetRef, old !== undefined);
   addAll(causes, validateTarget(target, SPEC.child('scaleTargetRef'), rules));
   const percent = spec.targetCPUUtilizationPercentage;
   if (percent !== undefined && percent < 1) {

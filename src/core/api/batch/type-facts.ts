@@ -1,7 +1,7 @@
 // Upstream type metadata for batch that the client package lacks.
 import type { GroupFacts } from '../group-facts.ts';
 
-export const batchFacts: GroupFacts = {
+export const batchTypeFacts: GroupFacts = {
   models: ['V1Job', 'V1CronJob'],
   types: {
     CronJob: {

@@ -8,7 +8,7 @@ import { forbidden, internalFieldError, invalidValue } from '../meta/field-error
 import type { FieldPath } from '../meta/field-errors.ts';
 import { compileRule } from './compile-rule.ts';
 import type { CompiledRule } from './compile-rule.ts';
-import { shownRule } from './rule-fault.ts';
+import { ruleAsGoStruct } from './rule-fault.ts';
 import { declareType, REQUEST_BYTES_MAX } from './schema-types.ts';
 
 /** The most that one rule may cost, for all values it applies to. */
@@ -119,11 +119,11 @@ class RuleCheck {
     const at = path.child('rule');
     this.#spend(at, compiled.cost * count, 'estimated rule cost');
     if (compiled.error !== undefined) {
-      this.causes.push(invalidValue(at, shownRule(rule), compiled.error));
+      this.causes.push(invalidValue(at, ruleAsGoStruct(rule), compiled.error));
     }
     const messageAt = path.child('messageExpression');
     if (compiled.messageError !== undefined) {
-      this.causes.push(invalidValue(messageAt, shownRule(rule), compiled.messageError));
+      this.causes.push(invalidValue(messageAt, ruleAsGoStruct(rule), compiled.messageError));
     } else if (compiled.message) {
       this.#spend(messageAt, compiled.messageCost, 'estimated messageExpression cost');
     }

@@ -10,7 +10,7 @@ import {
 import type { Json } from '../meta/object.ts';
 
 /** How a rule appears in upstream's errors. */
-export function shownRule(rule: ValidationRule): object {
+export function ruleAsGoStruct(rule: ValidationRule): object {
   return {
     Rule: rule.rule,
     Message: rule.message ?? '',
@@ -33,7 +33,7 @@ export function ruleMessage(rule: ValidationRule): string {
 }
 
 /** Builds the cause whose type matches the rule's `reason`. */
-export function failedRule(
+export function failedRuleCause(
   field: string,
   { rule, value, detail }: { rule: ValidationRule; value: Json; detail: string },
 ): StatusCause {

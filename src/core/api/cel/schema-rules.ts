@@ -18,7 +18,7 @@ import type { Json } from '../meta/object.ts';
 import { CALL_COST_MAX, CelEvaluationError } from './compile-expression.ts';
 import { compileRule } from './compile-rule.ts';
 import type { CompiledRule } from './compile-rule.ts';
-import { failedRule, ruleMessage, ruleName } from './rule-fault.ts';
+import { failedRuleCause, ruleMessage, ruleName } from './rule-fault.ts';
 
 /** Cost that all rules about one object may have together. */
 const OBJECT_COST_MAX = 10_000_000;
@@ -108,7 +108,7 @@ class RuleRun {
     if (passed !== false) return;
     if (!usesOldSelf && isRatcheted(place)) return;
     const detail = this.#detail(compiled, { self: value, oldSelf: old });
-    this.causes.push(failedRule(fieldOf(place.field, compiled), { rule, value, detail }));
+    this.causes.push(failedRuleCause(fieldOf(place.field, compiled), { rule, value, detail }));
   }
 
   /**

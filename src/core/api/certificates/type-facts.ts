@@ -2,7 +2,7 @@
 import { KEY_USAGES } from './key-usages.ts';
 import type { GroupFacts } from '../group-facts.ts';
 
-export const certificatesFacts: GroupFacts = {
+export const certificatesTypeFacts: GroupFacts = {
   models: ['V1CertificateSigningRequest'],
   types: {
     CertificateSigningRequest: {

@@ -1,7 +1,7 @@
 // Upstream type metadata for coordination.k8s.io that the client package lacks.
 import type { GroupFacts } from '../group-facts.ts';
 
-export const coordinationFacts: GroupFacts = {
+export const coordinationTypeFacts: GroupFacts = {
   models: ['V1Lease'],
   types: {
     Lease: {

@@ -11,7 +11,7 @@ const RESOURCE_QUOTA_SCOPES = [
   'VolumeAttributesClass',
 ];
 
-export const coreFacts: GroupFacts = {
+export const coreTypeFacts: GroupFacts = {
   models: [
     'V1Node',
     'V1Namespace',

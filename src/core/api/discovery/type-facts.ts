@@ -1,7 +1,7 @@
 // Upstream type metadata for discovery.k8s.io that the client package lacks.
 import type { GroupFacts } from '../group-facts.ts';
 
-export const discoveryFacts: GroupFacts = {
+export const discoveryTypeFacts: GroupFacts = {
   models: ['V1EndpointSlice'],
   types: {
     Endpoint: {

@@ -1,7 +1,7 @@
 // Upstream type metadata for events.k8s.io that the client package lacks.
 import type { GroupFacts } from '../group-facts.ts';
 
-export const eventsFacts: GroupFacts = {
+export const eventsTypeFacts: GroupFacts = {
   models: ['EventsV1Event'],
   types: {
     EventsV1Event: {

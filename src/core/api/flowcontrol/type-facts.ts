@@ -1,7 +1,7 @@
 // Upstream type metadata for flowcontrol.apiserver.k8s.io that the client package lacks.
 import type { GroupFacts } from '../group-facts.ts';
 
-export const flowcontrolFacts: GroupFacts = {
+export const flowcontrolTypeFacts: GroupFacts = {
   models: ['V1FlowSchema', 'V1PriorityLevelConfiguration'],
   types: {
     ExemptPriorityLevelConfiguration: {

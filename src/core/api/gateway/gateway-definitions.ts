@@ -27,7 +27,7 @@ import {
   keyedBy,
   name,
   oneOf,
-  ownGroup,
+  gatewayGroupSchema,
   port,
   referenceTo,
   boundedList,
@@ -82,7 +82,7 @@ function namespacesFrom(usual: string, ...others: string[]): Schema {
   return withDefault(object({ from, selector }), { from: usual });
 }
 
-const routeKinds = boundedList(8, object({ group: ownGroup, kind: text }, 'kind'));
+const routeKinds = boundedList(8, object({ group: gatewayGroupSchema, kind: text }, 'kind'));
 const secret = object(referenceTo('Secret'), 'name');
 const listener = withRules(
   object(

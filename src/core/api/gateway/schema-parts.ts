@@ -33,7 +33,7 @@ export const name: Schema = { ...text, minLength: 1, maxLength: 253 };
 export const exactHostname: Schema = { ...name, pattern: String.raw`^${LABEL}(\.${LABEL})*$` };
 export const hostname: Schema = { ...name, pattern: String.raw`^(\*\.)?${LABEL}(\.${LABEL})*$` };
 export const port = int32Schema(1, 65_535);
-export const ownGroup = withDefault(text, GATEWAY_GROUP);
+export const gatewayGroupSchema = withDefault(text, GATEWAY_GROUP);
 
 /** The fields of an object reference, with a default kind and group. */
 export const referenceTo = (kind: string, group = '') => ({

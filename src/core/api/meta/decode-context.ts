@@ -155,13 +155,13 @@ function converterMessage(value: Json, { type, typeName }: Location): string {
 }
 
 /** Throws DecodeError for a value of a wrong type, or returns null in lenient mode. */
-export function refuse(context: DecodeContext, value: Json): null {
+export function refuseWrongType(context: DecodeContext, value: Json): null {
   if (context.isLenient) return null;
-  throw mismatch(context, value);
+  throw typeMismatchError(context, value);
 }
 
 /** The error for `value` at the current path, worded as upstream does (API-922). */
-export function mismatch(context: DecodeContext, value: Json): DecodeError {
+export function typeMismatchError(context: DecodeContext, value: Json): DecodeError {
   const at = locate(context);
   const message = context.style === 'json' ? jsonMessage(value, at) : converterMessage(value, at);
   return new DecodeError(message);

@@ -1,5 +1,10 @@
 // Decoders of scalar values: each checks one and returns its canonical form.
-import { DecodeError, mismatch, refuse, type DecodeContext } from './decode-context.ts';
+import {
+  DecodeError,
+  typeMismatchError,
+  refuseWrongType,
+  type DecodeContext,
+} from './decode-context.ts';
 import { jsonText } from './exact-json.ts';
 import type { Json } from './object.ts';
 import { QuantityError, canonicalQuantity } from './quantity.ts';
@@ -15,12 +20,12 @@ const INT64_LIMIT = 2 ** 63;
 
 function decodeString(value: Json, context: DecodeContext): Json {
   if (typeof value === 'string') return value;
-  return refuse(context, value);
+  return refuseWrongType(context, value);
 }
 
 function decodeBoolean(value: Json, context: DecodeContext): Json {
   if (typeof value === 'boolean') return value;
-  return refuse(context, value);
+  return refuseWrongType(context, value);
 }
 
 function isInt32(value: Json): value is number {
@@ -28,7 +33,7 @@ function isInt32(value: Json): value is number {
 }
 
 function decodeInt32(value: Json, context: DecodeContext): Json {
-  return isInt32(value) ? value : refuse(context, value);
+  return isInt32(value) ? value : refuseWrongType(context, value);
 }
 
 function decodeInt64(value: Json, context: DecodeContext): Json {
@@ -36,23 +41,23 @@ function decodeInt64(value: Json, context: DecodeContext): Json {
   if (typeof value === 'number' && Number.isInteger(value) && Math.abs(value) < INT64_LIMIT) {
     return value;
   }
-  return refuse(context, value);
+  return refuseWrongType(context, value);
 }
 
 function decodeNumber(value: Json, context: DecodeContext): Json {
   if (typeof value === 'bigint') return Number(value);
   if (typeof value === 'number') return value;
-  return refuse(context, value);
+  return refuseWrongType(context, value);
 }
 
 function decodeIntOrString(value: Json, context: DecodeContext): Json {
   if (typeof value === 'string' || isInt32(value)) return value;
-  throw mismatch(context, value);
+  throw typeMismatchError(context, value);
 }
 
 function decodeTime(canonical: (text: string) => string): Decoder {
   return (value, context) => {
-    if (typeof value !== 'string') throw mismatch(context, value);
+    if (typeof value !== 'string') throw typeMismatchError(context, value);
     try {
       return canonical(value);
     } catch (error) {
@@ -69,7 +74,7 @@ function base64FaultAt(text: string): number {
 }
 
 function decodeBytes(value: Json, context: DecodeContext): Json {
-  if (typeof value !== 'string') return refuse(context, value);
+  if (typeof value !== 'string') return refuseWrongType(context, value);
   const text = /[\r\n]/.test(value) ? value.replaceAll(/[\r\n]/g, '') : value;
   if (text.length % 4 !== 0 || !/^[A-Za-z0-9+/]*={0,2}$/.test(text)) {
     if (context.isLenient) return null;

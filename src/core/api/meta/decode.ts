@@ -5,7 +5,7 @@ import {
   DecodeError,
   pathText,
   recordUnknown,
-  refuse,
+  refuseWrongType,
   type DecodeContext,
   type DecodeStyle,
   type ValuePath,
@@ -48,7 +48,7 @@ function isZero(value: Json): boolean {
 
 function listDecoder(item: Decoder, empty: Decoder): Decoder {
   return (value, context) => {
-    if (!Array.isArray(value)) return refuse(context, value);
+    if (!Array.isArray(value)) return refuseWrongType(context, value);
     const { path } = context;
     return value.map((element, index) => {
       path.push(index);
@@ -61,7 +61,7 @@ function listDecoder(item: Decoder, empty: Decoder): Decoder {
 
 function mapDecoder(member: Decoder, empty: Decoder): Decoder {
   return (value, context) => {
-    if (!isJsonObject(value)) return refuse(context, value);
+    if (!isJsonObject(value)) return refuseWrongType(context, value);
     const result: JsonObject = {};
     const { path } = context;
     for (const key of Object.keys(value)) {
@@ -228,7 +228,7 @@ function buildObjectDecoder(type: ObjectType, model: TypeModel): Decoder {
   const filled = filledMembers(type, model);
   const order = SHOWN_ORDER.get(type.name);
   return (value, context) => {
-    if (!isJsonObject(value)) return refuse(context, value);
+    if (!isJsonObject(value)) return refuseWrongType(context, value);
     const result: JsonObject = {};
     const { path } = context;
     for (const key of Object.keys(value)) {

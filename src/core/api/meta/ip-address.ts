@@ -50,16 +50,18 @@ function parseGroups(text: string): number[] | undefined {
 
 /** True for an IPv6 address that is not a mapped IPv4 one. */
 export function isIpv6(text: string): boolean {
-  return text.includes(':') && parseIpv6(text) !== undefined && !isMapped(parseIpv6(text) ?? []);
+  return (
+    text.includes(':') && parseIpv6(text) !== undefined && !isIpv4Mapped(parseIpv6(text) ?? [])
+  );
 }
 
 /** True for an IPv4 address, mapped ones included. */
 export function isIpv4(text: string): boolean {
   const address = parseIp(text);
-  return address !== undefined && (address.length === 4 || isMapped(address));
+  return address !== undefined && (address.length === 4 || isIpv4Mapped(address));
 }
 
-export function isMapped(address: Address): boolean {
+export function isIpv4Mapped(address: Address): boolean {
   if (address.length !== 16) return false;
   return (
     address.slice(0, 10).every((byte) => byte === 0) && address[10] === 255 && address[11] === 255
@@ -71,7 +73,7 @@ export function canonicalIp(text: string): string {
   const address = parseIp(text);
   if (address === undefined) return text;
   if (address.length === 4) return address.join('.');
-  if (isMapped(address)) return address.slice(12).join('.');
+  if (isIpv4Mapped(address)) return address.slice(12).join('.');
   const groups = Array.from({ length: 8 }, (_, i) =>
     (((address[2 * i] ?? 0) << 8) | (address[2 * i + 1] ?? 0)).toString(16),
   );

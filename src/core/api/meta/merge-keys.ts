@@ -51,7 +51,7 @@ export const keyDefaults: ReadonlyMap<string, string> = new Map(
 );
 
 /** Lists of scalars that server-side apply merges as sets. */
-export const setLists: ReadonlySet<string> = new Set(table.sets);
+export const listsMergedAsSets: ReadonlySet<string> = new Set(table.sets);
 
 /** Types that are atomic in server-side apply, except at `atomicExceptions`. */
 export const atomicTypes: ReadonlySet<string> = new Set(table.atomicTypes);

@@ -1,7 +1,7 @@
 // Upstream type metadata for all groups that the client package lacks.
 import type { GroupFacts } from '../group-facts.ts';
 
-export const metaFacts: GroupFacts = {
+export const metaTypeFacts: GroupFacts = {
   models: ['V1Status', 'V1DeleteOptions'],
   types: {
     Condition: {

@@ -6,7 +6,7 @@ import {
   atomicMaps,
   mergeRule,
   retainKeysFields,
-  setLists,
+  listsMergedAsSets,
 } from './merge-keys.ts';
 import { builtinTypes, createTypeModel, type FieldModel } from './type-model.ts';
 
@@ -45,7 +45,7 @@ describe('the overlays', () => {
     }
     for (const path of [...retainKeysFields, ...atomicMaps])
       expect(field(path), path).toBeDefined();
-    expect([...setLists].filter((path) => field(path)?.type.form !== 'list')).toEqual([]);
+    expect([...listsMergedAsSets].filter((path) => field(path)?.type.form !== 'list')).toEqual([]);
   });
 
   it('API-620: mergeRule() returns the patch strategy and merge key of a field', () => {

@@ -2,7 +2,7 @@
 import { isPodNetwork } from '../core/node/pod-network.ts';
 import type { Secret } from '../generated/types.ts';
 import { isJsonObject } from '../meta/object.ts';
-import { LINK_NUMBER_MAX, type LinkedPods } from './stand-ins.ts';
+import { LINK_NUMBER_MAX, type LinkedPodNetworkMapping } from './stand-ins.ts';
 
 export interface LinkTunnel {
   /** PEM: the CA of this link, and the certificate that it has issued to this cluster. */
@@ -40,7 +40,7 @@ export interface TunnelState {
   readonly port?: number;
   readonly peerPort?: number;
   /** The pods of the other cluster, as it last reported them. */
-  readonly pods?: LinkedPods;
+  readonly pods?: LinkedPodNetworkMapping;
 }
 
 export const STATE_ANNOTATION = 'ordinal.dev/link-state';

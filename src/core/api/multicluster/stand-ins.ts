@@ -6,7 +6,7 @@ export const NAT_NETWORK = '242.0.0.0/8';
 export const LINK_NUMBER_MAX = 254;
 
 /** The pod network behind a link. */
-export interface LinkedPods {
+export interface LinkedPodNetworkMapping {
   /** The network in the linked cluster. */
   readonly network: string;
   /**
@@ -22,9 +22,9 @@ export interface LinkedPods {
 export function assignLinkedPodNetworks(
   own: string,
   networks: ReadonlyMap<number, string>,
-): Map<number, LinkedPods> {
+): Map<number, LinkedPodNetworkMapping> {
   const taken = new Set([own]);
-  const placed = new Map<number, LinkedPods>();
+  const placed = new Map<number, LinkedPodNetworkMapping>();
   for (const [number, network] of [...networks].toSorted(([one], [other]) => one - other)) {
     placed.set(number, { network, knownAs: taken.has(network) ? `242.${number}.0.0/16` : network });
     taken.add(network);

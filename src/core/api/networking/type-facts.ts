@@ -1,7 +1,7 @@
 // Upstream type metadata for networking.k8s.io that the client package lacks.
 import type { GroupFacts } from '../group-facts.ts';
 
-export const networkingFacts: GroupFacts = {
+export const networkingTypeFacts: GroupFacts = {
   models: ['V1IPAddress', 'V1ServiceCIDR', 'V1Ingress', 'V1IngressClass', 'V1NetworkPolicy'],
   types: {
     HTTPIngressPath: {

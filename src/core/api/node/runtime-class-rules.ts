@@ -9,7 +9,7 @@ import {
   validateObjectMetaUpdate,
 } from '../core/object-meta-validation.ts';
 import { validateContainerResources } from '../core/resource-validation.ts';
-import { oldNodeLabel } from '../core/pod/scheduling-warnings.ts';
+import { deprecatedNodeLabelWarning } from '../core/pod/scheduling-warnings.ts';
 import { validateTolerations } from '../core/pod/toleration-validation.ts';
 import type { FieldPath } from '../meta/field-errors.ts';
 import { duplicate, fieldPath, required } from '../meta/field-errors.ts';
@@ -34,7 +34,7 @@ export const runtimeClassRules = simpleKind<RuntimeClass>({
   },
   warnings: ({ scheduling }) =>
     sortedEntries(scheduling?.nodeSelector).flatMap(([key]) => {
-      const message = oldNodeLabel(key);
+      const message = deprecatedNodeLabelWarning(key);
       return message === undefined ? [] : [`scheduling.nodeSelector: ${message}`];
     }),
 });

@@ -1,7 +1,7 @@
 // Upstream type metadata for node.k8s.io that the client package lacks.
 import type { GroupFacts } from '../group-facts.ts';
 
-export const nodeFacts: GroupFacts = {
+export const nodeTypeFacts: GroupFacts = {
   models: ['V1RuntimeClass'],
   types: {
     Overhead: {

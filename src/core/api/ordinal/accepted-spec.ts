@@ -32,7 +32,7 @@ export function isAccepted({ metadata, status }: AnySet): boolean {
   return isObserved && !isStallReason(reason) && reason !== 'SyncFailed';
 }
 
-export function templateIn({ data }: ControllerRevision): PodTemplateSpec {
+export function podTemplateOfRevision({ data }: ControllerRevision): PodTemplateSpec {
   const { spec } = data as { spec?: { template?: object } };
   const { $patch: _directive, ...template } = (spec?.template ?? {}) as { $patch?: string };
   return template;
@@ -46,4 +46,4 @@ export function withoutTemplate(spec: AnySetSpec | undefined): object {
 export const recordedSpec = (
   record: AcceptedSpecRecord,
   revision: ControllerRevision,
-): AnySetSpec => ({ ...record.spec, template: templateIn(revision) }) as AnySetSpec;
+): AnySetSpec => ({ ...record.spec, template: podTemplateOfRevision(revision) }) as AnySetSpec;

@@ -10,23 +10,24 @@ import type {
   StatefulSetStatus,
 } from '../generated/types.ts';
 import type {
-  ownOrdinals,
-  ownRollingUpdate,
-  ownSpec,
-  ownStatus,
+  ordinalSetOrdinalsFields,
+  ordinalSetRollingUpdateFields,
+  ordinalSetSpecFields,
+  ordinalSetStatusFields,
   ValuesOf,
 } from './ordinalset-fields.ts';
 
 /** Ordinals as users write them: `3`, `"3"`, `"3-5"`. */
 export type OrdinalRange = number | string;
 
-type OwnSpec = ValuesOf<typeof ownSpec>;
-type OwnStatus = ValuesOf<typeof ownStatus>;
+type OwnSpec = ValuesOf<typeof ordinalSetSpecFields>;
+type OwnStatus = ValuesOf<typeof ordinalSetStatusFields>;
 
-export interface AnySetOrdinals extends StatefulSetOrdinals, ValuesOf<typeof ownOrdinals> {}
+export interface AnySetOrdinals
+  extends StatefulSetOrdinals, ValuesOf<typeof ordinalSetOrdinalsFields> {}
 
 export interface AnyRollingUpdate
-  extends RollingUpdateStatefulSetStrategy, ValuesOf<typeof ownRollingUpdate> {}
+  extends RollingUpdateStatefulSetStrategy, ValuesOf<typeof ordinalSetRollingUpdateFields> {}
 
 export interface AnySetSpec extends Omit<StatefulSetSpec, 'ordinals' | 'updateStrategy'>, OwnSpec {
   ordinals?: AnySetOrdinals | undefined;
@@ -67,7 +68,7 @@ export interface AnySet extends Omit<StatefulSet, 'spec' | 'status'> {
 /**
  * True for a multi-cluster set, also while its members return after `spec.clusters` was removed.
  */
-export const isDivided = ({ spec, status }: AnySet): boolean =>
+export const isMultiClusterSet = ({ spec, status }: AnySet): boolean =>
   spec?.clusters !== undefined || status?.division !== undefined;
 
 export const ORDINAL_GROUP = 'apps.ordinal.dev';

@@ -1,6 +1,6 @@
 // Converts between a set's spec and an explicit list of ordinals, for operators.
 import type { AnySet, AnySetSpec } from './any-set.ts';
-import { parseRanges, rangeWith, refuseTooMany } from './ordinal-ranges.ts';
+import { parseRanges, rangeContaining, assertMemberLimit } from './ordinal-ranges.ts';
 
 /** Returns the `replicas` and `ordinals` that give a set exactly the chosen ordinals. */
 export function withOrdinals(chosen: Iterable<number>): Pick<AnySetSpec, 'replicas' | 'ordinals'> {
@@ -14,12 +14,12 @@ export function withOrdinals(chosen: Iterable<number>): Pick<AnySetSpec, 'replic
 
 /** The desired ordinals in ascending order. Throws RangeError for too many (OS-107). */
 export function ordinalsOf({ spec }: AnySet): number[] {
-  refuseTooMany(spec?.replicas ?? 1);
+  assertMemberLimit(spec?.replicas ?? 1);
   const { start = 0, removed = [] } = spec?.ordinals ?? {};
   const gaps = parseRanges(removed);
   const ordinals: number[] = [];
   for (let next = start; ordinals.length < (spec?.replicas ?? 1); next++) {
-    const gap = rangeWith(gaps, next);
+    const gap = rangeContaining(gaps, next);
     if (gap) next = gap.last;
     else ordinals.push(next);
   }

@@ -1,11 +1,17 @@
 // Validates `spec.clusters` of an OrdinalSet.
-import { type AnySet, type AnySetSpec, isDivided, type SetCluster } from './any-set.ts';
-import { parseOrdinals, parseRange, parseRanges, type Range, rangeWith } from './ordinal-ranges.ts';
+import { type AnySet, type AnySetSpec, isMultiClusterSet, type SetCluster } from './any-set.ts';
+import {
+  parseOrdinals,
+  parseRange,
+  parseRanges,
+  type Range,
+  rangeContaining,
+} from './ordinal-ranges.ts';
 
 /** Returns a message for each validation error in `spec.clusters`. */
 export function clusterFaults(set: AnySet): string[] {
   const { spec } = set;
-  if (!spec || !isDivided(set)) return [];
+  if (!spec || !isMultiClusterSet(set)) return [];
   const { clusters } = spec;
   if (!clusters) return localFields(spec);
   const wrong = clusters.flatMap((_, at) => entryFaults(clusters, at));
@@ -38,7 +44,9 @@ function entryFaults(clusters: readonly SetCluster[], at: number): string[] {
 
 function firstShared(left: readonly Range[], right: readonly Range[]): number | undefined {
   const starts = [...left, ...right].map(({ first }) => first).toSorted((a, b) => a - b);
-  return starts.find((ordinal) => rangeWith(left, ordinal) && rangeWith(right, ordinal));
+  return starts.find(
+    (ordinal) => rangeContaining(left, ordinal) && rangeContaining(right, ordinal),
+  );
 }
 
 /**
@@ -50,8 +58,8 @@ function firstWithoutCluster(spec: AnySetSpec, clusters: readonly SetCluster[]) 
   const removed = parseRanges(spec.ordinals?.removed);
   let next = spec.ordinals?.start ?? 0;
   for (let left = spec.replicas ?? 1; left > 0;) {
-    const hole = rangeWith(removed, next);
-    const range = hole ?? rangeWith(given, next);
+    const hole = rangeContaining(removed, next);
+    const range = hole ?? rangeContaining(given, next);
     if (!range) return next;
     const holes = removed.map(({ first }) => first).filter((first) => first > next);
     const end = Math.min(range.last + 1, ...holes);

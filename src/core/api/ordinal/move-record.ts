@@ -5,7 +5,7 @@ import type { AnySet, AnySetSpec } from './any-set.ts';
 import { fnv32 } from '../meta/fnv.ts';
 import { nameOf, uidOf } from '../meta/object.ts';
 import { ordinalsOf } from './chosen-ordinals.ts';
-import { parseRanges, rangeWith } from './ordinal-ranges.ts';
+import { parseRanges, rangeContaining } from './ordinal-ranges.ts';
 
 /** The annotation with the MoveRecord, on the source ("home") set. */
 export const MOVE_ANNOTATION = 'ordinal.dev/move';
@@ -120,7 +120,7 @@ export function membersOf({ own: { replicas, ordinals } }: WithOwn): number[] {
 }
 
 export const isOfflineMember = ({ own }: WithOwn, ordinal: number) =>
-  rangeWith(parseRanges(own.ordinals?.offline), ordinal) !== undefined;
+  rangeContaining(parseRanges(own.ordinals?.offline), ordinal) !== undefined;
 
 /** The members whose data are on this side. */
 export function membersOnSide(record: MoveRecord, side: MoveSide): number[] {

@@ -28,7 +28,7 @@ export function parseOrdinals(text: OrdinalRange = ''): readonly Range[] {
 /** Throws RangeError for more ordinals than a set may have (OS-107). */
 export function ordinalsIn(ranges: readonly Range[]): number[] {
   // Twice the limit, to allow for the extra pods of maxSurge.
-  refuseTooMany(
+  assertMemberLimit(
     ranges.reduce((sum, { first, last }) => sum + last - first + 1, 0),
     2 * MEMBERS_MAX,
   );
@@ -37,12 +37,12 @@ export function ordinalsIn(ranges: readonly Range[]): number[] {
   );
 }
 
-export function refuseTooMany(members: number, most = MEMBERS_MAX): void {
+export function assertMemberLimit(members: number, most = MEMBERS_MAX): void {
   if (members <= most) return;
   throw new RangeError(`the set has ${members} members, and at most ${MEMBERS_MAX} are supported`);
 }
 
-export function rangeWith(ranges: readonly Range[], ordinal: number): Range | undefined {
+export function rangeContaining(ranges: readonly Range[], ordinal: number): Range | undefined {
   return ranges.find(({ first, last }) => first <= ordinal && ordinal <= last);
 }
 

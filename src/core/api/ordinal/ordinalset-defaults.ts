@@ -7,7 +7,12 @@ import { decodeObject } from '../meta/decode.ts';
 import { deepFreeze, type Json } from '../meta/object.ts';
 import { DecodeError, decodeFault } from '../meta/decode-context.ts';
 import type { AnySet } from './any-set.ts';
-import { ownOrdinals, ownRollingUpdate, ownSpec, valuesOf } from './ordinalset-fields.ts';
+import {
+  ordinalSetOrdinalsFields,
+  ordinalSetRollingUpdateFields,
+  ordinalSetSpecFields,
+  valuesOf,
+} from './ordinalset-fields.ts';
 
 const unreadable = new WeakMap<AnySet, string>();
 
@@ -51,15 +56,19 @@ function fill(set: AnySet, gates: FeatureGateContext): AnySet {
   // pod the old revision, and that pod would then have to be replaced.
   const rollingUpdate =
     updateStrategy.type === 'RollingUpdate' || updateStrategy.rollingUpdate
-      ? { partition: 0, ...updateStrategy.rollingUpdate, ...valuesOf(ownRollingUpdate, ours) }
+      ? {
+          partition: 0,
+          ...updateStrategy.rollingUpdate,
+          ...valuesOf(ordinalSetRollingUpdateFields, ours),
+        }
       : undefined;
   return {
     ...common,
     spec: {
       ...rest,
       updateStrategy: { ...updateStrategy, rollingUpdate },
-      ordinals: { ...ordinals, ...valuesOf(ownOrdinals, spec?.ordinals) },
-      ...valuesOf(ownSpec, spec),
+      ordinals: { ...ordinals, ...valuesOf(ordinalSetOrdinalsFields, spec?.ordinals) },
+      ...valuesOf(ordinalSetSpecFields, spec),
     },
     status,
   };

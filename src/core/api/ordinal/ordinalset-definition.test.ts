@@ -5,7 +5,7 @@ import type { Json } from '../meta/object.ts';
 import type { AnySet } from './any-set.ts';
 import { withDefaults } from './ordinalset-defaults.ts';
 import { ordinalSetDefinition } from './ordinalset-definition.ts';
-import { ordinalSetFieldsInUse, ownSpec } from './ordinalset-fields.ts';
+import { ordinalSetFieldsInUse, ordinalSetSpecFields } from './ordinalset-fields.ts';
 
 const definition = ordinalSetDefinition();
 const schema = definition.spec.versions[0]?.schema?.openAPIV3Schema ?? {};
@@ -80,7 +80,7 @@ it('OS-106: the CRD fits twice into the annotation that kubectl apply writes', (
 });
 
 it('OS-503: every OrdinalSet-only spec field reaches the controller, and is detected by adopt', () => {
-  const spec = Object.fromEntries(Object.keys(ownSpec).map((name) => [name, name]));
+  const spec = Object.fromEntries(Object.keys(ordinalSetSpecFields).map((name) => [name, name]));
   const set = read(setOf({ ...spec, template: {} }));
   expect(set.spec).toMatchObject(spec);
   expect(ordinalSetFieldsInUse(set.spec)).toEqual(Object.keys(spec).map((name) => `spec.${name}`));

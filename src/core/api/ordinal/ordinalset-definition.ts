@@ -10,10 +10,10 @@ import {
   labelSelector,
   numberOrPercent,
   oneOf,
-  ownOrdinals,
-  ownRollingUpdate,
-  ownSpec,
-  ownStatus,
+  ordinalSetOrdinalsFields,
+  ordinalSetRollingUpdateFields,
+  ordinalSetSpecFields,
+  ordinalSetStatusFields,
   text,
 } from './ordinalset-fields.ts';
 import { templateSchema } from './template-schema.ts';
@@ -40,7 +40,7 @@ function specField(): Field {
     maxUnavailable: numberOrPercent(
       'How many members may be unavailable during an update, as a number or a percentage. Defaults to 1.',
     ),
-    ...ownRollingUpdate,
+    ...ordinalSetRollingUpdateFields,
   };
   const updateStrategy = object(
     {
@@ -81,14 +81,14 @@ function specField(): Field {
     minReadySeconds: count('How long a pod must be ready to count as available.'),
     revisionHistoryLimit: defaulted(int32('How many old revisions are kept.'), 10),
     ordinals: object(
-      { start: defaulted(count('The first ordinal.'), 0), ...ownOrdinals },
+      { start: defaulted(count('The first ordinal.'), 0), ...ordinalSetOrdinalsFields },
       describedOptional('Which ordinals have members.'),
     ),
     updateStrategy: defaulted(updateStrategy, {
       type: 'RollingUpdate',
       rollingUpdate: { partition: 0 },
     }),
-    ...ownSpec,
+    ...ordinalSetSpecFields,
   });
 }
 
@@ -122,7 +122,7 @@ function statusField(): Field {
       condition,
       describedOptional('Progressing, Ready, Reconciling, Stalled and others.'),
     ),
-    ...ownStatus,
+    ...ordinalSetStatusFields,
   });
   const conditions = [pendingCondition('Progressing', 'Unknown'), ...pendingConditions()];
   return defaulted(status, { observedGeneration: 0, replicas: 0, conditions });

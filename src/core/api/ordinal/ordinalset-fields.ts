@@ -122,7 +122,7 @@ const override = object({
   ),
 });
 
-export const ownOrdinals = {
+export const ordinalSetOrdinalsFields = {
   removed: array(
     ordinalRange,
     describedOptional(
@@ -136,7 +136,7 @@ export const ownOrdinals = {
   ),
 };
 
-export const ownRollingUpdate = {
+export const ordinalSetRollingUpdateFields = {
   onFailure: oneOf(
     'Wait',
     'Undo',
@@ -164,7 +164,7 @@ export const ownRollingUpdate = {
   ),
 };
 
-export const ownSpec = {
+export const ordinalSetSpecFields = {
   overrides: array(
     override,
     describedOptional('Patches of the templates for some of the members.'),
@@ -270,7 +270,7 @@ const clusterReport = object({
   message: text('Why the cluster is unreachable, or what blocks a member there.'),
 });
 
-export const ownStatus = {
+export const ordinalSetStatusFields = {
   updatedAvailableReplicas: count('Members that are updated and available.'),
   members: text('The members that have joined by hooks.join, such as 0-2,4.'),
   unverifiedMembers: text('The updated members in which hooks.verify has yet to succeed.'),
@@ -357,10 +357,10 @@ export function valuesOf<F extends Readonly<Record<string, Field>>>(
   return Object.fromEntries(entries) as ValuesOf<F>;
 }
 
-type OwnSpec = ValuesOf<typeof ownSpec> & {
-  readonly ordinals?: ValuesOf<typeof ownOrdinals> | undefined;
+type OwnSpec = ValuesOf<typeof ordinalSetSpecFields> & {
+  readonly ordinals?: ValuesOf<typeof ordinalSetOrdinalsFields> | undefined;
   readonly updateStrategy?:
-    | { readonly rollingUpdate?: ValuesOf<typeof ownRollingUpdate> | undefined }
+    | { readonly rollingUpdate?: ValuesOf<typeof ordinalSetRollingUpdateFields> | undefined }
     | undefined;
 };
 
@@ -374,8 +374,8 @@ export function ordinalSetFieldsInUse(spec: OwnSpec | undefined): string[] {
     });
   const rollingUpdate = spec?.updateStrategy?.rollingUpdate;
   return [
-    ...inUse('spec.ordinals', ownOrdinals, spec?.ordinals),
-    ...inUse('spec', ownSpec, spec),
-    ...inUse('spec.updateStrategy.rollingUpdate', ownRollingUpdate, rollingUpdate),
+    ...inUse('spec.ordinals', ordinalSetOrdinalsFields, spec?.ordinals),
+    ...inUse('spec', ordinalSetSpecFields, spec),
+    ...inUse('spec.updateStrategy.rollingUpdate', ordinalSetRollingUpdateFields, rollingUpdate),
   ];
 }

@@ -6,7 +6,7 @@ import { nameOf, type Json, type JsonObject } from '../meta/object.ts';
 import { applyStrategicMerge } from '../meta/patch/strategic-merge.ts';
 import { builtinTypes, type TypeRef } from '../meta/type-model.ts';
 import type { AnySet, AnySetOverride } from './any-set.ts';
-import { parseRanges, type Range, rangeWith } from './ordinal-ranges.ts';
+import { parseRanges, type Range, rangeContaining } from './ordinal-ranges.ts';
 
 /** The pod annotation whose value is the member's `overrideMark`. */
 export const OVERRIDE_ANNOTATION = 'apps.ordinal.dev/override';
@@ -18,7 +18,7 @@ function overridesOf({ spec }: AnySet, ordinal: number): readonly AnySetOverride
   return (spec?.overrides ?? []).filter(({ ordinals }) => {
     const ranges = parsed.get(ordinals) ?? parseRanges(ordinals);
     parsed.set(ordinals, ranges);
-    return rangeWith(ranges, ordinal) !== undefined;
+    return rangeContaining(ranges, ordinal) !== undefined;
   });
 }
 

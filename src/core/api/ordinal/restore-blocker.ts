@@ -10,7 +10,7 @@ export const RESTORE_BLOCKER_KEY = 'ordinal.dev/blocker';
  */
 export const STOPS_FOR_BACKUP = 'ordinal.dev/stops-for-backup';
 
-export const isBlocker = ({ metadata }: Pod) =>
+export const isRestoreBlockerPod = ({ metadata }: Pod) =>
   metadata.labels?.[RESTORE_BLOCKER_KEY] !== undefined;
 
 export function blockerSelects({ spec }: Pod, { metadata }: Pod): boolean {

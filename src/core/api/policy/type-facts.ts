@@ -1,7 +1,7 @@
 // Upstream type metadata for policy that the client package lacks.
 import type { GroupFacts } from '../group-facts.ts';
 
-export const policyFacts: GroupFacts = {
+export const policyTypeFacts: GroupFacts = {
   models: ['V1PodDisruptionBudget', 'V1Eviction'],
   types: {
     Eviction: { numbers: 'metadata deleteOptions' },

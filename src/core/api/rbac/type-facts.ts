@@ -1,7 +1,7 @@
 // Upstream type metadata for rbac.authorization.k8s.io that the client package lacks.
 import type { GroupFacts } from '../group-facts.ts';
 
-export const rbacFacts: GroupFacts = {
+export const rbacTypeFacts: GroupFacts = {
   models: ['V1Role', 'V1ClusterRole', 'V1RoleBinding', 'V1ClusterRoleBinding'],
   types: {
     AggregationRule: { numbers: 'clusterRoleSelectors' },

@@ -18,7 +18,7 @@ import { validateCIdentifier } from '../meta/names.ts';
 const POOL_MAX = 253;
 const ID_MAX = 32;
 /** The maximum length of a qualified name: a domain, a slash and an identifier. */
-export const QUALIFIED_MAX = 63 + 1 + ID_MAX;
+export const QUALIFIED_NAME_LENGTH_MAX = 63 + 1 + ID_MAX;
 /** The size limit of the opaque data that is passed to a driver or reported by it. */
 const DATA_MAX = 10 * 1024;
 

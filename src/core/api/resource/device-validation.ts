@@ -22,8 +22,8 @@ import { validateBindingConditions } from './binding-conditions.ts';
 import { validateExclusiveCapacity, validateSharedCapacity } from './capacity-validation.ts';
 import { checkList, checkMap } from './check-list.ts';
 import { EFFECTS } from './device-claim-validation.ts';
-import { QUALIFIED_MAX, validateAttributeName } from './device-names.ts';
-import { chosenNodes, validateNodeChoice } from './node-choice.ts';
+import { QUALIFIED_NAME_LENGTH_MAX, validateAttributeName } from './device-names.ts';
+import { nodeSelectionFieldsInUse, validateNodeChoice } from './node-choice.ts';
 
 const ATTRIBUTES_MAX = 32;
 const VALUE_MAX = 64;
@@ -54,7 +54,7 @@ export function validateDevice(
     const what = 'the total number of attributes and capacities';
     causes.push(invalidValue(path, count, `${what} must not exceed ${ATTRIBUTES_MAX}`));
   }
-  const named = { keyMax: QUALIFIED_MAX, checkKey: validateAttributeName };
+  const named = { keyMax: QUALIFIED_NAME_LENGTH_MAX, checkKey: validateAttributeName };
   const attributeChecks = { ...named, check: validateAttribute };
   addAll(causes, checkMap(attributes, path.child('attributes'), attributeChecks));
   const isShared = device.allowMultipleAllocations === true;
@@ -156,7 +156,7 @@ function validateNodes(device: Device, path: FieldPath, perDevice: boolean): Cau
   }
   const causes: StatusCause[] = [];
   addAll(causes, validateNodeChoice(device, path, 'must not be empty'));
-  const chosen = chosenNodes(device);
+  const chosen = nodeSelectionFieldsInUse(device);
   const message = 'exactly one of `nodeName`, `nodeSelector`, or `allNodes` is required when';
   if (chosen.length === 0) causes.push(required(path, `${message} ${when}`));
   if (chosen.length > 1) {

@@ -17,7 +17,7 @@ export interface NodeChoice {
 const FLAGS = ['allNodes', 'perDeviceNodeSelection'] as const;
 
 /** The names of the selection fields that are set, formatted for errors. */
-export function chosenNodes(choice: NodeChoice): string[] {
+export function nodeSelectionFieldsInUse(choice: NodeChoice): string[] {
   return [
     ...((choice.nodeName ?? '') === '' ? [] : ['`nodeName`']),
     ...(choice.nodeSelector ? ['`nodeSelector`'] : []),

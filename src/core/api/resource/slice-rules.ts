@@ -19,7 +19,7 @@ import { simpleKind } from '../simple-kind.ts';
 import { checkList } from './check-list.ts';
 import { validatePoolName } from './device-names.ts';
 import { validateCounters, validateDevice } from './device-validation.ts';
-import { chosenNodes, validateNodeChoice } from './node-choice.ts';
+import { nodeSelectionFieldsInUse, validateNodeChoice } from './node-choice.ts';
 
 const SPEC = fieldPath('spec');
 const POOL = SPEC.child('pool');
@@ -109,7 +109,7 @@ function validateNodes(spec: ResourceSliceSpec): Causes {
     const message = 'must have exactly one node selector term';
     causes.push(invalidValue(path, terms.map(asInternalGoTerm), message));
   }
-  const chosen = chosenNodes(spec);
+  const chosen = nodeSelectionFieldsInUse(spec);
   const ways = '`nodeName`, `nodeSelector`, `allNodes`, `perDeviceNodeSelection`';
   const message = `exactly one of ${ways} is required`;
   if (chosen.length === 0) causes.push(required(SPEC, message));

@@ -3,7 +3,7 @@ import type { GroupFacts } from '../group-facts.ts';
 
 const DEVICE_TAINT_EFFECTS = ['NoExecute', 'NoSchedule', 'None'];
 
-export const resourceFacts: GroupFacts = {
+export const resourceTypeFacts: GroupFacts = {
   models: [
     'V1DeviceClass',
     'ResourceV1ResourceClaim',

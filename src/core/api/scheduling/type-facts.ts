@@ -1,7 +1,7 @@
 // Upstream type metadata for scheduling.k8s.io that the client package lacks.
 import type { GroupFacts } from '../group-facts.ts';
 
-export const schedulingFacts: GroupFacts = {
+export const schedulingTypeFacts: GroupFacts = {
   models: ['V1PriorityClass'],
   types: {
     PriorityClass: {

@@ -11,7 +11,7 @@ export const text: Schema = { type: 'string' };
 export const flag: Schema = { type: 'boolean' };
 export const time: Schema = { type: 'string', format: 'date-time' };
 export const int64: Schema = { type: 'integer', format: 'int64' };
-export const policy: Schema = { type: 'string', enum: ['Delete', 'Retain'] };
+export const deletionPolicySchema: Schema = { type: 'string', enum: ['Delete', 'Retain'] };
 
 export const object = (
   properties: Readonly<Record<string, Schema>>,
@@ -24,7 +24,7 @@ export const object = (
 export const list = (items: Schema): Schema => ({ type: 'array', items });
 export const textMap: Schema = { type: 'object', additionalProperties: text };
 
-export const failure = object({ time, message: text });
+export const snapshotErrorSchema = object({ time, message: text });
 export const reference = object({
   apiVersion: text,
   kind: text,

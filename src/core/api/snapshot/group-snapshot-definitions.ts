@@ -3,12 +3,12 @@ import type { CustomResourceDefinition } from '../generated/types.ts';
 import {
   withCelRule,
   definitionOf,
-  failure,
+  snapshotErrorSchema,
   flag,
   int64,
   list,
   object,
-  policy,
+  deletionPolicySchema,
   reference,
   exactlyOneSourceSchema,
   text,
@@ -46,7 +46,7 @@ const snapshot = object(
       boundVolumeGroupSnapshotContentName: fixed('boundVolumeGroupSnapshotContentName', text),
       creationTime: time,
       readyToUse: flag,
-      error: failure,
+      error: snapshotErrorSchema,
     }),
   },
   'spec',
@@ -55,7 +55,7 @@ const snapshot = object(
 const snapshotClass = object(
   {
     driver: fixed('driver', text),
-    deletionPolicy: fixed('deletionPolicy', policy),
+    deletionPolicy: fixed('deletionPolicy', deletionPolicySchema),
     parameters: fixed('parameters', textMap, 'are'),
   },
   'driver',
@@ -90,7 +90,7 @@ const content = object(
   {
     spec: object(
       {
-        deletionPolicy: policy,
+        deletionPolicy: deletionPolicySchema,
         driver: fixed('driver', text),
         source: exactlyOneSourceSchema({
           volumeHandles: list(text),
@@ -108,7 +108,7 @@ const content = object(
       volumeGroupSnapshotHandle: fixed('volumeGroupSnapshotHandle', text),
       creationTime: time,
       readyToUse: flag,
-      error: failure,
+      error: snapshotErrorSchema,
       volumeSnapshotInfoList: list(
         object({
           volumeHandle: text,

@@ -2,11 +2,11 @@
 import type { CustomResourceDefinition } from '../generated/types.ts';
 import {
   definitionOf,
-  failure,
+  snapshotErrorSchema,
   flag,
   int64,
   object,
-  policy,
+  deletionPolicySchema,
   reference,
   exactlyOneSourceSchema,
   text,
@@ -43,7 +43,7 @@ const snapshot = object(
       creationTime: time,
       readyToUse: flag,
       restoreSize: quantity,
-      error: failure,
+      error: snapshotErrorSchema,
       volumeGroupSnapshotName: text,
     }),
   },
@@ -53,7 +53,7 @@ const snapshot = object(
 const snapshotClass = object(
   {
     driver: text,
-    deletionPolicy: policy,
+    deletionPolicy: deletionPolicySchema,
     parameters: textMap,
   },
   'driver',
@@ -64,7 +64,7 @@ const content = object(
   {
     spec: object(
       {
-        deletionPolicy: policy,
+        deletionPolicy: deletionPolicySchema,
         driver: text,
         source: exactlyOneSourceSchema({ volumeHandle: text, snapshotHandle: text }),
         sourceVolumeMode: text,
@@ -81,7 +81,7 @@ const content = object(
       creationTime: int64,
       readyToUse: flag,
       restoreSize: bytes,
-      error: failure,
+      error: snapshotErrorSchema,
       volumeGroupSnapshotHandle: text,
     }),
   },

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isOnNoNode } from './lost-volume.ts';
+import { isPinnedToMissingNode } from './lost-volume.ts';
 
 test.each([
   ['kubernetes.io/hostname', true],
@@ -16,7 +16,7 @@ test.each([
       spec: { nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions }] } } },
     };
     const nodeWith = (value: string) => [{ metadata: { labels: { [key]: value } } }] as never;
-    expect(isOnNoNode(volume as never, nodeWith('b'))).toBe(isLost);
-    expect(isOnNoNode(volume as never, nodeWith('a'))).toBe(false);
+    expect(isPinnedToMissingNode(volume as never, nodeWith('b'))).toBe(isLost);
+    expect(isPinnedToMissingNode(volume as never, nodeWith('a'))).toBe(false);
   },
 );

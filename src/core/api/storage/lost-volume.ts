@@ -12,7 +12,7 @@ export const REPLACE_VOLUME_ANNOTATION = 'apps.ordinal.dev/replace';
 const OF_ONE_NODE = /^metadata\.name$|(^|\/)(host|node)-?(name|id)?$/i;
 
 /** True if the volume's node affinity names specific nodes, and none of them exists any more. */
-export function isOnNoNode(volume: PersistentVolume, nodes: readonly Node[]): boolean {
+export function isPinnedToMissingNode(volume: PersistentVolume, nodes: readonly Node[]): boolean {
   const required = volume.spec?.nodeAffinity?.required;
   if (!required || nodes.length === 0) return false;
   const isLocal = required.nodeSelectorTerms.every(({ matchExpressions = [], matchFields = [] }) =>

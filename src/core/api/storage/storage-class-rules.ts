@@ -8,7 +8,7 @@ import {
   validateMetadata,
   validateMetadataUpdate,
 } from '../core/object-meta-validation.ts';
-import { oldNodeLabel } from '../core/pod/scheduling-warnings.ts';
+import { deprecatedNodeLabelWarning } from '../core/pod/scheduling-warnings.ts';
 import { defineKind } from '../define-kind.ts';
 import type { FieldPath } from '../meta/field-errors.ts';
 import { duplicate, fieldPath, invalidValue, required, tooLong } from '../meta/field-errors.ts';
@@ -47,7 +47,7 @@ function topologyWarnings(terms: readonly TopologySelectorTerm[]): readonly stri
   const warnings: string[] = [];
   for (const [i, { matchLabelExpressions = [] }] of terms.entries()) {
     for (const [j, { key }] of matchLabelExpressions.entries()) {
-      const message = oldNodeLabel(key);
+      const message = deprecatedNodeLabelWarning(key);
       if (message === undefined) continue;
       const path = fieldPath('allowedTopologies').index(i).child('matchLabelExpressions').index(j);
       warnings.push(`${path.child('key').toString()}: ${message}`);

@@ -1,7 +1,7 @@
 // Upstream type metadata for storage.k8s.io that the client package lacks.
 import type { GroupFacts } from '../group-facts.ts';
 
-export const storageFacts: GroupFacts = {
+export const storageTypeFacts: GroupFacts = {
   models: [
     'V1StorageClass',
     'V1VolumeAttributesClass',

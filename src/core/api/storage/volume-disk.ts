@@ -69,7 +69,7 @@ export const isWorldWritable = ({ metadata }: { metadata: ObjectMeta }): boolean
  * The names of the host path provisioners of minikube and similar local clusters. Our provisioner
  * answers to them too, because existing manifests use them.
  */
-export const LOCAL_ALIASES = [
+export const LOCAL_PROVISIONER_ALIASES = [
   'k8s.io/minikube-hostpath',
   'rancher.io/local-path',
   'docker.io/hostpath',

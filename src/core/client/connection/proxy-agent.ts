@@ -1,6 +1,6 @@
 // Connections through an HTTP proxy. Loaded when there is one.
 import { ProxyAgent, type buildConnector, type Dispatcher } from 'undici';
-import { loginOf } from './proxy.ts';
+import { proxyAuthorizationOf } from './proxy.ts';
 
 export interface ProxyAgentOptions {
   /** For the server behind the proxy. */
@@ -13,7 +13,7 @@ export function createProxyAgent(
   proxy: URL,
   { connect, connectProxy }: ProxyAgentOptions,
 ): Dispatcher {
-  const login = loginOf(proxy);
+  const login = proxyAuthorizationOf(proxy);
   return new ProxyAgent({
     uri: proxy.origin,
     ...(login === undefined ? {} : { token: login }),

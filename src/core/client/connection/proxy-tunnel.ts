@@ -4,7 +4,7 @@ import { request as httpsRequest } from 'node:https';
 import { isIP } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { connect as tlsConnect, type ConnectionOptions } from 'node:tls';
-import { loginOf } from './proxy.ts';
+import { proxyAuthorizationOf } from './proxy.ts';
 
 /** What a request of Node.js takes as `createConnection`. */
 export type OpenConnection = (
@@ -52,7 +52,7 @@ export function throughTunnel(
 }
 
 function openTunnel(proxy: URL, target: string): Promise<Duplex> {
-  const login = loginOf(proxy);
+  const login = proxyAuthorizationOf(proxy);
   const isSecure = proxy.protocol === 'https:';
   const options = {
     host: proxy.hostname.replace(/^\[|\]$/g, ''),

@@ -31,7 +31,7 @@ export function proxyFor(url: URL, env: Environment): URL | undefined {
 }
 
 /** The Proxy-Authorization for a proxy whose URL has a user. */
-export function loginOf({ username, password }: URL): string | undefined {
+export function proxyAuthorizationOf({ username, password }: URL): string | undefined {
   if (username === '') return undefined;
   const login = `${unescape(username)}:${unescape(password)}`;
   return `Basic ${Buffer.from(login).toString('base64')}`;

@@ -2,7 +2,7 @@
 // the directory of the volumes. `ordinal move` uploads it as a single file, so the pods' image
 // needs only Node.js and tar.
 import { setTimeout as wait } from 'node:timers/promises';
-import { steadyMs, systemClock } from '../../base/clock.ts';
+import { monotonicMs, systemClock } from '../../base/clock.ts';
 import { errorMessage } from '../../base/errors.ts';
 import { encodeFrame, readFrames, type Send } from './frames.ts';
 import { runReceiver } from './receiver.ts';
@@ -14,7 +14,7 @@ const send: Send = async (message, bytes) => {
   if (process.stdout.write(encodeFrame(message, bytes))) return;
   await new Promise((resolve) => process.stdout.once('drain', resolve));
 };
-const nowMs = () => steadyMs(systemClock);
+const nowMs = () => monotonicMs(systemClock);
 // The sender waits 20 ms longer than asked, because a timer may fire slightly early by the
 // monotonic clock.
 const work =

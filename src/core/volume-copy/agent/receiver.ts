@@ -24,10 +24,10 @@ import { BLOCK_BYTES, blockReader, hashOf, isEmpty, newHashKey, openToRead } fro
 import type { Frame, Message, Send } from './frames.ts';
 import { scan } from './scan.ts';
 import { inBatches } from './spool.ts';
-import { startUnpacking, withAttributes, type Unpacking } from './tar.ts';
+import { startUnpacking, pathsWithExtendedAttributes, type Unpacking } from './tar.ts';
 import {
   BATCH_FILES,
-  bytesOf,
+  pathToBuffer,
   flush,
   parentOf,
   absolutePathOf,
@@ -65,7 +65,7 @@ async function tellWhatIsThere(base: string, send: Send): Promise<void> {
     // Flush the existing files. An interrupted copy may have left them only in the page cache, and
     // the sender will not send them again.
     flush(base, pathsOf('file', 'raw', 'directory'));
-    const marked = await withAttributes(base, pathsOf('file'));
+    const marked = await pathsWithExtendedAttributes(base, pathsOf('file'));
     for (const { path, inode: _inode, stamp: _stamp, ...plain } of batch) {
       const entry = marked.has(path) ? { ...plain, type: 'packed' as const } : plain;
       const hashes: string[] = [];
@@ -154,7 +154,7 @@ class Receiver {
     this.#touch(message.path);
     if (message.op === 'remove') this.#remove(message.path);
     else if (message.op === 'directory') mkdirSync(place, 0o700);
-    else if (message.op === 'symlink') symlinkSync(bytesOf(message.to), place);
+    else if (message.op === 'symlink') symlinkSync(pathToBuffer(message.to), place);
     else if (message.op === 'link') linkSync(absolutePathOf(this.#base, message.to), place);
     else if (message.op === 'stat') this.#setStatIfAllowed(place, message);
     else if (message.op === 'rename') {

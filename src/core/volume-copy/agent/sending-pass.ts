@@ -7,7 +7,7 @@ import type { Comparison, ComparisonRow, SentEntry } from './comparison.ts';
 import type { Entry, Send } from './frames.ts';
 import { inodeOf, type ScannedEntry } from './scan.ts';
 import { inBatches, Spool } from './spool.ts';
-import { pack, withAttributes } from './tar.ts';
+import { pack, pathsWithExtendedAttributes } from './tar.ts';
 import {
   BATCH_FILES,
   flush,
@@ -111,7 +111,7 @@ export class SendingPass {
     const changed = batch.filter(({ found }) => found);
     if (!this.#options.isLast) this.#settle(changed);
     const candidates = changed.filter(({ found }) => /^(file|directory)$/.test(found!.type));
-    const marked = await withAttributes(this.#options.base, candidates.map(pathOf));
+    const marked = await pathsWithExtendedAttributes(this.#options.base, candidates.map(pathOf));
     const packed: Item[] = [];
     const links: Item[] = [];
     for (const item of batch) {

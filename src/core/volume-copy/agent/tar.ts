@@ -2,7 +2,7 @@
 // ACLs.
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { OWNER_REFUSED } from '../plan/tar-messages.ts';
-import { bytesOf } from './volumes.ts';
+import { pathToBuffer } from './volumes.ts';
 
 /**
  * SELinux labels and NFS ACLs are excluded. They are on every file, and are valid only at the
@@ -46,7 +46,7 @@ function startTar(base: string, words: readonly string[]): Tar {
 
 function startWithPaths(base: string, paths: readonly string[], words: readonly string[]): Tar {
   const tar = startTar(base, [...CREATE, ...words]);
-  tar.child.stdin.end(bytesOf(paths.map((path) => `${path}\0`).join('')));
+  tar.child.stdin.end(pathToBuffer(paths.map((path) => `${path}\0`).join('')));
   return tar;
 }
 
@@ -55,7 +55,10 @@ const CHANGED = 1;
 const FAILED = 2;
 
 /** Returns the paths that have extended attributes or ACLs. */
-export async function withAttributes(base: string, paths: readonly string[]): Promise<Set<string>> {
+export async function pathsWithExtendedAttributes(
+  base: string,
+  paths: readonly string[],
+): Promise<Set<string>> {
   const marked = new Set<string>();
   if (paths.length === 0) return marked;
   // With /dev/null as the archive, tar does not read file contents. Its listing puts a mark after

@@ -4,9 +4,9 @@ import { execFileSync } from 'node:child_process';
 import { closeSync, constants, fsyncSync, openSync } from 'node:fs';
 import { systemErrorCode } from '../../base/errors.ts';
 
-export const bytesOf = (path: string) => Buffer.from(path, 'latin1');
+export const pathToBuffer = (path: string) => Buffer.from(path, 'latin1');
 export const absolutePathOf = (base: string, path: string) =>
-  Buffer.concat([Buffer.from(`${base}/`), bytesOf(path)]);
+  Buffer.concat([Buffer.from(`${base}/`), pathToBuffer(path)]);
 export const volumeOf = (path: string) => path.split('/', 1)[0] ?? '';
 export const parentOf = (path: string) => path.slice(0, Math.max(path.lastIndexOf('/'), 0));
 

@@ -73,14 +73,14 @@ export function summarizeExtraction(
   const expected = limitationsOf(isRoot);
   const warnings = expected.flatMap(({ pattern, warning }) => {
     const files = new Set(lines.flatMap((line) => pattern.exec(line)?.[1] ?? []));
-    return files.size > 0 ? `${warning}: ${listOf([...files])}` : [];
+    return files.size > 0 ? `${warning}: ${abbreviatedList([...files])}` : [];
   });
   const errors = lines.filter((line) => !expected.some(({ pattern }) => pattern.test(line)));
   return { errors, warnings };
 }
 
 /** The first few of a list, and how many more there are. */
-export function listOf(items: readonly string[], separator = ', '): string {
+export function abbreviatedList(items: readonly string[], separator = ', '): string {
   const more = items.length > NAMES_MAX ? ` and ${items.length - NAMES_MAX} more` : '';
   return items.slice(0, NAMES_MAX).join(separator) + more;
 }

@@ -19,7 +19,7 @@ export function allowsLeaderElection(object: KubernetesObject, { spec }: AnySet)
 }
 
 /** The Role among the objects of the set's namespace that lets its pods elect. */
-export function electingRole(set: AnySet, objects: readonly KubernetesObject[]) {
+export function findLeaderElectionRole(set: AnySet, objects: readonly KubernetesObject[]) {
   const account = set.spec?.template.spec?.serviceAccountName ?? 'default';
   const bound = (objects.filter(({ kind }) => kind === 'RoleBinding') as RoleBinding[])
     .filter(({ subjects }) =>

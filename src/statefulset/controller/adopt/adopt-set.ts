@@ -11,7 +11,7 @@ import {
   isForbidden,
   isNotFound,
 } from '../../../core/api/meta/status-error.ts';
-import { type AnySet, isDivided, ordinalSets } from '../../../core/api/ordinal/any-set.ts';
+import { type AnySet, isMultiClusterSet, ordinalSets } from '../../../core/api/ordinal/any-set.ts';
 import { ordinalSetFieldsInUse } from '../../../core/api/ordinal/ordinalset-fields.ts';
 import { groupVersion, type ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import { statefulSets } from '../../../core/api/resources.ts';
@@ -200,7 +200,7 @@ function appliedAs(type: object, applied = ''): Record<string, string> {
 /** OS-503: refuses to convert a set that uses fields which a StatefulSet lacks. */
 function refuseWhatIsLost(set: AnySet, isStalled: boolean): void {
   // Even after `spec.clusters` was removed, members may still be running in other clusters.
-  const divided = isDivided(set) ? ['spec.clusters'] : [];
+  const divided = isMultiClusterSet(set) ? ['spec.clusters'] : [];
   const fields = [...new Set([...ordinalSetFieldsInUse(set.spec), ...divided])];
   if (fields.length === 0) return;
   throw new OrdinalError(

@@ -15,7 +15,7 @@ import {
   type AnySet,
   type AnySetSpec,
   type ClusterAssignment,
-  isDivided,
+  isMultiClusterSet,
   ordinalSets,
 } from '../../../core/api/ordinal/any-set.ts';
 import { controllerRevisions, pods } from '../../../core/api/resources.ts';
@@ -98,7 +98,7 @@ async function writeCopy(
     const { apiVersion, kind } = own;
     const empty = { apiVersion, kind, metadata: splitKey(keyOf(own)) };
     copy = await api.create(updatedCopy(empty, { ...own, spec }));
-  } else if (!isDivided(copy)) {
+  } else if (!isMultiClusterSet(copy)) {
     throw new Error(`it already has another OrdinalSet ${nameOf(own)}, without spec.clusters`);
   } else {
     const wanted = updatedCopy(copy, { ...own, spec });
@@ -117,7 +117,7 @@ async function deleteCopy(
   propagationPolicy: string,
 ) {
   const copy = observation.seen.get(context)?.set;
-  if (!copy || !isDivided(copy) || isTerminating(copy)) return;
+  if (!copy || !isMultiClusterSet(copy) || isTerminating(copy)) return;
   const api = memory.clientOf(context).resource(ordinalSets);
   const options = { propagationPolicy, preconditions: { uid: uidOf(copy) } };
   await api.delete(splitKey(keyOf(copy)), options).catch(ignoring(isNotFound));
@@ -135,7 +135,7 @@ export async function deleteCopies(
   const known = division.clusters.map(({ context }) => context).filter((one) => one !== self);
   const left = known.filter((context) => {
     const copy = seen.get(context)?.set;
-    return copy !== undefined && isDivided(copy);
+    return copy !== undefined && isMultiClusterSet(copy);
   });
   const policy = left.length > 0 && (await leavesOrphans(sync)) ? 'Orphan' : 'Background';
   for (const context of left) await deleteCopy(sync, context, policy);

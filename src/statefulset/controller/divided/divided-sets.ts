@@ -3,7 +3,7 @@
 import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { splitKey, uidOf } from '../../../core/api/meta/object.ts';
 import { isAlreadyExists, isConflict } from '../../../core/api/meta/status-error.ts';
-import { type AnySet, isDivided } from '../../../core/api/ordinal/any-set.ts';
+import { type AnySet, isMultiClusterSet } from '../../../core/api/ordinal/any-set.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { createController } from '../../../core/client/controller.ts';
 import {
@@ -70,10 +70,10 @@ async function syncKey(
 ) {
   const cached = engine.caches.sets.get(splitKey(key));
   let memory = memories.get(key);
-  if (!cached || !isDivided(cached) || memory?.uid !== uidOf(cached)) {
+  if (!cached || !isMultiClusterSet(cached) || memory?.uid !== uidOf(cached)) {
     memory?.stop();
     memories.delete(key);
-    if (!cached || !isDivided(cached)) return undefined;
+    if (!cached || !isMultiClusterSet(cached)) return undefined;
     memories.set(key, (memory = new DividedSetState(cached, engine)));
   }
   memory.justMarked.clear();
@@ -129,7 +129,7 @@ async function look(
   // Read the local cluster last, so that its data is fresh even if the other clusters were slow to
   // answer.
   const own = await readCluster(client, key);
-  if (!own.set || uidOf(own.set) !== memory.uid || !isDivided(own.set)) return undefined;
+  if (!own.set || uidOf(own.set) !== memory.uid || !isMultiClusterSet(own.set)) return undefined;
   const set = kind.read(own.set);
   const asked = new Set([self, ...others]);
   if (!contextsOf(set, set.status?.division).every((one) => asked.has(one))) return undefined;

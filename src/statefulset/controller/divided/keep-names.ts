@@ -12,7 +12,7 @@ import {
 } from '../../../core/api/meta/status-error.ts';
 import type { ClusterAssignment } from '../../../core/api/ordinal/any-set.ts';
 import { endpointSlices, services } from '../../../core/api/resources.ts';
-import { steadyMs } from '../../../core/base/clock.ts';
+import { monotonicMs } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { shellWord } from '../../../core/base/pure/shell-words.ts';
 import {
@@ -37,7 +37,7 @@ export async function syncMemberNames(
     : [];
   const links = others.map((context) => engine.links.get(context));
   const state = [memory.pace.version, ...links.map((link) => link?.peerPods)].join();
-  const atMs = steadyMs(engine.clock);
+  const atMs = monotonicMs(engine.clock);
   if (memory.names?.state === state && atMs - memory.names.atMs < REFRESH_MS) return;
   // A link may be missing for a moment while it is renewed.
   const contexts = others.filter((_, at) => (links[at] ?? ADDRESSABLE).peerPods === 'addressable');

@@ -2,7 +2,7 @@
 // timeouts. Syncs do not wait for a lost cluster at all, and it is polled in the background until
 // it answers.
 import { isForbidden, StatusError } from '../../../core/api/meta/status-error.ts';
-import { type Clock, steadyMs } from '../../../core/base/clock.ts';
+import { type Clock, monotonicMs } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { createClient } from '../../../core/client/create-client.ts';
@@ -84,7 +84,7 @@ export class PeerConnections {
     const loss = this.#lost.get(context);
     if (loss) {
       if (!loss.isAsked) void this.#askAgain(context, loss, read);
-      return { cause: 'Lost', message: loss.message, forMs: steadyMs(clock) - loss.sinceMs };
+      return { cause: 'Lost', message: loss.message, forMs: monotonicMs(clock) - loss.sinceMs };
     }
     try {
       return await read(this.client(context));
@@ -93,7 +93,7 @@ export class PeerConnections {
       if (isForbidden(error))
         return { cause: 'Refuses', message: `${NO_ACCESS}: ${message}`, forMs: 0 };
       if (isRefusal(error)) return { cause: 'Refuses', message, forMs: 0 };
-      this.#lost.set(context, { sinceMs: steadyMs(clock), message, isAsked: false });
+      this.#lost.set(context, { sinceMs: monotonicMs(clock), message, isAsked: false });
       return { cause: 'Lost', message, forMs: 0 };
     }
   }
@@ -103,7 +103,7 @@ export class PeerConnections {
   }
 
   #unlinkedMs(context: string): number {
-    const nowMs = steadyMs(this.#options.clock);
+    const nowMs = monotonicMs(this.#options.clock);
     if (!this.#unlinked.has(context)) this.#unlinked.set(context, nowMs);
     return nowMs - (this.#unlinked.get(context) ?? nowMs);
   }

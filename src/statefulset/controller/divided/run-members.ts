@@ -10,11 +10,11 @@ import {
 import { isConflict } from '../../../core/api/meta/status-error.ts';
 import {
   type ClusterAssignment,
-  isDivided,
+  isMultiClusterSet,
   ordinalSets,
 } from '../../../core/api/ordinal/any-set.ts';
 import { controllerRevisions, pods } from '../../../core/api/resources.ts';
-import { steadyMs } from '../../../core/base/clock.ts';
+import { monotonicMs } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { TransientError } from '../../../core/client/controller-context.ts';
 import { adoptOrphans } from '../../../core/workload/ownership.ts';
@@ -57,7 +57,7 @@ export async function reconcileMembers(
     heldGrowth: memory.claims.filter(isGrowthHeld),
     unmarkedClaims: memory.claims.filter((claim) => !isProtectedFromPruning(claim)),
     group: caches.group(set),
-    endingForMs: memory.endingPods.look(keyOf(set), members, steadyMs(clock)),
+    endingForMs: memory.endingPods.look(keyOf(set), members, monotonicMs(clock)),
     ...memory.lastLeaders.look(set, members, clock),
     nowMs,
     options,
@@ -114,7 +114,12 @@ async function prepareCluster(
 ): Promise<void> {
   const { observation, engine, memory } = sync;
   const { set: copy, budget, budgets } = observation.seen.get(context) ?? {};
-  if (!copy || !isDivided(copy) || isTerminating(copy) || !clusterShareOf(division, context))
+  if (
+    !copy ||
+    !isMultiClusterSet(copy) ||
+    isTerminating(copy) ||
+    !clusterShareOf(division, context)
+  )
     return;
   await deleteStrayPods(sync, division, context);
   if (isFenced(division, context)) return;

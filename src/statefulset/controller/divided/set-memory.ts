@@ -3,7 +3,7 @@
 import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { isTerminating, keyOf, nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import type { AnySet, ClusterAssignment, SetHook } from '../../../core/api/ordinal/any-set.ts';
-import { steadyMs } from '../../../core/base/clock.ts';
+import { monotonicMs } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { LinkedCluster, LinkedClusters } from '../../../core/client/linked-clusters.ts';
@@ -122,7 +122,7 @@ export class DividedSetState {
    */
   fenceLost(observation: ClusterObservation, division: ClusterAssignment): void {
     const hook = observation.set.spec?.hooks?.fence;
-    const nowMs = steadyMs(this.#engine.clock);
+    const nowMs = monotonicMs(this.#engine.clock);
     for (const context of clustersToFence(observation, division)) {
       if (!hook || !this.#heard.has(context)) continue;
       if ((this.#nextFenceMs.get(context) ?? -Infinity) > nowMs) continue;
@@ -159,7 +159,7 @@ export class DividedSetState {
     } catch (error) {
       if (!this.#abort.signal.aborted) say('Warning', 'HookFailed', errorMessage(error));
     }
-    this.#nextFenceMs.set(lost, steadyMs(clock) + FENCE_RETRY_MS);
+    this.#nextFenceMs.set(lost, monotonicMs(clock) + FENCE_RETRY_MS);
   }
 
   #holderOf(ordinal: number): { context: string; there: string } {

@@ -13,7 +13,7 @@ import { serviceExports } from '../../../core/api/multicluster/service-resources
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { groupVersion } from '../../../core/api/resource-definition.ts';
 import { controllerRevisions } from '../../../core/api/resources.ts';
-import { steadyMs } from '../../../core/base/clock.ts';
+import { monotonicMs } from '../../../core/base/clock.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { dependencyCopyToWrite, memberDependenciesOf } from '../plan/divided/needs.ts';
 import type { Snapshot } from '../plan/snapshot.ts';
@@ -44,7 +44,7 @@ export async function copyDependencies(
   // pod may be missing because one of its dependencies is.
   const podCount = observation.seen.get(context)?.pods.length;
   const state = [uidOf(copy), specVersionOf(set), podCount, ...revisions.map(nameOf)].join();
-  const [last, atMs] = [memory.supplied.get(context), steadyMs(engine.clock)];
+  const [last, atMs] = [memory.supplied.get(context), monotonicMs(engine.clock)];
   if (last?.state === state && atMs - last.atMs < REFRESH_MS) return;
   const client = memory.clientOf(context);
   await exportService(client, copy, set.spec?.serviceName);

@@ -11,7 +11,7 @@ import {
 } from '../../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { leases, pods } from '../../../core/api/resources.ts';
-import { steadyMs, type Clock } from '../../../core/base/clock.ts';
+import { monotonicMs, type Clock } from '../../../core/base/clock.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { EventRecorder } from '../../../core/client/controller-context.ts';
 import { expiredHolderFor, revokedHolderFor } from '../plan/fencing/guard-container.ts';
@@ -64,7 +64,7 @@ export class LostPods {
     if (hasChanged && holderOf(lease) === uid) {
       lease = await this.#reassign(lease, { holder: revokedHolderFor(uid), leaseSeconds });
     }
-    const nowMs = steadyMs(clock);
+    const nowMs = monotonicMs(clock);
     const sinceMs = before?.uid === uid && !hasChanged ? before.sinceMs : nowMs;
     const leftMs = sinceMs + leaseMs * DRIFT - nowMs;
     if (leftMs > 0 && holderOf(lease) !== expiredHolderFor(uid)) {

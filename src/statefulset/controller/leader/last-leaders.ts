@@ -4,7 +4,7 @@
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { keyOf, uidOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { type Clock, steadyMs } from '../../../core/base/clock.ts';
+import { type Clock, monotonicMs } from '../../../core/base/clock.ts';
 import { type LeaderRecord, leaderRecord } from '../plan/leader/leader-record.ts';
 import type { Snapshot } from '../plan/snapshot.ts';
 
@@ -23,7 +23,7 @@ export class LeaderTracker {
   readonly #known = new Map<string, Known>();
 
   look(set: AnySet, pods: readonly Pod[], clock: Clock): Pick<Snapshot, 'leader' | 'lostLeader'> {
-    const [key, uid, nowMs] = [keyOf(set), uidOf(set), steadyMs(clock)];
+    const [key, uid, nowMs] = [keyOf(set), uidOf(set), monotonicMs(clock)];
     const found = this.#known.get(key);
     const known = found?.uid === uid ? found : undefined;
     const before = known?.record ?? set.status?.leader;

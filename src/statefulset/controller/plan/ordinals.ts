@@ -6,7 +6,7 @@ import {
   ordinalsIn,
   parseOrdinals,
   parseRanges,
-  rangeWith,
+  rangeContaining,
 } from '../../../core/api/ordinal/ordinal-ranges.ts';
 import { RANGES_MAX } from '../../../core/api/ordinal/set-limits.ts';
 import { memoized } from './cache/memoize.ts';
@@ -71,13 +71,13 @@ function someOf(set: AnySet): DesiredOrdinals {
   const indexes = new Map<number, number>();
   let left = set.spec?.replicas ?? 1;
   for (let ordinal = ordinalStart(set); left > 0 && ordinal <= ORDINAL_MAX; ordinal++) {
-    const hole = rangeWith(removed, ordinal);
+    const hole = rangeContaining(removed, ordinal);
     if (hole) {
       ordinal = hole.last;
       continue;
     }
     left--;
-    if (rangeWith(offline, ordinal)) continue;
+    if (rangeContaining(offline, ordinal)) continue;
     indexes.set(ordinal, ordinals.length);
     ordinals.push(ordinal);
   }
@@ -85,7 +85,7 @@ function someOf(set: AnySet): DesiredOrdinals {
     count: ordinals.length,
     ordinalAt: (index) => ordinals[index] ?? -1,
     indexOf: (ordinal) => indexes.get(ordinal) ?? -1,
-    isMember: (ordinal) => indexes.has(ordinal) || rangeWith(offline, ordinal) !== undefined,
+    isMember: (ordinal) => indexes.has(ordinal) || rangeContaining(offline, ordinal) !== undefined,
   };
 }
 

@@ -3,7 +3,7 @@ import type { Pod } from '../../../core/api/generated/types.ts';
 import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet, AnySetStatus } from '../../../core/api/ordinal/any-set.ts';
-import { ownStatus } from '../../../core/api/ordinal/ordinalset-fields.ts';
+import { ordinalSetStatusFields } from '../../../core/api/ordinal/ordinalset-fields.ts';
 import { availableInMs, isRunningReady } from '../../../core/workload/plan/pod-state.ts';
 import type { FoundMembers } from './find-members.ts';
 import { desiredOrdinals } from './ordinals.ts';
@@ -82,7 +82,7 @@ const WRITTEN_FIELDS = [
   ...COUNTS,
   'currentRevision',
   'updateRevision',
-  ...(Object.keys(ownStatus) as (keyof typeof ownStatus)[]),
+  ...(Object.keys(ordinalSetStatusFields) as (keyof typeof ordinalSetStatusFields)[]),
 ] as const;
 
 /**

@@ -3,7 +3,7 @@
 import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { keyOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { type Clock, steadyMs } from '../../../core/base/clock.ts';
+import { type Clock, monotonicMs } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { TransientError } from '../../../core/client/controller-context.ts';
 import { SYNC_FAILED } from '../plan/rollout/conditions.ts';
@@ -32,7 +32,7 @@ export class SyncFailures {
     if (error === undefined) return void this.#streaks.delete(key);
     const shown = findCondition(set.status?.conditions, SYNC_FAILED)?.message;
     if (error instanceof TransientError) return shown;
-    const nowMs = steadyMs(this.#clock);
+    const nowMs = monotonicMs(this.#clock);
     const streak = this.#streaks.get(key) ?? { sinceMs: nowMs, tries: 0 };
     this.#streaks.set(key, streak);
     const isLasting = ++streak.tries >= LASTING_TRIES && nowMs - streak.sinceMs >= LASTING_MS;

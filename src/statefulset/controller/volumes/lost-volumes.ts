@@ -4,8 +4,8 @@ import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/typ
 import { keyOf, uidOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { nodes, persistentVolumes } from '../../../core/api/resources.ts';
-import { isOnNoNode } from '../../../core/api/storage/lost-volume.ts';
-import { steadyMs, type Clock } from '../../../core/base/clock.ts';
+import { isPinnedToMissingNode } from '../../../core/api/storage/lost-volume.ts';
+import { monotonicMs, type Clock } from '../../../core/base/clock.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { listAll } from '../../../core/client/list-all.ts';
 import { claimNames } from '../plan/claims.ts';
@@ -25,11 +25,11 @@ export class LostVolumes {
     for (const pod of pods.filter(({ spec }) => !spec?.nodeName)) {
       for (const one of claimNames(set, ordinalOf(pod)).flatMap((name) => claim(name) ?? [])) {
         const isGone = await isLost(client, one).catch(() => false);
-        if (isGone) lost.set(uidOf(one), known?.get(uidOf(one)) ?? steadyMs(clock));
+        if (isGone) lost.set(uidOf(one), known?.get(uidOf(one)) ?? monotonicMs(clock));
       }
     }
     this.#sinceMs.set(keyOf(set), lost);
-    return new Map([...lost].map(([uid, sinceMs]) => [uid, steadyMs(clock) - sinceMs]));
+    return new Map([...lost].map(([uid, sinceMs]) => [uid, monotonicMs(clock) - sinceMs]));
   }
 
   forget(key: string): void {
@@ -42,5 +42,5 @@ async function isLost(client: Client, { spec, status }: PersistentVolumeClaim): 
   if (!spec?.volumeName) return false;
   const volume = await client.resource(persistentVolumes).get({ name: spec.volumeName });
   if (!volume.spec?.nodeAffinity) return false;
-  return isOnNoNode(volume, (await listAll(client.resource(nodes), {})).items);
+  return isPinnedToMissingNode(volume, (await listAll(client.resource(nodes), {})).items);
 }

@@ -15,7 +15,7 @@ import { isTemporaryObject } from '../objects/stored-objects.ts';
 import { listPods } from '../objects/list-pods.ts';
 import { hookOf, type BackupHooks, type PodHook, whySkipped } from './plan-hooks.ts';
 import { StreamFailure } from '../../../core/client/exec-stream.ts';
-import { Outages, ServerUnavailableError } from '../../../core/client/outage.ts';
+import { OutageRetrier, ServerUnavailableError } from '../../../core/client/outage.ts';
 
 export interface ClaimsWithHooks {
   readonly claims: readonly PersistentVolumeClaim[];
@@ -180,7 +180,7 @@ function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> 
 
 async function run(cluster: OpenCluster, call: Call, work: OperationContext) {
   const { pod, hook, phase } = call;
-  const failure = await new Outages(`the kubelet of node ${pod.spec?.nodeName}`, work)
+  const failure = await new OutageRetrier(`the kubelet of node ${pod.spec?.nodeName}`, work)
     .outlast(() => tryHook(cluster, call, work))
     .catch(errorMessage);
   if (phase === 'before') work.signal.throwIfAborted();

@@ -1,5 +1,5 @@
 // Backs up the objects of a set or a cluster, and the data of their PVCs, while everything runs.
-import { steadyMs, systemClock } from '../../../core/base/clock.ts';
+import { monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import type { Environment } from '../../../core/client/connection/proxy.ts';
@@ -99,7 +99,7 @@ async function backUpOnce(cluster: OpenCluster, options: BackupOptions, work: Op
         ? `namespace ${name} is excluded`
         : `there is no namespace ${name} to exclude`,
     );
-  const startMs = steadyMs(systemClock);
+  const startMs = monotonicMs(systemClock);
   let [leftOut, stored]: [OmittedItem[], string[]] = [[], []];
   const collect = async (output: BackupOutput, mayOmit: boolean): Promise<BackupContent> => {
     const readFacts = () =>
@@ -139,7 +139,7 @@ async function backUpOnce(cluster: OpenCluster, options: BackupOptions, work: Op
   ).catch((error: unknown) => {
     throw explainFullTarget(error, target);
   });
-  const seconds = (steadyMs(systemClock) - startMs) / 1000;
+  const seconds = (monotonicMs(systemClock) - startMs) / 1000;
   return { ...written, objects: objects.length, seconds, leftOut, claims: stored };
 }
 

@@ -4,7 +4,7 @@ import type { Pod } from '../../../core/api/generated/types.ts';
 import { keyOf, namespaceOf, isTerminating } from '../../../core/api/meta/object.ts';
 import { STOPS_FOR_BACKUP } from '../../../core/api/ordinal/restore-blocker.ts';
 import { persistentVolumeClaims } from '../../../core/api/resources.ts';
-import { steadyMs, systemClock } from '../../../core/base/clock.ts';
+import { monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { mountAll, withHelper } from '../../../core/volume-copy/helper-job.ts';
@@ -65,7 +65,7 @@ export async function copyStopped(
   let stoppedMs: number | undefined;
   const stop = async () => {
     for (const pod of stoppable.pods) await refuseDoomedClaims(cluster, pod);
-    await stoppable.stop(() => (stoppedMs ??= steadyMs(systemClock)));
+    await stoppable.stop(() => (stoppedMs ??= monotonicMs(systemClock)));
     return !(await warnOfWriters(cluster, copying, work));
   };
   // An exclusive volume can be mounted only after the member has stopped, by a second helper.
@@ -106,7 +106,7 @@ export async function copyStopped(
     await stoppable.awaitReturn();
     if (stoppedMs === undefined) return;
     work.warn(
-      `the backup stopped ${stoppable.title} for ${((steadyMs(systemClock) - stoppedMs) / 1000).toFixed(1)} s`,
+      `the backup stopped ${stoppable.title} for ${((monotonicMs(systemClock) - stoppedMs) / 1000).toFixed(1)} s`,
     );
   });
 }

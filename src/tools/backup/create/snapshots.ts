@@ -29,7 +29,7 @@ import {
   OMIT_UNCHANGED_SINCE,
   withOmissionAnnotation,
 } from '../../../core/api/storage/volume-disk.ts';
-import { steadyMs, systemClock } from '../../../core/base/clock.ts';
+import { monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { pollUntilDefined } from '../../../core/client/until-seen.ts';
@@ -264,14 +264,14 @@ async function untilReady<T extends AnySnapshot>(
 ): Promise<T> {
   const { signal, timeoutMs = SNAPSHOT_MS_MAX } = work;
   let message: string | undefined;
-  const beganMs = steadyMs(systemClock);
+  const beganMs = monotonicMs(systemClock);
   let failedMs: number | undefined;
   let isReported = false;
   const look = async () => {
     const seen = await read();
     const { status } = seen;
     if (status?.readyToUse || (isCutEnough && status?.creationTime)) return seen;
-    const nowMs = steadyMs(systemClock);
+    const nowMs = monotonicMs(systemClock);
     if (status === undefined && nowMs - beganMs > UNHEARD_MS) {
       throw failure(source, 'no snapshot controller has handled the request');
     }

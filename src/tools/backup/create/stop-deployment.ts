@@ -4,7 +4,7 @@ import type { Deployment, PersistentVolumeClaim, Pod } from '../../../core/api/g
 import { controllerOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { podDisruptionBudgets } from '../../../core/api/resources.ts';
-import { steadyMs, systemClock } from '../../../core/base/clock.ts';
+import { monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { pollUntilDefined, poll } from '../../../core/client/until-seen.ts';
@@ -161,13 +161,13 @@ async function evictAll(
   work: OperationContext,
 ): Promise<void> {
   for (const pod of pods) {
-    const startMs = steadyMs(systemClock);
+    const startMs = monotonicMs(systemClock);
     const attempt = async () => {
       const live = await listPods(cluster.client, namespaceOf(pod));
       const isThere = live.some((one) => uidOf(one) === uidOf(pod));
       const obstacle = isThere ? await requestEviction(cluster, pod) : undefined;
       if (obstacle === undefined) return true;
-      if (steadyMs(systemClock) - startMs < REFUSED_MS_MAX) return undefined;
+      if (monotonicMs(systemClock) - startMs < REFUSED_MS_MAX) return undefined;
       throw cannotStop(title, obstacle);
     };
     const what = `pod ${nameOf(pod)} may be stopped`;

@@ -12,7 +12,7 @@ import {
 import type { StatusError } from '../../../core/api/meta/status-error.ts';
 import { type AnySet, HANDED_OVER_ANNOTATION } from '../../../core/api/ordinal/any-set.ts';
 import { podDisruptionBudgets, pods } from '../../../core/api/resources.ts';
-import { steadyMs, systemClock } from '../../../core/base/clock.ts';
+import { monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
@@ -136,12 +136,12 @@ export function stoppableMember(
     wake,
     async awaitReturn(signal = work.signal) {
       if (!member.pod || !isSteadilyReady(member.pod, startMs)) return;
-      let wokenMs = steadyMs(systemClock);
+      let wokenMs = monotonicMs(systemClock);
       const isBack = async () => {
         const pod = await read();
-        if (isRepelled(pod) && steadyMs(systemClock) - wokenMs > WAKE_EVERY_MS) {
+        if (isRepelled(pod) && monotonicMs(systemClock) - wokenMs > WAKE_EVERY_MS) {
           await wakeSuccessor();
-          wokenMs = steadyMs(systemClock);
+          wokenMs = monotonicMs(systemClock);
         }
         return pod && isUp(pod) ? true : undefined;
       };
@@ -189,7 +189,7 @@ async function evict(
   const { client } = cluster;
   const { namespace = '', name = '', uid } = member.pod?.metadata ?? {};
   const leads = leadership.leaders.includes(name);
-  const startMs = steadyMs(systemClock);
+  const startMs = monotonicMs(systemClock);
   let hopefulMs = startMs;
   let obstacle: string | undefined;
   let isReported = false;
@@ -207,7 +207,7 @@ async function evict(
     if (!obstacle && !isUnprotected) {
       await liftProtection(cluster, set, pod);
       isUnprotected = true;
-      hopefulMs = steadyMs(systemClock);
+      hopefulMs = monotonicMs(systemClock);
       return undefined;
     }
     // A leader is evicted only if its pod is unchanged, because new labels may mean that it has
@@ -215,7 +215,7 @@ async function evict(
     const { resourceVersion } = pod.metadata;
     obstacle ??= await requestEviction(cluster, pod, leads ? { resourceVersion } : {});
     if (obstacle === undefined) return true;
-    const nowMs = steadyMs(systemClock);
+    const nowMs = monotonicMs(systemClock);
     if (!verdict.areOthersReady || !isSteady) hopefulMs = nowMs;
     const isFinal = verdict.obstacle !== undefined || isRefusalFinal(view);
     if (nowMs - hopefulMs > (isFinal ? REFUSED_MS_MAX : OUTAGE_MS_MAX)) {

@@ -1,7 +1,7 @@
 // Finds a backup without a cluster, and reads the files of its volumes.
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Environment } from '../../../core/client/connection/proxy.ts';
-import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
+import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { volumeRecords } from '../create/volume-records.ts';
 import { describeBackups } from '../format/backup-description.ts';
@@ -82,7 +82,7 @@ export async function visitSelected(files: BackupFiles, source: FileSource, visi
   const paths = (source.paths ?? []).map((path) => tidyPath(bytesOf(path)));
   const unmatched = await files.visit(paths, visitor);
   if (unmatched.length === 0) return;
-  const message = `the backup ${files.backup} does not contain ${listOf(unmatched.map(displayPath))}`;
+  const message = `the backup ${files.backup} does not contain ${abbreviatedList(unmatched.map(displayPath))}`;
   const action = 'a path begins with the name of its PVC; `backup files` without --path shows all';
   throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
 }
@@ -109,7 +109,7 @@ async function scopeFor(
   ]);
   const found = [...new Set(scopes)].filter((one) => one.slice(one.indexOf('.') + 1) === ending);
   if (found.length <= 1) return found[0] ?? `default.${ending}`;
-  const namespaces = listOf(found.map((scope) => scope.slice(0, scope.indexOf('.'))));
+  const namespaces = abbreviatedList(found.map((scope) => scope.slice(0, scope.indexOf('.'))));
   const message = `there are backups of ${word} in the namespaces ${namespaces}`;
   throw new OrdinalError('ORD_BACKUP_WHAT', message, { action: 'choose one with -n' });
 }

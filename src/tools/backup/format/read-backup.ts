@@ -3,7 +3,7 @@ import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { objectsOf } from '../../../core/client/manifest-objects.ts';
-import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
+import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
 import { describeBackups, readDescription } from './backup-description.ts';
 import type { DescribedBackup, BackupDescription } from './backup-description.ts';
 import {
@@ -131,7 +131,7 @@ async function readerOf(
     if (identityFiles.length > 0) warn?.(`the backup ${name} is not encrypted`);
     return read;
   }
-  const action = `use --identity with the private key of ${listOf(info.recipients ?? [], ' or ')}`;
+  const action = `use --identity with the private key of ${abbreviatedList(info.recipients ?? [], ' or ')}`;
   if (identityFiles.length === 0) throw keyError(`the backup ${name} is encrypted`, action);
   const decrypt = await openDecryption(identityFiles);
   return async (file) => {
@@ -254,7 +254,7 @@ export async function latestBackupName(
     const others = [...new Set(names.map(scopeOf))].filter((one) => one !== scopeOf(choice.name));
     if (scope === undefined && scopeOf(choice.name) !== 'all' && others.length > 0) {
       warn?.(
-        `using ${choice.name}; the backups of ${listOf(others)} are not restored with it${others.includes('all') ? ' (add --all-namespaces for the whole cluster)' : ''}`,
+        `using ${choice.name}; the backups of ${abbreviatedList(others)} are not restored with it${others.includes('all') ? ' (add --all-namespaces for the whole cluster)' : ''}`,
       );
     }
     return choice.name;

@@ -15,7 +15,7 @@ import {
 } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { ordinalsOf } from '../../../core/api/ordinal/chosen-ordinals.ts';
-import { parseRanges, rangeWith } from '../../../core/api/ordinal/ordinal-ranges.ts';
+import { parseRanges, rangeContaining } from '../../../core/api/ordinal/ordinal-ranges.ts';
 import { isBlock } from '../../../core/api/storage/volume-disk.ts';
 import { memberOf, type Member } from '../../../core/volume-copy/plan/member.ts';
 import { isTerminal } from '../../../core/workload/plan/pod-state.ts';
@@ -72,7 +72,7 @@ export function claimUsers(
 
 export function activeOrdinalsOf(set: AnySet): number[] {
   const offline = parseRanges(set.spec?.ordinals?.offline);
-  return ordinalsOf(set).filter((ordinal) => !rangeWith(offline, ordinal));
+  return ordinalsOf(set).filter((ordinal) => !rangeContaining(offline, ordinal));
 }
 
 const isPodOf = (set: AnySet, pod: Pod, ordinal: number) =>

@@ -8,13 +8,13 @@ import {
   isTerminating,
   controllerOf,
 } from '../../../core/api/meta/object.ts';
-import { isBlocker } from '../../../core/api/ordinal/restore-blocker.ts';
+import { isRestoreBlockerPod } from '../../../core/api/ordinal/restore-blocker.ts';
 import { RESTORE_FINALIZER } from '../../../core/api/ordinal/restore-finalizer.ts';
 import {
   INCOMPLETE_RESTORE_ANNOTATION,
   RESTORING_ANNOTATION,
 } from '../../../core/api/ordinal/restore-marks.ts';
-import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
+import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
 import { isUnexamined } from '../../../core/volume-guard/plan/reason.ts';
 import {
   claimsOfBlocker,
@@ -67,7 +67,9 @@ interface Objects {
  */
 export function findUnfinished(all: Objects): UnfinishedRestore[] {
   const groups = new Map<string, Pod[]>();
-  for (const pod of all.pods.filter((one) => isStoppedForRestore(one) || isBlocker(one))) {
+  for (const pod of all.pods.filter(
+    (one) => isStoppedForRestore(one) || isRestoreBlockerPod(one),
+  )) {
     const key = [namespaceOf(pod), backupOf(pod), recordOf(pod)?.set].join(' ');
     groups.set(key, [...(groups.get(key) ?? []), pod]);
   }
@@ -116,7 +118,7 @@ function restoreOf(pods: readonly Pod[], all: Objects): UnfinishedRestore {
   const names = [...new Set(pods.flatMap(listed))];
   const claims = near.claims.filter((claim) => names.includes(nameOf(claim)));
   const lacksData =
-    pods.some((pod) => isBlocker(pod) && isBlockerNeeded(pod, near)) ||
+    pods.some((pod) => isRestoreBlockerPod(pod) && isBlockerNeeded(pod, near)) ||
     claims.filter((claim) => !isTerminating(claim) && !isUnexamined(claim)).length < names.length;
   const data = backupBeingWritten(pods, claims) ? 'replaced' : lacksData ? 'missing' : 'untouched';
   return {
@@ -150,7 +152,7 @@ export function unfinishedText({
   claimNames: names,
   suspended,
 }: UnfinishedRestore): string {
-  const claims = `PVC ${listOf(names)}`;
+  const claims = `PVC ${abbreviatedList(names)}`;
   const state = {
     untouched: `the data in ${claims} is untouched`,
     replaced: `it has begun to replace the data in ${claims}, which may be incomplete`,
@@ -201,7 +203,7 @@ function wayBack({
   }
   if (data === 'missing') {
     const release = (pod: Pod) =>
-      isBlocker(pod)
+      isRestoreBlockerPod(pod)
         ? ['delete', 'pod', nameOf(pod)]
         : [
             'patch',

@@ -3,10 +3,10 @@
 import { formatBytes } from '../../../core/api/meta/byte-size.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { ExecOutcome } from '../../../core/client/exec.ts';
-import { emptyScript } from '../../../core/volume-copy/archive-scripts.ts';
+import { emptyVolumeScript } from '../../../core/volume-copy/archive-scripts.ts';
 import { checkWritable, reportStorageEntries } from '../../../core/volume-copy/examine-volume.ts';
 import { outputOf, type Shell } from '../../../core/volume-copy/helper-job.ts';
-import { ownersWarning, listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
+import { ownersWarning, abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
 import type { WithWritablePath } from '../../../core/volume-copy/volume-archive.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { writable } from '../../../core/volume-guard/plan/reason.ts';
@@ -20,7 +20,7 @@ import { isDamaged, dumpSnapshotArguments } from './repositories.ts';
 import { visitSnapshot } from './restic-files.ts';
 import type { ResticStore } from './restic-store.ts';
 import { restoreOutcomeOf, EXPECTED_ERRORS } from './restore-errors.ts';
-import { steadyMs, systemClock } from '../../../core/base/clock.ts';
+import { monotonicMs, systemClock } from '../../../core/base/clock.ts';
 
 /** Throws unless restic has succeeded: `ORD_BACKUP_DAMAGED` if the data is the cause. */
 type Judge = (outcome: ExecOutcome, volume: VolumeFiles, what: string) => Promise<void>;
@@ -81,12 +81,12 @@ const REPLACEMENT_READS = 2;
 function targetOf(connection: Connection, work: OperationContext): VolumeTarget {
   const { shell, resticIn, snapshotOf, judge } = connection;
   const check = async (volume: VolumeFiles) => {
-    const startMs = steadyMs(systemClock);
+    const startMs = monotonicMs(systemClock);
     const outcome = await resticIn(shell)(dumpSnapshotArguments(snapshotOf(volume).id), {
       outputTo: '/dev/null',
     });
     await judge(outcome, volume, `read PVC ${volume.claim}`);
-    await connection.keys.require((steadyMs(systemClock) - startMs) * REPLACEMENT_READS);
+    await connection.keys.require((monotonicMs(systemClock) - startMs) * REPLACEMENT_READS);
   };
   return {
     check,
@@ -164,18 +164,20 @@ async function write(
   const restore = () => restic(words, { what: `writing PVC ${claim}`, expected: EXPECTED_ERRORS });
   // restic does not delete old files when it restores an empty snapshot, so the volume is emptied
   // here.
-  if (mayEmpty && bytes === 0) await outputOf(shell, emptyScript(path, 'tar'));
+  if (mayEmpty && bytes === 0) await outputOf(shell, emptyVolumeScript(path, 'tar'));
   let outcome = await restore();
   if (mayEmpty && restoreOutcomeOf(outcome).is === 'blocked-by-old-files') {
     await judge(await restic(dumpSnapshotArguments(id), { outputTo: '/dev/null' }), volume, what);
     work.warn(`PVC ${claim} cannot be changed file by file, so its old data is deleted first`);
-    await outputOf(shell, emptyScript(path, 'tar'));
+    await outputOf(shell, emptyVolumeScript(path, 'tar'));
     outcome = await restore();
   }
   const result = restoreOutcomeOf(outcome);
   if (result.is !== 'written') return await judge(outcome, volume, what);
   if (result.unowned.length > 0)
-    work.warn(`PVC ${claim}: ${ownersWarning(true)}, among others: ${listOf(result.unowned)}`);
+    work.warn(
+      `PVC ${claim}: ${ownersWarning(true)}, among others: ${abbreviatedList(result.unowned)}`,
+    );
   const attributes =
     root &&
     `chown ${root.uid}:${root.gid} ${path} && chmod 0${root.mode.toString(8).padStart(4, '0')} ${path}`;

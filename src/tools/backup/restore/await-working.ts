@@ -3,13 +3,13 @@ import type { Pod } from '../../../core/api/generated/types.ts';
 import { humanDuration } from '../../../core/api/meta/duration.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../../core/api/meta/status-error.ts';
-import { steadyMs, systemClock } from '../../../core/base/clock.ts';
+import { monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { poll } from '../../../core/client/until-seen.ts';
 import { dataContainerOf } from '../../../core/volume-copy/plan/member.ts';
-import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
+import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
 import { type OperationContext, timeoutOf } from '../../../core/volume-copy/operation-context.ts';
 import { errorLineIn } from '../../../core/workload/plan/log-complaint.ts';
 import {
@@ -41,7 +41,7 @@ export async function awaitWorkingPods(
   work: OperationContext,
 ): Promise<readonly Pod[]> {
   const { minReadyMs = MIN_READY_MS, signal } = work;
-  const deadlineMs = steadyMs(systemClock) + timeoutOf(work);
+  const deadlineMs = monotonicMs(systemClock) + timeoutOf(work);
   const report = obstacleReporter(work);
   let probation: StabilityState | undefined;
   const look = async () => {
@@ -52,7 +52,7 @@ export async function awaitWorkingPods(
       ...expected.filter((one) => typeof one === 'string'),
       ...(await ownerObstacles(client, subject)),
     ].join('; ');
-    const nowMs = steadyMs(systemClock);
+    const nowMs = monotonicMs(systemClock);
     probation = nextStabilityState(probation, { pods, isComplete: !obstacles, nowMs, minReadyMs });
     const { state, sinceMs } = probation;
     if (state === 'ready' && sinceMs === nowMs)
@@ -87,11 +87,11 @@ export function missingProbeCaveat(pods: readonly Pod[]): string | undefined {
     })
     .map(nameOf);
   if (names.length === 0) return undefined;
-  return `there is no readiness probe in ${listOf(names)}, so this shows only that the process keeps running, not that it can read the data`;
+  return `there is no readiness probe in ${abbreviatedList(names)}, so this shows only that the process keeps running, not that it can read the data`;
 }
 
 function obstacleReporter({ warn }: OperationContext) {
-  let last = { obstacles: '', atMs: steadyMs(systemClock) };
+  let last = { obstacles: '', atMs: monotonicMs(systemClock) };
   return (obstacles: string, atMs: number) => {
     if (obstacles === last.obstacles || atMs - last.atMs < REPORT_INTERVAL_MS) return;
     warn(`waiting, because ${obstacles}`);

@@ -5,7 +5,7 @@ import { ordinalsOf } from '../../../core/api/ordinal/chosen-ordinals.ts';
 import { dataRecordsOf } from '../../../core/api/ordinal/data-records.ts';
 import { shellWord } from '../../../core/base/pure/shell-words.ts';
 import type { Client } from '../../../core/client/client.ts';
-import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
+import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
 import { subjectObjects } from '../objects/named-objects.ts';
@@ -49,7 +49,7 @@ export async function warnOfFewerMembers(
       ? `give ${owner.kind} ${owner.name} its earlier size, and run \`${again}\``
       : `run \`kubectl scale ${set} --replicas=${before} -n ${namespace} && ${again}\``;
     warn(
-      `warning: the backup has ${before} members of ${titleOf(live)}, but the set now has ${now}, so ${listOf(absent)} will not run. The others may count on them for a quorum or for a part of the data. To restore all, ${how}`,
+      `warning: the backup has ${before} members of ${titleOf(live)}, but the set now has ${now}, so ${abbreviatedList(absent)} will not run. The others may count on them for a quorum or for a part of the data. To restore all, ${how}`,
     );
   }
 }

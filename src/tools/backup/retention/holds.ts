@@ -1,7 +1,7 @@
 // Evaluates the breaks that backups record: which backups retention has to keep, and when a restore
 // has to ask whether the user wants the data from before or after a break. Pure.
 import { OrdinalError } from '../../../core/base/errors.ts';
-import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
+import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
 import { isUsableBackup, type DescribedBackup } from '../format/backup-description.ts';
 import { scopeOf, namespaceIn, type BackupInfo } from '../format/backup-format.ts';
 import { clusterLabels, originOf, recordedIdentity } from '../format/cluster-id.ts';
@@ -48,7 +48,7 @@ export function restoreAdvice(one: HistoryBreak, recording: Recording): string {
     const candidates = (recording.info?.breaks ?? [])
       .filter((other) => other.group === group && isOfOtherCluster(other, recording))
       .map((other) => `${other.before} of cluster ${labels.get(other.before)}`);
-    return `${NOT_KNOWN}; if so, choose among ${listOf(candidates)}`;
+    return `${NOT_KNOWN}; if so, choose among ${abbreviatedList(candidates)}`;
   }
   const part =
     scopeOf(before) === 'all' ? `the application or namespace/${namespaceIn(group)} from ` : '';
@@ -70,7 +70,7 @@ export function lossText({ losses }: HistoryBreak): string {
     if (claims.length === 0) return [];
     return claims.length === 1
       ? `PVC ${claims[0]} ${ofOne}`
-      : `PVCs ${listOf(claims)} ${ofSeveral}`;
+      : `PVCs ${abbreviatedList(claims)} ${ofSeveral}`;
   });
   return sentences.join(', and ');
 }
@@ -162,7 +162,7 @@ export function checkHistoryBreaks(
     throw new OrdinalError('ORD_BACKUP_BREAK', message, { action: 'choose one of them' });
   }
   const message = `the last backup, ${backup.name}, does not continue the earlier data: ${total.map((one) => historyBreakText(one, all)).join('; ')}`;
-  const action = `add ${listOf(
+  const action = `add ${abbreviatedList(
     earlier.map((name) => `/${name}`),
     ' or ',
   )} to the source for the earlier data, or /${backup.name} for the new data`;

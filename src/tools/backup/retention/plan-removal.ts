@@ -1,6 +1,6 @@
 // Decides which backups retention deletes. Each namespace of a cluster is judged by itself, and a
 // backup stays as long as one of them needs it.
-import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
+import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
 import { type DescribedBackup, isVerified, isUsableBackup } from '../format/backup-description.ts';
 import {
   type ClusterIdentity,
@@ -142,6 +142,6 @@ function remarksOnUnknown(expired: readonly DescribedBackup[], here: ClusterIden
     .map(({ name }) => name);
   if (names.length === 0) return [];
   return [
-    `--keep cannot tell which cluster these backups are from, so delete them yourself when you no longer need them: ${listOf(names)}`,
+    `--keep cannot tell which cluster these backups are from, so delete them yourself when you no longer need them: ${abbreviatedList(names)}`,
   ];
 }

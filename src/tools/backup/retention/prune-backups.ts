@@ -1,6 +1,6 @@
 // Applies a retention policy to a location, for each application and cluster separately.
 import { OrdinalError } from '../../../core/base/errors.ts';
-import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
+import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { describeBackups, isUsableBackup } from '../format/backup-description.ts';
 import { type BackupInfo, isInFuture, scopeOf } from '../format/backup-format.ts';
@@ -91,7 +91,11 @@ function selectedNames(all: readonly string[], options: PruneOptions): string[] 
   const scopes = [...new Set(names.map(scopeOf))];
   if (set === undefined || scopes.length === 1) return names;
   const action = 'name its namespace with -n';
-  throw new OrdinalError('ORD_BACKUP_AMBIGUOUS', `${set} may mean ${listOf(scopes, ' or ')}`, {
-    action,
-  });
+  throw new OrdinalError(
+    'ORD_BACKUP_AMBIGUOUS',
+    `${set} may mean ${abbreviatedList(scopes, ' or ')}`,
+    {
+      action,
+    },
+  );
 }

@@ -2,7 +2,7 @@
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { namespaceOf, nameOf } from '../../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../../core/api/meta/status-error.ts';
-import { isBlocker } from '../../../core/api/ordinal/restore-blocker.ts';
+import { isRestoreBlockerPod } from '../../../core/api/ordinal/restore-blocker.ts';
 import { jobs } from '../../../core/api/other-resources.ts';
 import { OrdinalError, errorMessage } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
@@ -134,7 +134,7 @@ async function callOff(cluster: OpenCluster, restore: UnfinishedRestore, work: O
     await resumeOwners(client, { purpose: purposeOf(restore), owners, report: work.warn });
     for (const pod of restore.pods.filter(isStoppedForRestore))
       await releaseMember(client, { namespace, name: nameOf(pod) }, job.owner.name);
-    const blockers = restore.pods.filter(isBlocker);
+    const blockers = restore.pods.filter(isRestoreBlockerPod);
     for (const blocker of blockers) await removeBlocker(client, blocker);
     if (blockers.length > 0) await replacePendingPods(client, blockers);
   } finally {

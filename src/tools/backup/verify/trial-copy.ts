@@ -9,7 +9,7 @@ import type { RoleBinding, Service } from '../../../core/api/generated/types.ts'
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { AWAITS_RESTORE, type AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { ordinalsOf } from '../../../core/api/ordinal/chosen-ordinals.ts';
-import { parseOrdinals, rangeWith } from '../../../core/api/ordinal/ordinal-ranges.ts';
+import { parseOrdinals, rangeContaining } from '../../../core/api/ordinal/ordinal-ranges.ts';
 import { BACKUP_MANAGER, MANAGED_BY } from '../../../core/volume-copy/leased-job.ts';
 import { groupKindOf, isClaim } from '../objects/stored-objects.ts';
 import type { ObjectToRestore } from '../restore/objects/restore-selection.ts';
@@ -133,7 +133,7 @@ function withLocalMembers(set: AnySet, claims: readonly string[], cluster?: stri
   const own = clusters.find(({ context }) => context === cluster);
   const isHere = (ordinal: number) =>
     own
-      ? rangeWith(parseOrdinals(own.ordinals), ordinal) !== undefined
+      ? rangeContaining(parseOrdinals(own.ordinals), ordinal) !== undefined
       : claims.some((claim) => memberClaimParts(claim, set)?.ordinal === `${ordinal}`);
   const offline = [
     ...(spec.ordinals?.offline ?? []),

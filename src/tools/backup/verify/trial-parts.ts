@@ -2,7 +2,7 @@
 import type { Deployment, LabelSelector } from '../../../core/api/generated/types.ts';
 import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
-import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
+import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
 import { activeOrdinalsOf, templateOf } from '../objects/claim-users.ts';
 import { isSetName, type SetName } from '../objects/set-name.ts';
 import { isSet, overrideVariantsOf, workloadObjects } from '../objects/set-objects.ts';
@@ -91,6 +91,6 @@ function named(word: string, workloads: readonly KubernetesObject[]): Kubernetes
   const found = workloads.filter((one) => wordOf(one) === word);
   if (found.length > 0 || workloads.length === 0) return found;
   throw new OrdinalError('ORD_BACKUP_WHAT', `--run-in ${word} names no workload of the copy`, {
-    action: `specify ${listOf(workloads.map(wordOf), ' or ')}`,
+    action: `specify ${abbreviatedList(workloads.map(wordOf), ' or ')}`,
   });
 }

@@ -1,5 +1,5 @@
 // Writes consecutive IDs at a steady rate, and records the outcome of each.
-import { foregroundClock, sleep, steadyMs } from '../../../core/base/clock.ts';
+import { foregroundClock, sleep, monotonicMs } from '../../../core/base/clock.ts';
 import type { WriteRun } from '../plan/traffic.ts';
 import type { WriteRoute, WriteRequest } from '../plan/workloads/agent-messages.ts';
 import { appendWrite } from '../plan/workloads/append-write.ts';
@@ -74,7 +74,7 @@ export class Writer {
 
   async #keepWriting(writing: WriteRequest, signal: AbortSignal): Promise<void> {
     const pace = {
-      dueMs: steadyMs(clock),
+      dueMs: monotonicMs(clock),
       stepMs: 1000 / this.#driver.writesPerSecond / writing.share,
     };
     let isHealthy = false;
@@ -113,8 +113,8 @@ export class Writer {
     pace: { dueMs: number; readonly stepMs: number },
     signal: AbortSignal,
   ): Promise<boolean> {
-    const endMs = steadyMs(clock) + (this.#route?.service ? SERVICE_SESSION_MS : Infinity);
-    for (let nowMs; !signal.aborted && (nowMs = steadyMs(clock)) < endMs;) {
+    const endMs = monotonicMs(clock) + (this.#route?.service ? SERVICE_SESSION_MS : Infinity);
+    for (let nowMs; !signal.aborted && (nowMs = monotonicMs(clock)) < endMs;) {
       pace.dueMs = Math.max(pace.dueMs, nowMs - BACKLOG_MS_MAX);
       if (pace.dueMs > nowMs) {
         await sleep(clock, TICK_MS, signal);

@@ -1,6 +1,6 @@
 // Provides each run with a cluster in which the application is ready and its workloads write: a
 // copy of the checkpoint where that works, and a new installation otherwise.
-import { steadyMs, systemClock } from '../../../core/base/clock.ts';
+import { monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import { poll } from '../../../core/client/until-seen.ts';
 import type { CheckOptions } from '../check-options.ts';
@@ -134,7 +134,7 @@ export class ClusterPreparer {
     }
     const application = await everything.next();
     options.onProgress?.('installing the application');
-    const startMs = steadyMs(systemClock);
+    const startMs = monotonicMs(systemClock);
     const refusal = await install(application, installer.install, options);
     if (refusal !== undefined) {
       throw new OrdinalError('ORD_CHECK_INSTALL', `cannot install the application: ${refusal}`);
@@ -142,7 +142,7 @@ export class ClusterPreparer {
     await refuseHostPrograms(application, options);
     await this.#postInstall(application);
     await this.#untilStarted(application, 'the application', { settleMs: SETTLE_MS });
-    this.firstStartMs ||= steadyMs(systemClock) - startMs;
+    this.firstStartMs ||= monotonicMs(systemClock) - startMs;
     await refuseHostPrograms(application, options);
     const state = await application.read();
     if (options.allowsHostPrograms && state.groups.flatMap(imagesOf).some((one) => one !== 'host'))
@@ -171,11 +171,11 @@ export class ClusterPreparer {
       NAMESPACE: first?.namespace ?? '',
       STATE_DIR: application.installation.stateFolder,
     };
-    const startMs = steadyMs(systemClock);
+    const startMs = monotonicMs(systemClock);
     const attempt = async () => {
       const wasListening =
         (await areServersListening(application)) ??
-        steadyMs(systemClock) - startMs > UNKNOWN_PORTS_MS;
+        monotonicMs(systemClock) - startMs > UNKNOWN_PORTS_MS;
       const tools = toolsFor(application.cluster, this.#options);
       return { wasListening, failure: await runShell(postInstall, tools, variables) };
     };

@@ -3,7 +3,7 @@ import { nameOf } from '../../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../../core/api/meta/status-error.ts';
 import { resourceQuotas } from '../../../core/api/other-resources.ts';
 import { nodes } from '../../../core/api/resources.ts';
-import { steadyMs, systemClock } from '../../../core/base/clock.ts';
+import { monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { logOf } from '../observe/diagnose.ts';
 import { errorsLoggedDuringStop } from '../observe/follow-log.ts';
 import { GRACE_MS_MAX } from '../observe/until-ready.ts';
@@ -38,14 +38,14 @@ async function deleteMember(run: Run, { pod, group }: Member): Promise<void> {
   );
   const own = pod.spec?.terminationGracePeriodSeconds ?? 30;
   const graceMs = Math.min(1000 * own, GRACE_MS_MAX);
-  const startMs = steadyMs(systemClock);
+  const startMs = monotonicMs(systemClock);
   const isGone = async () => (await run.reread(pod)) === undefined;
   await run.deletePod(pod, isStateless ? Math.min(own, STATELESS_GRACE_SECONDS) : undefined);
   const obstacle = () => `pod ${nameOf(pod)} has not stopped, and has a grace period of ${own}s`;
   const isPrompt = await run.until(isGone, graceMs - LAST_LOOK_MS, obstacle);
   const lines = isPrompt ? [] : await logOf(run.application, pod);
   const hasEnded = isPrompt || (await run.until(isGone, LAST_LOOK_MS + 5000));
-  const wasLate = !hasEnded || steadyMs(systemClock) - startMs >= graceMs;
+  const wasLate = !hasEnded || monotonicMs(systemClock) - startMs >= graceMs;
   if (!hasEnded) {
     await run.deletePod(pod, 1);
     await run.confirm(`pod ${nameOf(pod)} still exists`, isGone);

@@ -2,7 +2,7 @@
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { uidOf } from '../../../core/api/meta/object.ts';
 import { events } from '../../../core/api/resources.ts';
-import { sleep, steadyMs, systemClock } from '../../../core/base/clock.ts';
+import { sleep, monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { parseTime } from '../../../core/base/pure/time.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
@@ -71,7 +71,7 @@ export function imagePullWatchdog(): (pods: readonly Pod[]) => void {
   let sinceMs: number | undefined;
   return (pods) => {
     const problems = missingImages(pods);
-    const nowMs = steadyMs(systemClock);
+    const nowMs = monotonicMs(systemClock);
     sinceMs = problems.length > 0 ? (sinceMs ?? nowMs) : undefined;
     if (sinceMs === undefined || nowMs - sinceMs < PULL_RETRY_MS) return;
     throw imageError(problems);
@@ -90,7 +90,7 @@ export async function untilReady(
   wait: ReadyWait,
   options: CheckOptions,
 ): Promise<string[]> {
-  const startMs = steadyMs(systemClock);
+  const startMs = monotonicMs(systemClock);
   const [seenReady, guardImages] = [new Set<string>(), imagePullWatchdog()];
   let [progressMs, activeMs, steadySinceMs, changedMs] = [startMs, startMs, startMs, startMs];
   let [lastWaits, fingerprint] = ['', ''];
@@ -104,7 +104,7 @@ export async function untilReady(
       ...(wait.waitsOf ?? readinessWaits)(state),
       ...(wait.isBeforeSetup ? [] : await runAfterRestart(application, state, options)),
     ];
-    const nowMs = steadyMs(systemClock);
+    const nowMs = monotonicMs(systemClock);
     const current = `${waits.length}:${fingerprintOf(state)}`;
     if (current !== fingerprint) [steadySinceMs, fingerprint] = [nowMs, current];
     if (waits.length === 0 && nowMs - steadySinceMs >= wait.settleMs) return [];

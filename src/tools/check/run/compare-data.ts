@@ -1,5 +1,5 @@
 // The end of a run: a new client writes, and then every member is read.
-import { steadyMs, systemClock } from '../../../core/base/clock.ts';
+import { monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { waitReporter } from '../observe/wait-reporter.ts';
 import { excusedMembersIn } from '../plan/history.ts';
 import { countOf } from '../plan/id-ranges.ts';
@@ -77,7 +77,7 @@ async function readUntilSettled(run: Run, workload: Workload): Promise<MemberRea
       differing.length > 0 ||
       unreadable.some(({ member }) => known.includes(member));
     if (!isBehind && lost.length === 0) return reads;
-    const nowMs = steadyMs(systemClock);
+    const nowMs = monotonicMs(systemClock);
     const count = readable.reduce((sum, { ids }) => sum + countOf(ids), 0);
     if (count > mostRead) [mostRead, progressMs] = [count, nowMs];
     const hasLeader = readable.some(({ role }) => role === 'leader');

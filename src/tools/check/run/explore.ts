@@ -1,5 +1,5 @@
 // Searches for a failure with random schedules, and shrinks the first one that it finds.
-import { steadyMs, systemClock } from '../../../core/base/clock.ts';
+import { monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { seededRandom } from '../../../core/base/random.ts';
 import { eventsOf, type History } from '../plan/history.ts';
 import type { Exploration, FailureReason } from '../plan/report.ts';
@@ -39,7 +39,7 @@ export async function explore(
   onFailure: (found: ExploreResult) => void,
 ): Promise<ExploreResult> {
   runner.options.onMilestone?.(`explore: searching with the seed ${seed}`);
-  const endMs = steadyMs(systemClock) + durationMs;
+  const endMs = monotonicMs(systemClock) + durationMs;
   const random = seededRandom(seed);
   const last: Partial<Record<'failed' | 'passed' | 'skipped' | 'error', History>> = {};
   let [schedules, errors, skipsInRow] = [0, 0, 0];
@@ -67,7 +67,7 @@ export async function explore(
           ? `explore: a schedule was skipped: ${skip.cause}`
           : `explore: schedule ${schedules} ${result}`,
       );
-    } while (!last.failed && skipsInRow < SKIPS_MAX && steadyMs(systemClock) < endMs);
+    } while (!last.failed && skipsInRow < SKIPS_MAX && monotonicMs(systemClock) < endMs);
   });
   const exploration = { seed, schedules, errors };
   const reasons = (last.failed ? findFailures(last.failed) : []).map((one) => one.reason);

@@ -1,5 +1,5 @@
 // Records which member leads, for the timeline and for the faults that aim at a role.
-import { sleep, steadyMs, systemClock } from '../../../core/base/clock.ts';
+import { sleep, monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { isReplicated } from '../plan/layout.ts';
 import { lastRolesOf } from '../plan/run-state.ts';
 import type { Workload } from '../workload/workload.ts';
@@ -30,11 +30,11 @@ export async function followRoles(run: Run, workload: Workload, signal: AbortSig
     const last = run.events.findLastIndex(({ kind }) => kind === 'step' || kind === 'member');
     return `${last} ${workload.writes.at(-1)?.outcome === 'acknowledged'}`;
   };
-  let [seen, seenMs] = [situation(), steadyMs(systemClock)];
+  let [seen, seenMs] = [situation(), monotonicMs(systemClock)];
   for (;;) {
     await sleep(systemClock, ROLES_MS, signal);
     if (signal.aborted) return;
-    const [current, nowMs] = [situation(), steadyMs(systemClock)];
+    const [current, nowMs] = [situation(), monotonicMs(systemClock)];
     if (!isAlwaysNeeded && current === seen && nowMs - seenMs < QUIET_ROLES_MS) continue;
     [seen, seenMs] = [current, nowMs];
     await readRoles(run, workload);

@@ -1,5 +1,5 @@
 // Waits after a fault until the application is ready and accepts writes.
-import { steadyMs, systemClock } from '../../../core/base/clock.ts';
+import { monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { membersNotListening } from '../observe/ports.ts';
 import { untilReady, readinessWaits, type ReadyWait } from '../observe/until-ready.ts';
@@ -36,7 +36,7 @@ function waitsOf(run: Run, state: ApplicationState): string[] {
 export async function untilRecovered(run: Run, settleMs = STEP_SETTLE_MS): Promise<void> {
   const { application } = run;
   const { options, timeoutMs, name: scenario } = run.setting;
-  const startMs = steadyMs(systemClock);
+  const startMs = monotonicMs(systemClock);
   const wait: ReadyWait = {
     timeoutMs,
     settleMs,
@@ -54,7 +54,7 @@ export async function untilRecovered(run: Run, settleMs = STEP_SETTLE_MS): Promi
   run.record({
     kind: 'recovery',
     after: lastFaultOf(run),
-    waitedMs: steadyMs(systemClock) - startMs,
+    waitedMs: monotonicMs(systemClock) - startMs,
     waits,
   });
   if (waits.length > 0) throw new RunStoppedError();

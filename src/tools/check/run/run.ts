@@ -3,7 +3,7 @@ import type { Pod } from '../../../core/api/generated/types.ts';
 import { namespacedName, uidOf } from '../../../core/api/meta/object.ts';
 import { ignoring, isNotFound, isNotFoundOrConflict } from '../../../core/api/meta/status-error.ts';
 import { pods } from '../../../core/api/resources.ts';
-import { sleep, steadyMs, systemClock } from '../../../core/base/clock.ts';
+import { sleep, monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { redact, redactNamed } from '../../catalog/plan/hide-secrets.ts';
 import type { Client } from '../../../core/client/client.ts';
@@ -124,9 +124,9 @@ export class Run {
     obstacle?: () => string,
   ): Promise<boolean> {
     const report = waitReporter(this.setting.options, this.setting.name);
-    const startMs = steadyMs(systemClock);
+    const startMs = monotonicMs(systemClock);
     while (!(await look())) {
-      const waitedMs = steadyMs(systemClock) - startMs;
+      const waitedMs = monotonicMs(systemClock) - startMs;
       if (waitedMs > timeoutMs) return false;
       if (obstacle) report(obstacle);
       await this.pause(pollDelayMs(waitedMs));

@@ -1,5 +1,5 @@
 // Starts a workload for each database of an application, and waits for its first write.
-import { steadyMs, systemClock } from '../../../core/base/clock.ts';
+import { monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { PROTOCOLS } from '../../catalog/plan/catalog.ts';
 import { poll } from '../../../core/client/until-seen.ts';
@@ -163,7 +163,7 @@ async function logIn(setting: AgentContext, first: DatabaseState, agent: AgentCl
   };
   const isDone = ({ answer }: { answer: LoginAnswer }) => {
     if (!('error' in answer) || answer.obstacle === 'unsupported') return true;
-    const nowMs = steadyMs(systemClock);
+    const nowMs = monotonicMs(systemClock);
     deniedSinceMs = answer.obstacle === 'login' ? (deniedSinceMs ?? nowMs) : undefined;
     return nowMs - (deniedSinceMs ?? nowMs) >= DENIED_MS_MAX;
   };

@@ -7,7 +7,7 @@ import {
   selfSubjectAccessReviews,
 } from '../../../core/api/resources.ts';
 import { volumeSnapshots } from '../../../core/api/snapshot/snapshot-resources.ts';
-import { steadyMs, type Clock } from '../../../core/base/clock.ts';
+import { monotonicMs, type Clock } from '../../../core/base/clock.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { namesResource } from '../../../core/client/object-words.ts';
 import type { Command } from '../../explain/plan/command.ts';
@@ -103,7 +103,7 @@ export class PermissionChecker {
 
   /** Describes the first missing permission, if any. */
   async refusal(needs: readonly RequiredPermission[]): Promise<string | undefined> {
-    const nowMs = steadyMs(this.#tools.clock);
+    const nowMs = monotonicMs(this.#tools.clock);
     if (nowMs - this.#sinceMs > REMEMBERED_MS) {
       this.#answers.clear();
       this.#sinceMs = nowMs;

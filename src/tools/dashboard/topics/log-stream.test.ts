@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { ManualClock } from '../../../core/base/manual-clock.ts';
-import type { LogReading } from '../../../core/client/pod-streams.ts';
+import type { ReadLogOptions } from '../../../core/client/pod-streams.ts';
 import type { LogLine } from '../protocol.ts';
 import { streamLogs } from './log-stream.ts';
 
@@ -27,8 +27,8 @@ test('an interrupted log stream resumes without duplicate lines, in UTC and with
   const clock = new ManualClock();
   const closing = new AbortController();
   const log = ['2026-01-01T13:00:00.5+01:00 \u001B[31mone\u001B[0m', '2026-01-01T12:00:00.75Z two'];
-  const queries: LogReading['query'][] = [];
-  const read = async ({ query, onLine }: LogReading) => {
+  const queries: ReadLogOptions['query'][] = [];
+  const read = async ({ query, onLine }: ReadLogOptions) => {
     log.slice(0, queries.push(query)).forEach(onLine);
     throw new Error('reset');
   };

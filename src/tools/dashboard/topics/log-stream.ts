@@ -4,7 +4,7 @@ import type { ContainerStatus, Pod } from '../../../core/api/generated/types.ts'
 import { nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import { sleep } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
-import type { LogReading } from '../../../core/client/pod-streams.ts';
+import type { ReadLogOptions } from '../../../core/client/pod-streams.ts';
 import type { LogBatch, LogLine } from '../protocol.ts';
 import { podsInOrder } from '../views/workload-view.ts';
 import { runOnEachChange, type ChangeSource, type Channel } from './topic.ts';
@@ -19,7 +19,7 @@ const RETRY_MS = 1000;
 
 export interface LogSources extends ChangeSource {
   readonly pods: () => readonly Pod[];
-  readonly read: (reading: LogReading) => Promise<void>;
+  readonly read: (reading: ReadLogOptions) => Promise<void>;
   /** Reads the logs of the previous container instances. */
   readonly previous: boolean;
 }

@@ -1,7 +1,7 @@
 // Computes the overview's rows incrementally. Only affected rows are recomputed, in short slices,
 // and only changes are sent, so the cost of a change does not depend on the cluster's size.
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
-import { steadyMs } from '../../../core/base/clock.ts';
+import { monotonicMs } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { ClusterState } from '../cluster/cluster-state.ts';
 import type { Change } from '../cluster/watched-kind.ts';
@@ -90,12 +90,12 @@ export class Overview {
       return isComplete ? PAUSE_MS : 0;
     }).finally(() => {
       this.#untold.delete(untold);
-      this.#leftMs = steadyMs(this.#state.clock);
+      this.#leftMs = monotonicMs(this.#state.clock);
     });
   }
 
   #isLookedAt(): boolean {
-    return this.#untold.size > 0 || steadyMs(this.#state.clock) - this.#leftMs < RELOAD_MS;
+    return this.#untold.size > 0 || monotonicMs(this.#state.clock) - this.#leftMs < RELOAD_MS;
   }
 
   #forget(): void {
@@ -107,11 +107,11 @@ export class Overview {
   /** True when there is more to do. */
   #work(): boolean {
     const { clock } = this.#state;
-    const startMs = steadyMs(clock);
+    const startMs = monotonicMs(clock);
     this.#sweep(startMs);
     for (const queue of [this.#stale, this.#swept]) {
       for (const [key, ref] of queue) {
-        if (steadyMs(clock) - startMs > SLICE_MS) return true;
+        if (monotonicMs(clock) - startMs > SLICE_MS) return true;
         queue.delete(key);
         this.#make(key, ref);
       }

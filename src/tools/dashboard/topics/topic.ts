@@ -1,6 +1,6 @@
 // A topic is a subscription that a page opens on the backend: a live view, a stream, or a single
 // response.
-import { sleep, steadyMs, type Clock } from '../../../core/base/clock.ts';
+import { sleep, monotonicMs, type Clock } from '../../../core/base/clock.ts';
 import type { TopicName, Topics } from '../protocol.ts';
 
 export interface Channel<Data, Input = never> {
@@ -68,10 +68,10 @@ export function sendOnChange<Data>(
 ): Promise<void> {
   let last: string | undefined;
   return runOnEachChange(changes, channel.signal, async () => {
-    const startMs = steadyMs(changes.clock);
+    const startMs = monotonicMs(changes.clock);
     const data = view();
     const text = JSON.stringify(data);
-    const tookMs = steadyMs(changes.clock) - startMs;
+    const tookMs = monotonicMs(changes.clock) - startMs;
     if (data !== undefined && text !== last) await channel.send(data);
     last = text;
     return PAUSE_MS + PAUSE_FACTOR * tookMs;

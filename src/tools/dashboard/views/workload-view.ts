@@ -1,7 +1,7 @@
 // The page of one workload: what it waits for, and one page of its members.
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
-import { type AnySet, isDivided } from '../../../core/api/ordinal/any-set.ts';
+import { type AnySet, isMultiClusterSet } from '../../../core/api/ordinal/any-set.ts';
 import { breakagesOf } from '../../../core/api/ordinal/breakage.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
 import { isRunningReady } from '../../../core/workload/plan/pod-state.ts';
@@ -124,7 +124,8 @@ export function remainingRollout(set: AnySet, { pods, facts }: Workload): Rollou
   const isDone = pods.length === set.spec?.replicas && !isUpdating(set, pods);
   const size = Math.max(pods.length, set.spec?.replicas ?? 1);
   const isInvalid = set.status?.conditions?.some(({ reason }) => reason === 'InvalidSpec');
-  if (isDone || isInvalid || isDivided(set) || size > FORESEEN_MEMBERS_MAX) return undefined;
+  if (isDone || isInvalid || isMultiClusterSet(set) || size > FORESEEN_MEMBERS_MAX)
+    return undefined;
   const holdsUp = (pod: Pod) =>
     revisionOf(pod) === updateRevisionOf(set) &&
     pod.status?.phase === 'Running' &&
@@ -144,7 +145,7 @@ const isUpdating = (set: AnySet, pods: readonly Pod[]) =>
 
 function turnsOf(set: AnySet, workload: Workload): (box: ReplicaCard) => string | undefined {
   // The order of an update depends on pods in other clusters.
-  if (isDivided(set) || !isUpdating(set, workload.pods)) return () => undefined;
+  if (isMultiClusterSet(set) || !isUpdating(set, workload.pods)) return () => undefined;
   const steps = remainingRollout(set, workload)?.steps ?? [];
   const coming = steps.filter(({ does }) => does === 'restart' || does === 'resize');
   return ({ name, pod, tone, state }) => {

@@ -7,7 +7,7 @@ import { isConditionTrue } from '../../../core/api/meta/conditions.ts';
 import { matches } from '../../../core/api/meta/labels.ts';
 import { isObserved, isTerminating, nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import type { AnySet, SetHook } from '../../../core/api/ordinal/any-set.ts';
-import { parseRanges, rangeWith } from '../../../core/api/ordinal/ordinal-ranges.ts';
+import { parseRanges, rangeContaining } from '../../../core/api/ordinal/ordinal-ranges.ts';
 import { isReadWriteOncePod } from '../../../core/volume-copy/plan/helper-pod.ts';
 import { parsedSelector } from '../../../core/workload/plan/selector.ts';
 import { budgetsFor, budgetCountsFor, drainBudgetNameOf, isPodWorking } from './budgets.ts';
@@ -225,7 +225,7 @@ function untilGone(view: MoveView, side: MoveSide, pod: Pod): MoveStep {
 function tellJoined({ home, away }: MoveView, starting: readonly number[]): MoveStep | undefined {
   if (!away.set.spec?.hooks?.join) return undefined;
   const has = ({ status }: AnySet, ordinal: number) =>
-    rangeWith(parseRanges(status?.members?.split(',')), ordinal) !== undefined;
+    rangeContaining(parseRanges(status?.members?.split(',')), ordinal) !== undefined;
   const members = home.set.status?.members ?? '';
   const isUnknown = (ordinal: number) => has(home.set, ordinal) && !has(away.set, ordinal);
   if (!starting.some(isUnknown)) return undefined;

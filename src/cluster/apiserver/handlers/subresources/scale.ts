@@ -6,7 +6,10 @@ import type { LabelSelector, Scale } from '../../../../core/api/generated/types.
 import { managedFieldsAfterUpdate } from '../../../../core/api/meta/apply/field-manager.ts';
 import type { FieldManagement } from '../../../../core/api/meta/apply/field-manager.ts';
 import { fieldElement } from '../../../../core/api/meta/apply/path-element.ts';
-import { ownersOfParent, ownersOfScale } from '../../../../core/api/meta/apply/scale-mapping.ts';
+import {
+  managedFieldsAfterScale,
+  managedFieldsOfScale,
+} from '../../../../core/api/meta/apply/scale-mapping.ts';
 import type { ScaledType } from '../../../../core/api/meta/apply/scale-mapping.ts';
 import { fieldPath, invalidValue } from '../../../../core/api/meta/field-errors.ts';
 import { formatSelector, selectorFromObject } from '../../../../core/api/meta/labels.ts';
@@ -109,7 +112,7 @@ function scaleManagement(context: HandlerContext): FieldManagement {
  */
 function ownedScale(target: ResourceRequest, current: Scalable): KubernetesObject {
   const scale = scaleOf(target, current) as unknown as KubernetesObject;
-  const owners = ownersOfScale(current.metadata.managedFields, scaledType(target));
+  const owners = managedFieldsOfScale(current.metadata.managedFields, scaledType(target));
   setManagedFields(scale, owners);
   return scale;
 }
@@ -192,7 +195,7 @@ function scaled(target: ResourceRequest, current: Scalable, scale: Scale): Scala
   if (resourceVersion !== '') object.metadata.resourceVersion = resourceVersion;
   if (uid !== '') object.metadata.uid = uid;
   const before = current.metadata.managedFields;
-  const owners = ownersOfParent(before, metadata?.managedFields, scaledType(target));
+  const owners = managedFieldsAfterScale(before, metadata?.managedFields, scaledType(target));
   setManagedFields(object, owners);
   return object;
 }

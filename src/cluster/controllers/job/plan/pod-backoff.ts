@@ -1,6 +1,6 @@
 // Failed pods are replaced after 10 s, 20 s, 40 s …, to avoid a hot loop. Pods that a node shutdown
 // terminated are replaced immediately.
-import { isEndedByNode } from '../../../../core/api/core/node/node-shutdown.ts';
+import { isTerminatedByNodeShutdown } from '../../../../core/api/core/node/node-shutdown.ts';
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { backoffMs } from '../../../../core/base/pure/backoff.ts';
 import { isFutureTime } from '../../../../core/base/pure/time.ts';
@@ -22,7 +22,7 @@ export function addFinishedPods(
   { succeeded, failed }: { succeeded: readonly Pod[]; failed: readonly Pod[] },
 ): ConsecutiveFailures {
   const lastSuccessMs = Math.max(-Infinity, ...succeeded.map(endedMs));
-  const own = failed.filter((pod) => !isEndedByNode(pod));
+  const own = failed.filter((pod) => !isTerminatedByNodeShutdown(pod));
   const later = own.map(endedMs).filter((ms) => ms > lastSuccessMs);
   const known = succeeded.length > 0 ? NO_FAILURES : before;
   if (later.length === 0) return known;
@@ -37,7 +37,7 @@ export function remainingBackoffMs({ count, lastMs }: ConsecutiveFailures, nowMs
 
 /** The remaining back-off of one index, from its last failed pod. */
 export function remainingIndexBackoffMs(pod: Pod | undefined, nowMs: number): number {
-  if (!pod || isEndedByNode(pod)) return 0;
+  if (!pod || isTerminatedByNodeShutdown(pod)) return 0;
   const { counted, ignored } = earlierFailures(pod);
   return remainingBackoffMs({ count: counted + ignored + 1, lastMs: endedMs(pod) }, nowMs);
 }

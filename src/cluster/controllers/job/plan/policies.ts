@@ -5,7 +5,7 @@ import type {
   PodFailurePolicyOnExitCodesRequirement,
   PodFailurePolicyRule,
 } from '../../../../core/api/generated/types.ts';
-import { isEndedByNode } from '../../../../core/api/core/node/node-shutdown.ts';
+import { isTerminatedByNodeShutdown } from '../../../../core/api/core/node/node-shutdown.ts';
 import { keyOf } from '../../../../core/api/meta/object.ts';
 import { commonCount, countOf, parseIndexSet, type IndexSet } from './index-set.ts';
 
@@ -33,7 +33,7 @@ export function judgeFailure(spec: JobSpec, pod: Pod): PodFailureVerdict {
       failsJob: action === 'FailJob' ? message : undefined,
     };
   }
-  return { counts: !isEndedByNode(pod), action: undefined, failsJob: undefined };
+  return { counts: !isTerminatedByNodeShutdown(pod), action: undefined, failsJob: undefined };
 }
 
 function matchOf(rule: PodFailurePolicyRule, pod: Pod): string | undefined {

@@ -1,7 +1,10 @@
 // Annotations and predicates that binding, provisioning and reclaiming share.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { LOCAL_PROVISIONER, LOCAL_ALIASES } from '../../../../core/api/storage/volume-disk.ts';
+import {
+  LOCAL_PROVISIONER,
+  LOCAL_PROVISIONER_ALIASES,
+} from '../../../../core/api/storage/volume-disk.ts';
 
 export const BIND_COMPLETED = 'pv.kubernetes.io/bind-completed';
 export const BOUND_BY_CONTROLLER = 'pv.kubernetes.io/bound-by-controller';
@@ -9,7 +12,7 @@ export const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
 export const BETA_STORAGE_PROVISIONER = 'volume.beta.kubernetes.io/storage-provisioner';
 
 export function isLocalProvisioner(provisioner: string): boolean {
-  return provisioner === LOCAL_PROVISIONER || LOCAL_ALIASES.includes(provisioner);
+  return provisioner === LOCAL_PROVISIONER || LOCAL_PROVISIONER_ALIASES.includes(provisioner);
 }
 
 export function annotationOf(object: KubernetesObject, name: string): string {

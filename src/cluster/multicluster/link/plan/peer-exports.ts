@@ -5,7 +5,7 @@ import {
   isExportedService,
   type ExportedService,
 } from '../../../../core/api/multicluster/exported-service.ts';
-import type { LinkedPods } from '../../../../core/api/multicluster/stand-ins.ts';
+import type { LinkedPodNetworkMapping } from '../../../../core/api/multicluster/stand-ins.ts';
 
 export interface PeerAnnouncement {
   /** Undefined if the peer's pods have no network of their own. */
@@ -28,7 +28,7 @@ export function readPeerAnnouncement(news: unknown): PeerAnnouncement {
  */
 export function translatePeerExports(
   exports: readonly ExportedService[],
-  pods: LinkedPods | undefined,
+  pods: LinkedPodNetworkMapping | undefined,
 ): Map<string, ExportedService> {
   const here = (address: string) =>
     (pods && translateAddress(address, pods.network, pods.knownAs)) ?? [];

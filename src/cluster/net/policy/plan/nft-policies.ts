@@ -1,6 +1,6 @@
 // Renders the policy plan as an nftables script that replaces all our rules in one transaction. The
 // rules run after Service DNAT, so they see the chosen pod.
-import { prefixOf } from '../../../../core/api/core/node/pod-network.ts';
+import { firstTwoOctetsOf } from '../../../../core/api/core/node/pod-network.ts';
 import { ipv4Text } from '../../../../core/api/meta/ip-address.ts';
 import type { AddressRange } from './address-ranges.ts';
 import type { AllowRule, PolicyPlan } from './plan-policies.ts';
@@ -38,7 +38,7 @@ export function nftPolicies(plan: PolicyPlan, network: PolicyNetwork): string {
   const { egress, ingress } = plan;
   const own = plan.own.map((pair) => pair.map(ipv4Text).join(' . '));
   // Matches node addresses, which `hostNetwork` pods use. No policy isolates those pods.
-  const isOfNode = `& 255.255.0.255 == ${prefixOf(network.pods)}0.1`;
+  const isOfNode = `& 255.255.0.255 == ${firstTwoOctetsOf(network.pods)}0.1`;
   const first = [
     `iifname != "${network.bridge}" accept`,
     'ct state established,related accept',

@@ -6,7 +6,7 @@ import { createServer, type Server } from 'node:net';
 import { join } from 'node:path';
 import {
   LOOPBACK_NETWORKS,
-  prefixOf,
+  firstTwoOctetsOf,
   SHARED_LOOPBACK_NETWORK,
 } from '../../../../core/api/core/node/pod-network.ts';
 import { OrdinalError, systemErrorCode } from '../../../../core/base/errors.ts';
@@ -25,7 +25,7 @@ const SOCK_CLOEXEC = 0o2_000_000;
 const SOCKET_NAME_BYTES = 108;
 
 const recordFile = (runtimeDir: string) => join(runtimeDir, 'loopback.json');
-const containerMark = (address: string) => `ordinal/container/${prefixOf(address)}`;
+const containerMark = (address: string) => `ordinal/container/${firstTwoOctetsOf(address)}`;
 
 /** The network that the cluster reserved last. */
 export function recordedLoopbackNetwork(runtimeDir: string): string {
@@ -52,7 +52,9 @@ export async function reserveLoopbackNetwork(options: ReservationOptions): Promi
   const start = random.integer(LOOPBACK_NETWORKS.length);
   const others = [...LOOPBACK_NETWORKS.slice(start), ...LOOPBACK_NETWORKS.slice(0, start)];
   for (const network of others.includes(last) ? [last, ...others] : others) {
-    const isOurs = runningAddresses.some((address) => prefixOf(address) === prefixOf(network));
+    const isOurs = runningAddresses.some(
+      (address) => firstTwoOctetsOf(address) === firstTwoOctetsOf(network),
+    );
     if (!isOurs && readTextOrEmpty('/proc/net/unix').includes(`@${containerMark(network)}`))
       continue;
     const lock = await tryLock(network);

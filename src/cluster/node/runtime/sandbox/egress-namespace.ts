@@ -2,7 +2,7 @@
 // local, so the kernel accepts connections to all of them. A vxlan device diverts datagrams and the
 // first packet of each connection to our process.
 import { existsSync } from 'node:fs';
-import { sleep, steadyMs, type Clock } from '../../../../core/base/clock.ts';
+import { sleep, monotonicMs, type Clock } from '../../../../core/base/clock.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import {
   BRIDGE_NAME,
@@ -162,8 +162,8 @@ const PENDING_MS_MAX = 10_000;
  * process, because one waiting command per pod would starve the setup of CPU.
  */
 export async function untilEgressExists(clock: Clock): Promise<void> {
-  const startMs = steadyMs(clock);
-  while (existsSync(EGRESS_PENDING) && steadyMs(clock) - startMs < PENDING_MS_MAX) {
+  const startMs = monotonicMs(clock);
+  while (existsSync(EGRESS_PENDING) && monotonicMs(clock) - startMs < PENDING_MS_MAX) {
     await sleep(clock, PENDING_CHECK_MS);
   }
 }

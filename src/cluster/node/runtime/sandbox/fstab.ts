@@ -1,6 +1,6 @@
 // Builds fstab lines for a single `mount -a -T FILE`, because separate `mount` commands cost four
 // times as much.
-import { steadyMs, type Clock } from '../../../../core/base/clock.ts';
+import { monotonicMs, type Clock } from '../../../../core/base/clock.ts';
 import { readTextOrEmpty } from '../../../../core/base/read-or-empty.ts';
 import type { MountPropagation } from '../runtime.ts';
 
@@ -81,10 +81,10 @@ export function cachedHostMounts(clock: Clock, read = hostMounts): () => readonl
   let mounts: readonly HostMount[] = [];
   let goodUntilMs = -Infinity;
   return () => {
-    const nowMs = steadyMs(clock);
+    const nowMs = monotonicMs(clock);
     if (nowMs <= goodUntilMs) return mounts;
     mounts = read().filter(({ path }) => !OF_PODS.test(path));
-    const ageMs = (steadyMs(clock) - nowMs) * AGE_PER_READING_TIME;
+    const ageMs = (monotonicMs(clock) - nowMs) * AGE_PER_READING_TIME;
     goodUntilMs = nowMs + Math.min(Math.max(ageMs, MOUNTS_AGE_MS.least), MOUNTS_AGE_MS.most);
     return mounts;
   };

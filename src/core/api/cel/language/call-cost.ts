@@ -9,10 +9,10 @@ export interface EvaluatedCall {
   readonly result: unknown;
 }
 
-export const TEXT_FACTOR = 0.1;
-export const PATTERN_FACTOR = 0.25;
+export const STRING_COST_FACTOR = 0.1;
+export const REGEX_COST_FACTOR = 0.25;
 /** The cost of one authorizer check. */
-export const CHECK_COST = 350_000;
+export const AUTHORIZER_CHECK_COST = 350_000;
 const LIST_COST = 10;
 const STRUCT_COST = 40;
 
@@ -32,13 +32,13 @@ function characterCount(text: string): number {
   return count;
 }
 
-function ofText(size: number, factor = TEXT_FACTOR): number {
+function ofText(size: number, factor = STRING_COST_FACTOR): number {
   return Math.ceil(size * factor);
 }
 
 function traversal(value: unknown): number {
-  if (typeof value === 'string') return Math.floor(Buffer.byteLength(value) * TEXT_FACTOR);
-  if (value instanceof Uint8Array) return Math.floor(value.length * TEXT_FACTOR);
+  if (typeof value === 'string') return Math.floor(Buffer.byteLength(value) * STRING_COST_FACTOR);
+  if (value instanceof Uint8Array) return Math.floor(value.length * STRING_COST_FACTOR);
   if (Array.isArray(value)) return value.reduce<number>((sum, item) => sum + traversal(item), 0);
   if (!(value instanceof CelMap)) return 1;
   let cost = 0;
@@ -57,7 +57,7 @@ export function callCost({ name, id, args, result }: EvaluatedCall): number {
   const one = sizeOfValue(first);
   switch (name) {
     case 'check':
-      return CHECK_COST;
+      return AUTHORIZER_CHECK_COST;
     case 'fieldSelector':
     case 'labelSelector':
       return selectorCost(sizeOfValue(second));
@@ -87,9 +87,9 @@ export function callCost({ name, id, args, result }: EvaluatedCall): number {
     case 'replace':
     case 'split':
     case 'ip.isCanonical':
-      return ofText(one, 2 * TEXT_FACTOR);
+      return ofText(one, 2 * STRING_COST_FACTOR);
     case 'join':
-      return ofText(sizeOfValue(result), 2 * TEXT_FACTOR);
+      return ofText(sizeOfValue(result), 2 * STRING_COST_FACTOR);
     case 'find':
     case 'findAll':
     case 'matches':
@@ -145,11 +145,11 @@ function comparedCost(list: unknown): number {
   const size = sizeOfValue(list);
   const first: unknown = Array.isArray(list) ? list[0] : undefined;
   const isText = typeof first === 'string' || first instanceof Uint8Array;
-  return listCost(size * size * (isText ? 2 + TEXT_FACTOR : 2));
+  return listCost(size * size * (isText ? 2 + STRING_COST_FACTOR : 2));
 }
 
 function patternCost(text: number, pattern: number): number {
-  return ofText(1 + text) * ofText(pattern, PATTERN_FACTOR);
+  return ofText(1 + text) * ofText(pattern, REGEX_COST_FACTOR);
 }
 
 function overloadCost(id: string, one: number, other: () => number): number {

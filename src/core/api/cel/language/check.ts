@@ -14,7 +14,7 @@ import type {
 import * as t from './types.ts';
 import { showType, unwrapOptional } from './types.ts';
 import type { CelType } from './types.ts';
-import { assign, assignAll, mostGeneral, substitute } from './unify.ts';
+import { unifyTypes, unifyTypeLists, mostGeneral, substitute } from './unify.ts';
 import type { TypeBindings } from './unify.ts';
 
 /** The functions, variables and structs that an expression may use. */
@@ -135,7 +135,7 @@ class Checker {
   }
 
   #isAssignable(one: CelType, other: CelType): boolean {
-    const mapping = assign(this.#mapping, one, other);
+    const mapping = unifyTypes(this.#mapping, one, other);
     if (mapping) this.#mapping = mapping;
     return mapping !== undefined;
   }
@@ -258,7 +258,7 @@ class Checker {
   #fit({ parameters, result, typeParameters }: Overload, types: readonly CelType[]) {
     const fresh: TypeBindings = new Map(typeParameters.map((name) => [name, this.#newParameter()]));
     const own = parameters.map((type) => substitute(fresh, type));
-    const mapping = assignAll(this.#mapping, types, own);
+    const mapping = unifyTypeLists(this.#mapping, types, own);
     if (!mapping) return undefined;
     this.#mapping = mapping;
     return substitute(mapping, substitute(fresh, result));

@@ -1,5 +1,10 @@
 // Estimates the cost of a CEL call by its function or overload, as upstream does (API-1010).
-import { CHECK_COST, PATTERN_FACTOR, selectorCost, TEXT_FACTOR } from './call-cost.ts';
+import {
+  AUTHORIZER_CHECK_COST,
+  REGEX_COST_FACTOR,
+  selectorCost,
+  STRING_COST_FACTOR,
+} from './call-cost.ts';
 import { add, exactRange, scaled, times, union } from './range.ts';
 import type { Range } from './range.ts';
 import type { CelType } from './types.ts';
@@ -51,11 +56,11 @@ export function estimateCall(call: EstimatedCall): Estimate {
 }
 
 function text(size: Range, factor = 1): Range {
-  return scaled(size, factor * TEXT_FACTOR);
+  return scaled(size, factor * STRING_COST_FACTOR);
 }
 
 function pattern(subject: Range, expression: Range): Range {
-  return times(text(add(subject, ONE)), scaled(expression, PATTERN_FACTOR));
+  return times(text(add(subject, ONE)), scaled(expression, REGEX_COST_FACTOR));
 }
 
 /** Estimates a call by the name of its function. */
@@ -64,7 +69,7 @@ function ofFunction(call: EstimatedCall): Estimate | undefined {
   const [first] = args;
   switch (name) {
     case 'check':
-      return { cost: exactRange(CHECK_COST) };
+      return { cost: exactRange(AUTHORIZER_CHECK_COST) };
     case 'fieldSelector':
     case 'labelSelector':
       return (
@@ -112,7 +117,7 @@ function ofFunction(call: EstimatedCall): Estimate | undefined {
     case 'containsCIDR':
       return first && { cost: contained(name, id, first.size) };
     case 'validate':
-      return first && { cost: scaled(text(first.size), NAME_FORMAT_SIZE * PATTERN_FACTOR) };
+      return first && { cost: scaled(text(first.size), NAME_FORMAT_SIZE * REGEX_COST_FACTOR) };
     case '_==_':
       return isConstant(call) ? { cost: ONE } : undefined;
     default:
@@ -227,7 +232,7 @@ function ofOverload({ id, target, args }: EstimatedCall): Estimate | undefined {
 
 function compared(left: Range, right: Range): Range {
   const max = Math.min(left.max, right.max);
-  return scaled({ min: max > 0 ? 1 : 0, max }, TEXT_FACTOR);
+  return scaled({ min: max > 0 ? 1 : 0, max }, STRING_COST_FACTOR);
 }
 
 function ofListFunction(

@@ -10,16 +10,16 @@ function isAny({ kind }: CelType): boolean {
 }
 
 /** The mapping under which one type is assignable to another; undefined if there is none. */
-export function assign(
+export function unifyTypes(
   mapping: TypeBindings,
   one: CelType,
   other: CelType,
 ): TypeBindings | undefined {
-  return assignAll(mapping, [one], [other]);
+  return unifyTypeLists(mapping, [one], [other]);
 }
 
 /** Like `assign`, pairwise for two lists of types. */
-export function assignAll(
+export function unifyTypeLists(
   mapping: TypeBindings,
   types: readonly CelType[],
   others: readonly CelType[],

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Pod, PodSpec } from '../../generated/types.ts';
-import { isEndedByNode, withShutdownMark } from './node-shutdown.ts';
+import { isTerminatedByNodeShutdown, withShutdownMark } from './node-shutdown.ts';
 
 const owner = { apiVersion: 'batch/v1', kind: 'Job', name: 'j', uid: 'u', controller: true };
 
@@ -16,7 +16,7 @@ function pod(spec: Partial<PodSpec>, { phase = 'Running', owned = true } = {}): 
 
 test('a node shutdown marks only scheduled pods that run to completion and have a controller', () => {
   const isMarked = (one: Pod) =>
-    isEndedByNode(withShutdownMark(one, '2026-01-01T00:00:00Z') ?? one);
+    isTerminatedByNodeShutdown(withShutdownMark(one, '2026-01-01T00:00:00Z') ?? one);
   expect(isMarked(pod({}))).toBe(true);
   expect(isMarked(pod({ restartPolicy: 'OnFailure' }, { phase: 'Pending' }))).toBe(true);
   expect(isMarked(pod({ restartPolicy: 'Always' }))).toBe(false);

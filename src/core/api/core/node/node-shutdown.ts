@@ -14,7 +14,7 @@ export const NODE_SHUTDOWN_POD_STATUS = {
 };
 
 /** True for a pod that was terminated, or was about to be, because its node shut down. */
-export function isEndedByNode({ status }: Pod): boolean {
+export function isTerminatedByNodeShutdown({ status }: Pod): boolean {
   const condition = findCondition(status?.conditions, 'DisruptionTarget');
   const isMarked = condition?.status === 'True' && condition.reason === TERMINATION_BY_KUBELET;
   return isMarked && status?.phase !== 'Succeeded';

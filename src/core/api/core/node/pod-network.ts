@@ -3,7 +3,7 @@
 export const USUAL_POD_NETWORK = '10.244.0.0/16';
 
 /** Describes a valid pod CIDR in error messages. */
-export const POD_NETWORK_RULE =
+export const VALID_POD_NETWORK_TEXT =
   'a private network of 16 bits outside 10.96.0.0/12, such as 10.245.0.0/16';
 
 export function isPodNetwork(text: unknown): text is string {
@@ -17,13 +17,13 @@ export function isPodNetwork(text: unknown): text is string {
 }
 
 /** The first two octets of a /16 network or an address, such as `10.244.`. */
-export const prefixOf = (address: string): string => `${address.split('.', 2).join('.')}.`;
+export const firstTwoOctetsOf = (address: string): string => `${address.split('.', 2).join('.')}.`;
 
 /** The address with the same host part in the network `to`; undefined if it is not in `from`. */
 export function translateAddress(address: string, from: string, to: string): string | undefined {
-  const host = address.slice(prefixOf(from).length);
-  const isInside = address.startsWith(prefixOf(from)) && /^\d{1,3}\.\d{1,3}$/.test(host);
-  return isInside ? `${prefixOf(to)}${host}` : undefined;
+  const host = address.slice(firstTwoOctetsOf(from).length);
+  const isInside = address.startsWith(firstTwoOctetsOf(from)) && /^\d{1,3}\.\d{1,3}$/.test(host);
+  return isInside ? `${firstTwoOctetsOf(to)}${host}` : undefined;
 }
 
 /** The loopback network that all clusters of earlier releases share for their plain processes. */

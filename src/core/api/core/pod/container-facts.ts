@@ -6,7 +6,7 @@ const APP_ARMOR_PROFILE_TYPES = ['Localhost', 'RuntimeDefault', 'Unconfined'];
 const PULL_POLICIES = ['Always', 'IfNotPresent', 'Never'];
 const TERMINATION_MESSAGE_POLICIES = ['FallbackToLogsOnError', 'File'];
 
-export const containerFacts: GroupFacts = {
+export const containerTypeFacts: GroupFacts = {
   models: [],
   types: {
     AppArmorProfile: {

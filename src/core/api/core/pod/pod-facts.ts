@@ -1,7 +1,7 @@
 // Upstream type metadata for pods that the client package lacks.
 import type { GroupFacts } from '../../group-facts.ts';
 
-export const podFacts: GroupFacts = {
+export const podTypeFacts: GroupFacts = {
   models: ['V1Pod', 'V1PodTemplate', 'V1Binding'],
   types: {
     Affinity: { numbers: 'nodeAffinity podAffinity podAntiAffinity' },

@@ -27,7 +27,10 @@ export function withoutCpuAndMemory(resources: Resources): object {
 }
 
 /** True if resizing one of the changed resources restarts the container. */
-export function mustRestart({ resizePolicy = [] }: Container, changed: readonly string[]): boolean {
+export function resizeNeedsRestart(
+  { resizePolicy = [] }: Container,
+  changed: readonly string[],
+): boolean {
   return resizePolicy.some(
     ({ resourceName, restartPolicy }) =>
       restartPolicy === 'RestartContainer' && changed.includes(resourceName),

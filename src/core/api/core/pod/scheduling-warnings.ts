@@ -32,7 +32,7 @@ const OLD_LABELS: Readonly<Record<string, string>> = {
 };
 
 /** The warning for a deprecated node label; undefined for other labels. */
-export function oldNodeLabel(key: string): string | undefined {
+export function deprecatedNodeLabelWarning(key: string): string | undefined {
   return Object.hasOwn(OLD_LABELS, key) ? OLD_LABELS[key] : undefined;
 }
 
@@ -43,7 +43,7 @@ export function nodeSelectorWarnings(
 ): Warnings {
   const warnings: string[] = [];
   for (const [key] of sortedEntries(selector)) {
-    const message = oldNodeLabel(key);
+    const message = deprecatedNodeLabelWarning(key);
     if (message !== undefined) warnings.push(`${path.key(key).toString()}: ${message}`);
   }
   return warnings;
@@ -56,12 +56,12 @@ export function labelSelectorWarnings(
 ): Warnings {
   const warnings: string[] = [];
   for (const [i, { key }] of (selector?.matchExpressions ?? []).entries()) {
-    const message = oldNodeLabel(key);
+    const message = deprecatedNodeLabelWarning(key);
     const keyPath = path.child('matchExpressions').index(i).child('key');
     if (message !== undefined) warnings.push(`${keyPath.toString()}: ${key} is ${message}`);
   }
   for (const [label] of sortedEntries(selector?.matchLabels)) {
-    const message = oldNodeLabel(label);
+    const message = deprecatedNodeLabelWarning(label);
     const labelPath = path.child('matchLabels', label);
     if (message !== undefined) warnings.push(`${labelPath.toString()}: ${message}`);
   }
@@ -80,7 +80,7 @@ export function nodeTermWarnings(
   const warnings: string[] = [];
   for (const [i, expression] of (term?.matchExpressions ?? []).entries()) {
     const itemPath = path.child('matchExpressions').index(i);
-    const message = oldNodeLabel(expression.key);
+    const message = deprecatedNodeLabelWarning(expression.key);
     if (message !== undefined) {
       warnings.push(`${itemPath.child('key').toString()}: ${expression.key} is ${message}`);
     }
@@ -145,7 +145,7 @@ export function spreadWarnings(
   const warnings: string[] = [];
   for (const [i, { topologyKey, labelSelector }] of (constraints ?? []).entries()) {
     const itemPath = path.index(i);
-    const message = oldNodeLabel(topologyKey);
+    const message = deprecatedNodeLabelWarning(topologyKey);
     if (message !== undefined) {
       warnings.push(`${itemPath.child('topologyKey').toString()}: ${topologyKey} is ${message}`);
     }

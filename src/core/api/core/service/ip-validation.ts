@@ -7,7 +7,7 @@ import {
   canonicalIp,
   isIpv4,
   isIpv6,
-  isMapped,
+  isIpv4Mapped,
   parseIp,
   type Address,
 } from '../../meta/ip-address.ts';
@@ -32,7 +32,7 @@ export function validateIp(
     return causes;
   }
   if (hasLeadingZero(value)) causes.push(invalidValue(path, value, 'must not have leading 0s'));
-  if (isMapped(address))
+  if (isIpv4Mapped(address))
     causes.push(invalidValue(path, value, 'must not be an IPv4-mapped IPv6 address'));
   return causes;
 }
@@ -66,8 +66,8 @@ export function validateEndpointIp(text: string, path: FieldPath): Causes {
     causes.push(invalidValue(path, text, 'must be a valid IP address'));
     return causes;
   }
-  const [first = 0, second = 0, third = 0] = isMapped(address) ? address.slice(12) : address;
-  const four = address.length === 4 || isMapped(address);
+  const [first = 0, second = 0, third = 0] = isIpv4Mapped(address) ? address.slice(12) : address;
+  const four = address.length === 4 || isIpv4Mapped(address);
   if (address.every((byte) => byte === 0)) {
     causes.push(invalidValue(path, text, `may not be unspecified (${text})`));
   }
@@ -109,7 +109,7 @@ export function validateCidr(text: string, path: FieldPath, known: readonly stri
   const size = Number(bits);
   if (hasLeadingZero(ip) || /^0[0-9]/.test(bits)) {
     causes.push(invalidValue(path, text, 'must not have leading 0s in IP or prefix length'));
-  } else if (isMapped(address)) {
+  } else if (isIpv4Mapped(address)) {
     causes.push(invalidValue(path, text, 'must not have an IPv4-mapped IPv6 address'));
   } else if (hasHostBits(address, size)) {
     causes.push(invalidValue(path, text, 'must not have bits set beyond the prefix length'));
@@ -139,7 +139,7 @@ export function validateInterfaceAddress(text: string, path: FieldPath): Causes 
     return [invalidValue(path, text, `must be a valid address in CIDR form, ${example}`)];
   }
   const [ip = '', bits = ''] = text.split('/');
-  const mappedBits = isMapped(parseIp(ip) ?? []) ? 96 : 0;
+  const mappedBits = isIpv4Mapped(parseIp(ip) ?? []) ? 96 : 0;
   const canonical = `${canonicalIp(ip)}/${Number(bits) - mappedBits}`;
   if (text === canonical) return [];
   return [invalidValue(path, text, `must be in canonical form ("${canonical}")`)];

@@ -17,7 +17,7 @@ import { validateFieldRef, validateResourceFieldRef } from '../pod/downward-api-
 import type { Causes } from '../field-rules.ts';
 import { isBlank, requiredText } from '../field-rules.ts';
 import { validateNonReservedPath } from '../path-validation.ts';
-import { validateItem, validateVolumeMode } from './volume-item-validation.ts';
+import { validateKeyToPath, validateFileMode } from './volume-item-validation.ts';
 
 const DOWNWARD_FIELDS: readonly string[] = [
   'metadata.annotations',
@@ -57,7 +57,7 @@ export function validateDownwardFile(file: DownwardAPIVolumeFile, path: FieldPat
       validateResourceFieldRef(file.resourceFieldRef, path.child('resourceFieldRef'), true),
     );
   } else causes.push(required(path, 'one of fieldRef and resourceFieldRef is required'));
-  addAll(causes, validateVolumeMode(file.mode, path.child('mode')));
+  addAll(causes, validateFileMode(file.mode, path.child('mode')));
   return causes;
 }
 
@@ -69,7 +69,7 @@ interface Target {
 
 export function validateProjectedVolume(volume: ProjectedVolumeSource, path: FieldPath): Causes {
   const causes: StatusCause[] = [];
-  addAll(causes, validateVolumeMode(volume.defaultMode, path.child('defaultMode')));
+  addAll(causes, validateFileMode(volume.defaultMode, path.child('defaultMode')));
   const target: Target = { volumePath: path, files: new Set() };
   for (const [i, source] of (volume.sources ?? []).entries()) {
     const sourcePath = path.child('sources').index(i);
@@ -89,7 +89,7 @@ function validateSource(source: VolumeProjection, path: FieldPath, target: Targe
     const kindPath = path.child(kind);
     addAll(causes, requiredText(keyed.name, kindPath.child('name')));
     for (const [i, item] of (keyed.items ?? []).entries()) {
-      addAll(causes, validateItem(item, kindPath.child('items').index(i)));
+      addAll(causes, validateKeyToPath(item, kindPath.child('items').index(i)));
       addAll(causes, uniqueFile(item.path, target, keyed.name));
     }
   }

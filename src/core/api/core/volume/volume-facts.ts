@@ -8,7 +8,7 @@ const PERSISTENT_VOLUME_ACCESS_MODES = [
   'ReadWriteOncePod',
 ];
 
-export const volumeFacts: GroupFacts = {
+export const volumeTypeFacts: GroupFacts = {
   models: ['V1PersistentVolume', 'V1PersistentVolumeClaim'],
   types: {
     AWSElasticBlockStoreVolumeSource: { numbers: 'volumeID fsType partition readOnly' },

@@ -21,7 +21,7 @@ import { validatePortalLength } from './iscsi-validation.ts';
 import { validateLegacySource } from './legacy-volume-validation.ts';
 import type { VolumesByName } from '../pod/mount-validation.ts';
 import { validateNoBacksteps } from '../path-validation.ts';
-import { validateItem, validateVolumeMode } from './volume-item-validation.ts';
+import { validateKeyToPath, validateFileMode } from './volume-item-validation.ts';
 import { validateDownwardFile, validateProjectedVolume } from './projected-volume-validation.ts';
 
 const HOST_PATH_TYPES = [
@@ -197,7 +197,7 @@ export function validateNfs(source: Volume['nfs'], path: FieldPath): Causes {
 function secret({ secret: source }: Volume, path: FieldPath): Causes {
   return [
     ...requiredText(source?.secretName, path.child('secretName')),
-    ...validateVolumeMode(source?.defaultMode, path.child('defaultMode')),
+    ...validateFileMode(source?.defaultMode, path.child('defaultMode')),
     ...validateItems(source?.items ?? [], path.child('items')),
   ];
 }
@@ -205,14 +205,14 @@ function secret({ secret: source }: Volume, path: FieldPath): Causes {
 function configMap({ configMap: source }: Volume, path: FieldPath): Causes {
   return [
     ...requiredText(source?.name, path.child('name')),
-    ...validateVolumeMode(source?.defaultMode, path.child('defaultMode')),
+    ...validateFileMode(source?.defaultMode, path.child('defaultMode')),
     ...validateItems(source?.items ?? [], path.child('items')),
   ];
 }
 
 function validateItems(items: readonly KeyToPath[], path: FieldPath): Causes {
   const causes: StatusCause[] = [];
-  for (const [i, item] of items.entries()) addAll(causes, validateItem(item, path.index(i)));
+  for (const [i, item] of items.entries()) addAll(causes, validateKeyToPath(item, path.index(i)));
   return causes;
 }
 
@@ -222,7 +222,7 @@ function claim({ persistentVolumeClaim: source }: Volume, path: FieldPath): Caus
 
 function downwardApi({ downwardAPI: source }: Volume, path: FieldPath): Causes {
   const causes: StatusCause[] = [];
-  addAll(causes, validateVolumeMode(source?.defaultMode, path.child('defaultMode')));
+  addAll(causes, validateFileMode(source?.defaultMode, path.child('defaultMode')));
   // Upstream reports the errors of every file at the volume's path, without the file's index.
   for (const file of source?.items ?? []) addAll(causes, validateDownwardFile(file, path));
   return causes;

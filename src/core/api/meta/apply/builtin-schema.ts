@@ -6,7 +6,7 @@ import {
   atomicMaps,
   atomicTypes,
   keyDefaults,
-  setLists,
+  listsMergedAsSets,
 } from '../merge-keys.ts';
 import { alwaysPresent, holdsQuantity, omitsZero } from '../go-shape.ts';
 import { decodeObject } from '../decode.ts';
@@ -98,7 +98,7 @@ function schemaAt(type: TypeRef, place: Place): TypeSchema {
 
 function listSchema(item: TypeRef, place: Place): TypeSchema {
   const keys = associativeLists.get(place) ?? [];
-  const atomic = keys.length === 0 && !setLists.has(place);
+  const atomic = keys.length === 0 && !listsMergedAsSets.has(place);
   const element = withKeyDefaults(schemaAt(item, ''), keys, { item, place });
   return { list: { atomic, keys, element } };
 }

@@ -3,10 +3,14 @@ import { describe, expect, test } from 'vitest';
 import type { ManagedFieldsEntry } from '../../generated/types.ts';
 import type { JsonObject, KubernetesObject } from '../object.ts';
 import { builtinSchema, emptyObject } from './builtin-schema.ts';
-import { applyWithManagedFields, managedFieldsAfterUpdate, sameOwners } from './field-manager.ts';
+import {
+  applyWithManagedFields,
+  managedFieldsAfterUpdate,
+  sameManagedFields,
+} from './field-manager.ts';
 import type { FieldManagement } from './field-manager.ts';
 import { resetFilter } from './reset-fields.ts';
-import { ownersOfParent, ownersOfScale } from './scale-mapping.ts';
+import { managedFieldsAfterScale, managedFieldsOfScale } from './scale-mapping.ts';
 import { ApplyConflictError } from './updater.ts';
 
 const workload = { apiVersion: 'apps/v1' };
@@ -236,11 +240,13 @@ describe('scale', () => {
   const parent = [entry('a', 'Apply', { 'f:spec': { 'f:replicas': {}, 'f:selector': {} } })];
 
   test('SS-743: the manager of spec.replicas is mapped from a set to its Scale and back', () => {
-    const scale = ownersOfScale(parent as ManagedFieldsEntry[], workload);
+    const scale = managedFieldsOfScale(parent as ManagedFieldsEntry[], workload);
     expect(scale).toMatchObject([
       { manager: 'a', apiVersion: 'autoscaling/v1', fieldsV1: replicas },
     ]);
-    expect(ownersOfParent(parent as ManagedFieldsEntry[], scale, workload)).toEqual(parent);
+    expect(managedFieldsAfterScale(parent as ManagedFieldsEntry[], scale, workload)).toEqual(
+      parent,
+    );
   });
 
   test('SS-743: the manager that scales takes over spec.replicas, in an entry without a time', () => {
@@ -249,7 +255,7 @@ describe('scale', () => {
       apiVersion: 'autoscaling/v1',
       subresource: 'scale',
     };
-    expect(ownersOfParent(parent as ManagedFieldsEntry[], [scaler], workload)).toEqual([
+    expect(managedFieldsAfterScale(parent as ManagedFieldsEntry[], [scaler], workload)).toEqual([
       entry('a', 'Apply', { 'f:spec': { 'f:selector': {} } }),
       { ...scaler, apiVersion: 'apps/v1' },
     ]);
@@ -289,7 +295,7 @@ test('API-648: a write to a subresource can own only the fields of that subresou
 
 test('API-305: managedFields that differ only in their times are equal', () => {
   const entry = { manager: 'a', operation: 'Update', apiVersion: 'v1', fieldsV1: keys('x') };
-  expect(sameOwners([{ ...entry, time: '1' }], [{ ...entry, time: '2' }])).toBe(true);
-  expect(sameOwners([entry], [{ ...entry, fieldsV1: keys('y') }])).toBe(false);
-  expect(sameOwners([entry], [])).toBe(false);
+  expect(sameManagedFields([{ ...entry, time: '1' }], [{ ...entry, time: '2' }])).toBe(true);
+  expect(sameManagedFields([entry], [{ ...entry, fieldsV1: keys('y') }])).toBe(false);
+  expect(sameManagedFields([entry], [])).toBe(false);
 });

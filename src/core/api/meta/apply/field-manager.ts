@@ -14,7 +14,7 @@ import {
   dropIfEmpty,
   encodeManagers,
   withManagerId,
-  isReset,
+  clearsManagedFields,
   buildManager,
   storedManagers,
 } from './managers.ts';
@@ -93,7 +93,7 @@ function sameList(entries: Entries, stored: Entries): Entries {
 
 /** API-647: the client's managedFields if they are valid, otherwise the stored ones. */
 function startingManagers(stored: Entries, sent: Entries): Map<string, Manager> {
-  if (isReset(sent)) return new Map();
+  if (clearsManagedFields(sent)) return new Map();
   const known = storedManagers(stored);
   if (sent && sent !== stored) {
     const decoded = decodeManagers(knownEntries(sent, stored));
@@ -232,7 +232,7 @@ function stamped(
 }
 
 /** True when two lists of owners differ in nothing but times. */
-export function sameOwners(left: Entries = [], right: Entries = []): boolean {
+export function sameManagedFields(left: Entries = [], right: Entries = []): boolean {
   if (left === right) return true;
   if (left.length !== right.length) return false;
   return left.every((entry, index) => {

@@ -141,7 +141,7 @@ export function withOwnedFields(owner: Manager, fields: FieldSet): Manager {
 }
 
 /** True for a list that asks to forget all owners: `[]` or `[{}]` (API-647). */
-export function isReset(entries: readonly ManagedFieldsEntry[] | undefined): boolean {
+export function clearsManagedFields(entries: readonly ManagedFieldsEntry[] | undefined): boolean {
   if (entries === undefined) return false;
   const [first = {}] = entries;
   return entries.length === 0 || (entries.length === 1 && Object.keys(first).length === 0);

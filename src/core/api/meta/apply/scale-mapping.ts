@@ -19,7 +19,7 @@ export interface ScaledType {
 type Entries = ManagedFieldsEntry[] | undefined;
 
 /** The managers of a workload's replicas, as the managedFields of its Scale. */
-export function ownersOfScale(
+export function managedFieldsOfScale(
   parent: Entries,
   { apiVersion, replicasPath = REPLICAS_PATH }: ScaledType,
 ): Entries {
@@ -35,7 +35,7 @@ export function ownersOfScale(
  * Returns a workload's managedFields after a write to its Scale. `scale` is the Scale's
  * managedFields. As upstream, a manager that newly owns the replicas gets no timestamp.
  */
-export function ownersOfParent(
+export function managedFieldsAfterScale(
   parent: Entries,
   scale: Entries,
   { apiVersion, replicasPath = REPLICAS_PATH }: ScaledType,

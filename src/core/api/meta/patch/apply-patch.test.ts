@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { JsonObject } from '../object.ts';
 import { applyStrategicMerge } from './strategic-merge.ts';
 import { builtinTypes } from '../type-model.ts';
-import { applyPatch } from './apply-patch.ts';
+import { createClientSideApplyPatch } from './apply-patch.ts';
 import { changedFields } from '../changed-fields.ts';
 
 const container = (name: string, env: readonly string[]) => ({
@@ -15,7 +15,7 @@ const podOf = (containers: object[], metadata: object = {}) =>
 /** The live object after the manifest `before` was followed by `manifest`. */
 function apply(live: JsonObject, before: JsonObject, manifest: JsonObject): JsonObject {
   const type = { form: 'object', name: 'Pod' } as const;
-  const patch = applyPatch(before, manifest, { model: builtinTypes, type });
+  const patch = createClientSideApplyPatch(before, manifest, { model: builtinTypes, type });
   return applyStrategicMerge(live, patch, { type: 'Pod', model: builtinTypes });
 }
 

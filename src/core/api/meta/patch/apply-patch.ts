@@ -25,7 +25,11 @@ interface Schema {
 }
 
 /** A strategic merge patch; a plain merge patch for a type that the model does not know. */
-export function applyPatch(before: JsonObject, manifest: JsonObject, schema: Schema): JsonObject {
+export function createClientSideApplyPatch(
+  before: JsonObject,
+  manifest: JsonObject,
+  schema: Schema,
+): JsonObject {
   const patch: JsonObject = {};
   for (const key of Object.keys(before)) if (!Object.hasOwn(manifest, key)) patch[key] = null;
   for (const [key, value] of Object.entries(manifest)) {
@@ -35,7 +39,7 @@ export function applyPatch(before: JsonObject, manifest: JsonObject, schema: Sch
       const replaces = field.rule?.strategy === 'replace';
       const inner = replaces
         ? value
-        : applyPatch(isJsonObject(old) ? old : {}, value, field.schema);
+        : createClientSideApplyPatch(isJsonObject(old) ? old : {}, value, field.schema);
       patch[key] = field.isUnion ? withRetainedKeys(inner) : inner;
     } else if (Array.isArray(value) && field.rule?.strategy === 'merge') {
       const items = { old: Array.isArray(old) ? old : [], wanted: value };
@@ -84,7 +88,7 @@ function mergedList(
     if (!isJsonObject(value)) return value;
     const before = old.find((other) => idOf(other) === idOf(value));
     const type = { ...schema, type: item };
-    const inner = applyPatch(isJsonObject(before) ? before : {}, value, type);
+    const inner = createClientSideApplyPatch(isJsonObject(before) ? before : {}, value, type);
     return isUnion ? withRetainedKeys(inner) : inner;
   });
   const deletions = removed.map((value): Json => ({

@@ -4,7 +4,7 @@ import { isJsonObject, type Json, type JsonObject } from '../object.ts';
 import { failedPatch, goText, goType, inapplicableList } from './patch-error.ts';
 
 /** Directive with the order of a list's items. */
-export const SET_ORDER = '$setElementOrder';
+export const SET_ELEMENT_ORDER_DIRECTIVE = '$setElementOrder';
 
 /** Throws unless the lists hold items of one kind; true when the items are objects. */
 export function holdsObjects(...lists: ReadonlyArray<readonly Json[]>): boolean {
@@ -106,6 +106,6 @@ export function checkElementOrder(
   if (matched === plain.length) return;
   const [ours, theirs] = [goText([...patchItems]), goText([...wanted])];
   throw failedPatch(
-    `The order in patch list:\n${ours}\n doesn't match ${SET_ORDER} list:\n${theirs}\n`,
+    `The order in patch list:\n${ours}\n doesn't match ${SET_ELEMENT_ORDER_DIRECTIVE} list:\n${theirs}\n`,
   );
 }

@@ -5,7 +5,7 @@ import { isJsonObject, memberOf, setMember, type Json, type JsonObject } from '.
 import type { TypeModel, TypeRef } from '../type-model.ts';
 import { goQuote } from '../go-quote.ts';
 import {
-  SET_ORDER,
+  SET_ELEMENT_ORDER_DIRECTIVE,
   checkElementOrder,
   holdsObjects,
   mergeKeyValueOf,
@@ -97,7 +97,9 @@ function retainKeys(target: JsonObject, patch: JsonObject): void {
   const kept = new Set(listed);
   for (const [key, value] of Object.entries(patch)) {
     const isDirective =
-      key === RETAIN_KEYS || key.startsWith(DELETE_FROM_LIST) || key.startsWith(SET_ORDER);
+      key === RETAIN_KEYS ||
+      key.startsWith(DELETE_FROM_LIST) ||
+      key.startsWith(SET_ELEMENT_ORDER_DIRECTIVE);
     if (value !== null && !isDirective && !kept.has(key)) throw malformed();
   }
   for (const key of Object.keys(target)) if (!kept.has(key)) delete target[key];
@@ -127,7 +129,11 @@ function applyElementOrder(
   patch: JsonObject,
   { key, schema }: { key: string; schema: Schema },
 ): string {
-  const field = directiveField(key, SET_ORDER, 'invalid patch format of setElementOrder list');
+  const field = directiveField(
+    key,
+    SET_ELEMENT_ORDER_DIRECTIVE,
+    'invalid patch format of setElementOrder list',
+  );
   const wanted = listOrFail(patch[key]) ?? [];
   const live = listOrFail(target[field]);
   const patchList = listOrFail(patch[field]);
@@ -232,7 +238,7 @@ function mergeMap(original: JsonObject, patch: JsonObject, schema: Schema): Json
   retainKeys(target, patch);
   const done = new Set([RETAIN_KEYS]);
   for (const key of Object.keys(patch)) {
-    if (!key.startsWith(SET_ORDER)) continue;
+    if (!key.startsWith(SET_ELEMENT_ORDER_DIRECTIVE)) continue;
     done.add(key).add(applyElementOrder(target, patch, { key, schema }));
   }
   for (const [key, value] of Object.entries(patch)) {

@@ -6,7 +6,7 @@ import { isJsonObject, setMember, type Json, type JsonObject } from '../object.t
 import { builtinTypes, type TypeRef } from '../type-model.ts';
 import { fieldSlotsOf, type FieldSlots } from './field-numbers.ts';
 import { readQuantity, scalarReaders } from './read-scalar.ts';
-import { schemaChoice } from './schema-choice.ts';
+import { unionFieldReader } from './schema-choice.ts';
 import {
   ProtobufError,
   expectBytes,
@@ -123,7 +123,7 @@ function readValue(type: TypeRef, value: WireValue, { place, before }: Context):
   if (holdsQuantity(owner, field)) return readQuantity(value, field);
   // An empty message without a type in the model; only its presence matters.
   if (owner === 'CustomResourceSubresources' && field === 'status') return {};
-  const choice = schemaChoice(owner, field);
+  const choice = unionFieldReader(owner, field);
   if (!choice) return scalarReaders[type.scalar](value, field);
   const schema = { type: owner, slots: fieldSlotsOf(owner), depth: depth + 1 };
   return choice(expectBytes(value, field), (bytes) => readInto({}, bytes, schema));

@@ -47,6 +47,6 @@ const CHOICES: ReadonlyMap<string, SchemaChoice> = new Map([
 ]);
 
 /** Returns the reader for a field of a union type, or undefined for any other field. */
-export function schemaChoice(type: string, field: string): SchemaChoice | undefined {
+export function unionFieldReader(type: string, field: string): SchemaChoice | undefined {
   return CHOICES.get(`${type}.${field}`);
 }

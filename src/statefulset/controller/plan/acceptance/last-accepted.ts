@@ -7,7 +7,7 @@ import type {
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import {
   recordedSpec,
-  templateIn,
+  podTemplateOfRevision,
   withoutTemplate,
   type AcceptedSpecRecord,
 } from '../../../../core/api/ordinal/accepted-spec.ts';
@@ -70,7 +70,7 @@ function recoveredSpec(
 ): AnySetSpec | undefined {
   const { spec: present, status } = set;
   if (!present) return undefined;
-  const template = templateIn(revision);
+  const template = podTemplateOfRevision(revision);
   const { replicas = 1 } = present;
   let spec: AnySetSpec = {
     ...present,

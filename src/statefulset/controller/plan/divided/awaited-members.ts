@@ -4,7 +4,7 @@ import type { PersistentVolumeClaim } from '../../../../core/api/generated/types
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { AWAITS_RESTORE, type ClusterAssignment } from '../../../../core/api/ordinal/any-set.ts';
 import { ordinalsOf } from '../../../../core/api/ordinal/chosen-ordinals.ts';
-import { parseRanges, rangeWith } from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import { parseRanges, rangeContaining } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { claimNames } from '../claims.ts';
 import { clusterByOrdinal } from './division.ts';
 import type { ClusterObservation } from './observation.ts';
@@ -25,7 +25,7 @@ export function awaitedOrdinals(
     !metadata.deletionTimestamp && !metadata.ownerReferences?.some(({ kind }) => kind === 'Job');
   return ordinalsOf(set).filter((ordinal) => {
     const holder = holders.get(ordinal);
-    if (holder === self || rangeWith(offline, ordinal)) return false;
+    if (holder === self || rangeContaining(offline, ordinal)) return false;
     const present = (seen.get(holder ?? '')?.claims ?? []).filter(isComplete).map(nameOf);
     return !claimNames(set, ordinal).every((name) => present.includes(name));
   });

@@ -12,7 +12,7 @@ import {
   formatOrdinals,
   ordinalsIn,
   parseOrdinals,
-  rangeWith,
+  rangeContaining,
 } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { memoized } from '../cache/memoize.ts';
 import { ordinalOf, parsePodName } from '../identity.ts';
@@ -58,7 +58,7 @@ export const isFenced = (division: ClusterAssignment, context: string): boolean 
  */
 export function destinationOf(set: AnySet, division: ClusterAssignment, ordinal: number): string {
   const asked = set.spec?.clusters?.find(({ ordinals }) =>
-    rangeWith(parseOrdinals(ordinals), ordinal),
+    rangeContaining(parseOrdinals(ordinals), ordinal),
   )?.context;
   if (asked === undefined) return division.home;
   if (!isFenced(division, asked) && !isMarkedFenced(set, asked)) return asked;

@@ -6,12 +6,12 @@ import {
   type AnySetCondition,
   type AnySetStatus,
   type ClusterReport,
-  isDivided,
+  isMultiClusterSet,
 } from '../../../../core/api/ordinal/any-set.ts';
 import {
   formatOrdinals,
   parseOrdinals,
-  rangeWith,
+  rangeContaining,
 } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
@@ -40,7 +40,7 @@ export function linkFaults({ self, set, seen, silent }: ClusterObservation): str
   const faults = (set.spec?.clusters ?? []).flatMap(({ context }, at) => {
     const path = `spec.clusters[${at}].context`;
     const other = seen.get(context)?.set;
-    if (other && !isDivided(other)) {
+    if (other && !isMultiClusterSet(other)) {
       return [
         `${path}: ${context} already has another OrdinalSet ` +
           `${nameOf(set)}, without spec.clusters`,
@@ -129,7 +129,8 @@ function oldVolumesIn(
   const hasVolume = (ordinal: number) =>
     names
       ? claimNames(set, ordinal).some((name) => names.includes(name))
-      : before?.get(ordinal) === context || rangeWith(parseOrdinals(last?.oldVolumes), ordinal);
+      : before?.get(ordinal) === context ||
+        rangeContaining(parseOrdinals(last?.oldVolumes), ordinal);
   const elsewhere = [...clusterByOrdinal(division)].filter(([, holder]) => holder !== context);
   return formatOrdinals(elsewhere.map(([ordinal]) => ordinal).filter(hasVolume));
 }

@@ -7,7 +7,7 @@ import {
   formatOrdinals,
   ordinalsIn,
   parseRanges,
-  rangeWith,
+  rangeContaining,
 } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { memoized } from '../cache/memoize.ts';
 import { ordinalOf } from '../identity.ts';
@@ -23,7 +23,7 @@ const knownMembers = memoized(({ status }: AnySet) => parseRanges(status?.member
 
 function hasJoined(set: AnySet, pod: Pod): boolean {
   const isDone = pod.metadata.annotations?.[HOOK_DONE] === 'join';
-  return isDone || rangeWith(knownMembers(set), ordinalOf(pod)) !== undefined;
+  return isDone || rangeContaining(knownMembers(set), ordinalOf(pod)) !== undefined;
 }
 
 /** The `join` call that the pod needs, if any. The pod need not be ready. */

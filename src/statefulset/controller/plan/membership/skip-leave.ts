@@ -3,7 +3,7 @@ import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import {
   formatOrdinals,
   parseOrdinals,
-  rangeWith,
+  rangeContaining,
 } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { isRemoved } from '../ordinals.ts';
 
@@ -23,5 +23,5 @@ export const skipLeaveAnnotation = ({ metadata }: AnySet, ordinals: readonly num
 export function skipsLeave(set: AnySet, ordinal: number): boolean {
   const [ordinals, generation] = set.metadata.annotations?.[SKIP_LEAVE]?.split('@') ?? [];
   if (Number(generation) !== set.metadata.generation) return false;
-  return rangeWith(parseOrdinals(ordinals), ordinal) !== undefined && isRemoved(set, ordinal);
+  return rangeContaining(parseOrdinals(ordinals), ordinal) !== undefined && isRemoved(set, ordinal);
 }

@@ -2,7 +2,7 @@
 import type { Container, Pod, PodTemplateSpec } from '../../../../core/api/generated/types.ts';
 import { podQosClass } from '../../../../core/api/core/pod/pod-resources.ts';
 import {
-  mustRestart,
+  resizeNeedsRestart,
   listsWithRemovedEntries,
   withoutCpuAndMemory,
 } from '../../../../core/api/core/pod/resize-rules.ts';
@@ -89,7 +89,7 @@ function withAmounts(container: Container, wanted: Resources | undefined): Conta
       isOther(next.requests[name], resources?.requests?.[name]),
   );
   if (changed.length === 0) return container;
-  return mustRestart(container, changed) ? undefined : { ...container, resources: next };
+  return resizeNeedsRestart(container, changed) ? undefined : { ...container, resources: next };
 }
 
 function isOther(amount: string | undefined, before: string | undefined): boolean {

@@ -7,7 +7,7 @@ import type { AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
 import {
   formatOrdinals,
   parseOrdinals,
-  rangeWith,
+  rangeContaining,
 } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { internedNameOf } from '../cache/pod-facts.ts';
@@ -52,8 +52,8 @@ export function verificationOf(snapshot: Snapshot, members: readonly Member[]): 
   const isUpdated = ({ pod, revisionName, isDeleting }: Member) =>
     pod !== undefined && revisionName === update && !isDeleting;
   const pending = members.filter((member) => {
-    if (!isUpdated(member)) return rangeWith(listed, member.ordinal) !== undefined;
-    const isAsked = isRolling || rangeWith(listed, member.ordinal) !== undefined;
+    if (!isUpdated(member)) return rangeContaining(listed, member.ordinal) !== undefined;
+    const isAsked = isRolling || rangeContaining(listed, member.ordinal) !== undefined;
     return isAsked && member.pod?.metadata.annotations?.[VERIFIED] !== update;
   });
   const updated = pending.filter(isUpdated);

@@ -22,7 +22,7 @@ import { blockerSelects } from '../../../../core/api/ordinal/restore-blocker.ts'
 import { RESTORING_ANNOTATION } from '../../../../core/api/ordinal/restore-marks.ts';
 import { jobs } from '../../../../core/api/other-resources.ts';
 import { pods } from '../../../../core/api/resources.ts';
-import { steadyMs, systemClock } from '../../../../core/base/clock.ts';
+import { monotonicMs, systemClock } from '../../../../core/base/clock.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { OUTAGE_MS_MAX } from '../../../../core/client/outage.ts';
@@ -108,10 +108,10 @@ export async function createBlocker(
       throw new OrdinalError('ORD_RESTORE', `pod ${name} was deleted during the restore`);
     if (isBlockerActive(blocker)) return blocker;
     await exemptRunning(all);
-    firstLookMs ??= steadyMs(systemClock);
+    firstLookMs ??= monotonicMs(systemClock);
     const { status, message } = findCondition(blocker.status?.conditions, 'PodScheduled') ?? {};
     const limitMs = waitsForKubelet(message ?? '') ? OUTAGE_MS_MAX : UNSCHEDULABLE_MS_MAX;
-    const isHopeless = status === 'False' && steadyMs(systemClock) - firstLookMs > limitMs;
+    const isHopeless = status === 'False' && monotonicMs(systemClock) - firstLookMs > limitMs;
     if (!isHopeless) return undefined;
     await removeBlocker(client, blocker);
     throw new OrdinalError('ORD_HELPER_POD', `pod ${name} cannot be scheduled: ${message}`);

@@ -2,7 +2,7 @@
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf, namespaceOf, uidOf } from '../../../../core/api/meta/object.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { isBlocker } from '../../../../core/api/ordinal/restore-blocker.ts';
+import { isRestoreBlockerPod } from '../../../../core/api/ordinal/restore-blocker.ts';
 import { isPartlyRestored } from '../../../../core/api/ordinal/restore-marks.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
@@ -156,7 +156,8 @@ export class Blockers {
     const { namespace, claims, holder, kept = [] } = this.#scope;
     const view = await viewNamespace(this.#client, namespace);
     const isOurs = (pod: Pod) =>
-      isBlocker(pod) && claimsOfBlocker(pod).some((one) => [...claims, ...kept].includes(one));
+      isRestoreBlockerPod(pod) &&
+      claimsOfBlocker(pod).some((one) => [...claims, ...kept].includes(one));
     const removed: Pod[] = [];
     for (const blocker of view.pods.filter(isOurs)) {
       if (await isUsedByOtherRestore(this.#client, blocker, holder)) continue;

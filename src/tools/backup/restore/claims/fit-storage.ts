@@ -11,7 +11,7 @@ import {
   storageClasses,
 } from '../../../../core/api/resources.ts';
 import { volumeSnapshotClasses } from '../../../../core/api/snapshot/snapshot-resources.ts';
-import { isOnNoNode } from '../../../../core/api/storage/lost-volume.ts';
+import { isPinnedToMissingNode } from '../../../../core/api/storage/lost-volume.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
@@ -124,7 +124,7 @@ async function checkClasses(
     warn(`${titleOf(one)} is not created; installing the driver creates it`);
   const local = own.filter(isVolume).filter(({ spec }) => spec?.nodeAffinity);
   const machines = (local.length > 0 && (await visible(client, nodes))) || [];
-  const stranded = local.filter((one) => isOnNoNode(one, machines));
+  const stranded = local.filter((one) => isPinnedToMissingNode(one, machines));
   for (const one of stranded)
     warn(`${titleOf(one)} is not created, because no node here can reach it`);
   return { unusable: new Set([...driverless, ...registrations, ...stranded]), fallbacks };

@@ -16,7 +16,7 @@ import { persistentVolumes, persistentVolumeClaims } from '../../../../core/api/
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
-import { emptyScript } from '../../../../core/volume-copy/archive-scripts.ts';
+import { emptyVolumeScript } from '../../../../core/volume-copy/archive-scripts.ts';
 import {
   examineClaim,
   type EmptinessCheckPodSettings,
@@ -136,7 +136,7 @@ export async function checkVolumeWritable(
   if (look.is === 'empty') return look;
   const volume = await handWrittenVolume(client, claim);
   if (volume && hasUnfinishedCopy(volume)) {
-    await outputOf(shell, emptyScript(writable(path, OWN_COPY), dataKindOf(claim)));
+    await outputOf(shell, emptyVolumeScript(writable(path, OWN_COPY), dataKindOf(claim)));
     return OWN_COPY;
   }
   // The volume has the mark of an interrupted restore, but another PVC has used it since. Its files

@@ -13,7 +13,7 @@ import {
 } from '../../../../core/api/meta/object.ts';
 import { ignoring, isForbidden, isNotFound } from '../../../../core/api/meta/status-error.ts';
 import { storageClasses, nodes } from '../../../../core/api/resources.ts';
-import { isOnNoNode } from '../../../../core/api/storage/lost-volume.ts';
+import { isPinnedToMissingNode } from '../../../../core/api/storage/lost-volume.ts';
 import { classOf } from '../../../../core/api/storage/match-volume.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
@@ -96,7 +96,7 @@ export async function bindingOf(
 async function isOutOfReach(client: Client, volume: PersistentVolume): Promise<boolean> {
   if (!volume.spec?.nodeAffinity) return false;
   const list = await listAll(client.resource(nodes), {}).catch(ignoring(isForbidden));
-  return isOnNoNode(volume, list?.items ?? []);
+  return isPinnedToMissingNode(volume, list?.items ?? []);
 }
 
 function isOffered({ metadata, spec, status }: PersistentVolume, claim: PersistentVolumeClaim) {

@@ -5,7 +5,7 @@ import { OrdinalError } from '../../../../core/base/errors.ts';
 import { shellQuote } from '../../../../core/base/pure/shell-words.ts';
 import { STAGING_DIRECTORY } from '../../../../core/volume-copy/archive-scripts.ts';
 import { outputOf, type Shell } from '../../../../core/volume-copy/helper-job.ts';
-import { listOf } from '../../../../core/volume-copy/plan/tar-messages.ts';
+import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
 import {
   findExcludeNames,
   STORAGE_ENTRIES,
@@ -76,8 +76,8 @@ export async function refuseForeignEntries(shell: Shell, { claim, path, workload
     /(?<=^\.\/).+/gm,
   );
   if (!found) return;
-  const mounted = listOf([...new Set(subPaths.map((one) => one.join('/')))]);
-  const entries = listOf(found.toSorted().map((one) => JSON.stringify(one)));
+  const mounted = abbreviatedList([...new Set(subPaths.map((one) => one.join('/')))]);
+  const entries = abbreviatedList(found.toSorted().map((one) => JSON.stringify(one)));
   const message = `the application mounts only the subPath ${mounted} of PVC ${keyOf(claim)}, but the restore would also replace ${entries}, which may belong to another application`;
   throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, {
     action: sharedVolumeAdvice(nameOf(claim)),

@@ -5,7 +5,7 @@ import { formatBytes } from '../../../../core/api/meta/byte-size.ts';
 import { keyOf, nameOf } from '../../../../core/api/meta/object.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import { isReadWriteOncePod } from '../../../../core/volume-copy/plan/helper-pod.ts';
-import { listOf } from '../../../../core/volume-copy/plan/tar-messages.ts';
+import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { VolumeRefill } from './refill-volumes.ts';
@@ -49,7 +49,7 @@ export async function checkFreeSpace(
   for (const member of members) {
     const volumes = member.volumes.filter(isInDoubt);
     if (volumes.length === 0) continue;
-    const names = listOf(volumes.map(({ stored }) => nameOf(stored)));
+    const names = abbreviatedList(volumes.map(({ stored }) => nameOf(stored)));
     if (volumes.some(({ live }) => live && isReadWriteOncePod(live))) {
       work.warn(
         `PVC ${names} may be too small; it is ReadWriteOncePod, so only the restore can measure it, before it changes data`,

@@ -9,8 +9,8 @@ import {
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
 import { ignoring, isNotFoundOrForbidden } from '../../../../core/api/meta/status-error.ts';
-import { isDivided } from '../../../../core/api/ordinal/any-set.ts';
-import { isBlocker } from '../../../../core/api/ordinal/restore-blocker.ts';
+import { isMultiClusterSet } from '../../../../core/api/ordinal/any-set.ts';
+import { isRestoreBlockerPod } from '../../../../core/api/ordinal/restore-blocker.ts';
 import {
   RESTORING_ANNOTATION,
   restoredFromOf,
@@ -91,7 +91,7 @@ export async function planInPlace(
   const hasBegun = members.some(
     ({ unfinished, volumes }) => unfinished ?? volumes.some(({ live }) => live),
   );
-  if (!hasBegun && missing.length === workloads.length && !view.pods.some(isBlocker)) {
+  if (!hasBegun && missing.length === workloads.length && !view.pods.some(isRestoreBlockerPod)) {
     throw refuse('neither its workloads nor its PVCs exist', 'omit --in-place');
   }
   const operated = await operatedSets(client, stored);
@@ -147,7 +147,7 @@ function refuseChanged(
   if (isSet(workload)) {
     const moved = moveObstacle(workload);
     if (moved) throw refuse(moved.reason, moved.action);
-    if (isDivided(workload)) {
+    if (isMultiClusterSet(workload)) {
       const action = 'delete it with its PVCs, and restore it in each cluster';
       throw refuse('it has members in other clusters', action);
     }

@@ -13,7 +13,7 @@ import {
   isNotFound,
 } from '../../../../core/api/meta/status-error.ts';
 import { nodes, persistentVolumes } from '../../../../core/api/resources.ts';
-import { isOnNoNode } from '../../../../core/api/storage/lost-volume.ts';
+import { isPinnedToMissingNode } from '../../../../core/api/storage/lost-volume.ts';
 import { systemClock } from '../../../../core/base/clock.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
@@ -49,7 +49,7 @@ export async function isVolumeLost(
   try {
     const volume = await client.resource(persistentVolumes).get({ name });
     if (!volume.spec?.nodeAffinity) return false;
-    return isOnNoNode(volume, (await listAll(client.resource(nodes), {})).items);
+    return isPinnedToMissingNode(volume, (await listAll(client.resource(nodes), {})).items);
   } catch (error) {
     if (isNotFound(error)) return true;
     if (!isForbidden(error)) throw error;

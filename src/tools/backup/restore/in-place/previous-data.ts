@@ -5,7 +5,7 @@ import { uidOf, type KubernetesObject } from '../../../../core/api/meta/object.t
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
-import { listOf } from '../../../../core/volume-copy/plan/tar-messages.ts';
+import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
 import {
   operationContextOf,
   type OperationContext,
@@ -131,7 +131,7 @@ export async function previousData(
         .map(({ name }) => sourceOf(target, name));
       if (earlier.length > 0)
         work.warn(
-          `the data from before an earlier restore of this backup is in ${listOf(earlier)}`,
+          `the data from before an earlier restore of this backup is in ${abbreviatedList(earlier)}`,
         );
       // A restore that undoes an unfinished one stores no data. It offers no undo command, which
       // would only name the backup that was just restored.

@@ -16,7 +16,7 @@ import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import { createLeasedJob, newJobName } from '../../../../core/volume-copy/leased-job.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { withoutPlacement } from '../../../../core/volume-copy/plan/placement.ts';
-import { listOf } from '../../../../core/volume-copy/plan/tar-messages.ts';
+import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { podTemplateOf } from '../../objects/claim-users.ts';
 import { listPods } from '../../objects/list-pods.ts';
@@ -82,7 +82,8 @@ export async function planIsolation(client: Client, copy: IsolatedCopy) {
         .map((volume) => `${titleOf(one)} can write to the original's ${volumeText(volume)}`),
     ),
   ];
-  if (gaps.length > 0 && !copy.mayReachOriginal) throw cannotIsolate(listOf(gaps, '; '), OVERRIDE);
+  if (gaps.length > 0 && !copy.mayReachOriginal)
+    throw cannotIsolate(abbreviatedList(gaps, '; '), OVERRIDE);
   return { gaps, isRunning: !!present };
 }
 

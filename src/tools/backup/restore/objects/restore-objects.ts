@@ -35,7 +35,7 @@ import { restoreSteps } from './restore-order.ts';
 import { RestoreQueue } from './restore-queue.ts';
 import type { ObjectToRestore } from './restore-selection.ts';
 import { prepareForOperators } from '../operators/for-operators.ts';
-import { listOf } from '../../../../core/volume-copy/plan/tar-messages.ts';
+import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
 
 export interface ObjectsRestore extends BlockerOptions {
   readonly backup: ReadBackup;
@@ -226,7 +226,7 @@ function reportOmissions(
   }
   const ofMachines = all.filter((one) => one.skipped?.by === 'machine').map((one) => one.object);
   for (const kind of new Set(ofMachines.map((one) => one.kind))) {
-    const keys = listOf(ofMachines.filter((one) => one.kind === kind).map(keyOf));
+    const keys = abbreviatedList(ofMachines.filter((one) => one.kind === kind).map(keyOf));
     warn(
       `left out, because they belong to nodes, pods or disks of the original cluster: ${kind} ${keys}`,
     );

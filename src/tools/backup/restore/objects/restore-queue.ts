@@ -2,7 +2,7 @@
 // may remove the cause, as the Deployment of a conversion webhook does.
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { isInvalid, StatusError } from '../../../../core/api/meta/status-error.ts';
-import { sleep, steadyMs, systemClock } from '../../../../core/base/clock.ts';
+import { sleep, monotonicMs, systemClock } from '../../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
@@ -83,18 +83,18 @@ export class RestoreQueue {
 
   async #retry(): Promise<void> {
     const { signal, warn, timeoutMs = RETRY_MS_MAX } = this.#work;
-    let progressMs = steadyMs(systemClock);
+    let progressMs = monotonicMs(systemClock);
     for (let pauses = 0; this.#rejected.size > 0;) {
       const before = this.#rejected.size;
       for (const [object, { retry }] of new Map(this.#rejected)) {
         if (retry) await this.#attempt(object, retry);
       }
       if (this.#rejected.size < before) {
-        progressMs = steadyMs(systemClock);
+        progressMs = monotonicMs(systemClock);
         continue;
       }
       const awaited = [...this.#rejected].find(([, { isTemporary }]) => isTemporary);
-      if (!awaited || steadyMs(systemClock) - progressMs > timeoutMs) return;
+      if (!awaited || monotonicMs(systemClock) - progressMs > timeoutMs) return;
       if (pauses === PAUSES_MS.length)
         warn(`retrying ${titleOf(awaited[0])}: ${awaited[1].reason}`);
       await sleep(systemClock, PAUSES_MS[pauses++] ?? PAUSES_MS.at(-1)!, signal);

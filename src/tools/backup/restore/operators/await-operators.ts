@@ -9,7 +9,7 @@ import {
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { ignoring, isNotFoundOrForbidden } from '../../../../core/api/meta/status-error.ts';
 import { dataRecordsOf } from '../../../../core/api/ordinal/data-records.ts';
-import { steadyMs, systemClock } from '../../../../core/base/clock.ts';
+import { monotonicMs, systemClock } from '../../../../core/base/clock.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { KindFinder } from '../../../../core/client/kind-finder.ts';
 import { pollUntilDefined } from '../../../../core/client/until-seen.ts';
@@ -103,7 +103,7 @@ export async function awaitOperators(
   const earlier = new Map(operatedAmong(objects).map((one) => [one, before?.get(one) ?? one]));
   const kinds = new KindFinder(client);
   const timeoutMs = timeoutOf(work);
-  const patientUntilMs = steadyMs(systemClock) + Math.min(SILENCE_MS_MAX, timeoutMs / 2);
+  const patientUntilMs = monotonicMs(systemClock) + Math.min(SILENCE_MS_MAX, timeoutMs / 2);
   const open = new Map<KubernetesObject, Health>();
   const lines = () => [...open].map(([object, { reason }]) => `${titleOf(object)}: ${reason}`);
   const look = async () => {
@@ -112,7 +112,7 @@ export async function awaitOperators(
     for (const [object, old] of earlier) {
       const live = present.get(object);
       const health = live ? operatorHealth(live, old) : UNREADABLE;
-      const isPatient = steadyMs(systemClock) < patientUntilMs;
+      const isPatient = monotonicMs(systemClock) < patientUntilMs;
       if (health.state === 'unhealthy' || (health.state === 'silent' && isPatient)) {
         if (!open.has(object)) work.warn(`waiting for the operator of ${titleOf(object)}`);
         isDone = false;

@@ -12,7 +12,7 @@ import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import {
   RESTORE_BLOCKER_KEY,
   blockerSelects,
-  isBlocker,
+  isRestoreBlockerPod,
 } from '../../../../core/api/ordinal/restore-blocker.ts';
 import {
   isPartlyRestored,
@@ -100,7 +100,7 @@ export const claimsOfBlocker = (blocker: Pod) => namesIn(blocker, PROTECTED_CLAI
 export const unusedClaimsIn = (pods: readonly Pod[]) =>
   new Set(
     pods
-      .filter((pod) => isBlocker(pod) && isBlockerActive(pod))
+      .filter((pod) => isRestoreBlockerPod(pod) && isBlockerActive(pod))
       .flatMap((pod) => namesIn(pod, UNUSED_CLAIMS)),
   );
 

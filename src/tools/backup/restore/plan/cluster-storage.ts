@@ -2,7 +2,7 @@
 import type { PersistentVolume, StorageClass } from '../../../../core/api/generated/types.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import {
-  LOCAL_ALIASES,
+  LOCAL_PROVISIONER_ALIASES,
   LOCAL_PROVISIONER,
   PROVISIONED_BY,
 } from '../../../../core/api/storage/volume-disk.ts';
@@ -43,6 +43,9 @@ export function hasDriver({ provisioner }: StorageClass, storage: ClusterStorage
   if (volumes.some(({ metadata }) => metadata.annotations?.[PROVISIONED_BY] === provisioner))
     return true;
   const isCsi = provisioner.includes('.') && !provisioner.includes('/');
-  const names = [provisioner, ...(LOCAL_ALIASES.includes(provisioner) ? [LOCAL_PROVISIONER] : [])];
+  const names = [
+    provisioner,
+    ...(LOCAL_PROVISIONER_ALIASES.includes(provisioner) ? [LOCAL_PROVISIONER] : []),
+  ];
   return !isCsi && classes.some((one) => names.includes(one.provisioner));
 }

@@ -6,7 +6,7 @@ import {
   namespaceOf,
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
-import { listOf } from '../../../../core/volume-copy/plan/tar-messages.ts';
+import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
 import { isCustom } from '../../../catalog/plan/judge-recovery.ts';
 import {
   containersOf,
@@ -65,7 +65,9 @@ export function waysToReachOriginal(object: KubernetesObject, around: ReachConte
     .flatMap(sharedVolumesOf)
     .filter(({ hostPath }) => around.isElsewhere && !hostPath);
   return [
-    ...(addresses.length > 0 ? [`contains the original's address ${listOf(addresses)}`] : []),
+    ...(addresses.length > 0
+      ? [`contains the original's address ${abbreviatedList(addresses)}`]
+      : []),
     ...scheduleReach(object, around),
     ...(isRoute(object) ? routeReach(object) : []),
     ...new Set(shares.map((one) => `can write to the original's ${volumeText(one)}`)),
@@ -128,7 +130,7 @@ function routeReach(object: KubernetesObject): string[] {
   const spec = JSON.stringify((object as { spec?: unknown }).spec ?? {});
   const fields = spec.matchAll(/"(?:hosts?|hostnames?|fqdn)":(\[[^\]]*\]|"[^"]*")|Host\((.*?)\)/g);
   const hosts = [...fields].flatMap(([, value, rule]) => (value ?? rule)?.match(/[\w*.-]+/g) ?? []);
-  if (hosts.length > 0) return [`has the original's host ${listOf([...new Set(hosts)])}`];
+  if (hosts.length > 0) return [`has the original's host ${abbreviatedList([...new Set(hosts)])}`];
   return object.kind === 'Ingress' ? ["takes the original's traffic for any host"] : [];
 }
 

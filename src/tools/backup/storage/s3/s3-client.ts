@@ -8,7 +8,7 @@ import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import { proxyFor, type Environment } from '../../../../core/client/connection/proxy.ts';
 import {
   OUTAGE_MS_MAX,
-  Outages,
+  OutageRetrier,
   ServerUnavailableError,
   type OutageOptions,
 } from '../../../../core/client/outage.ts';
@@ -117,7 +117,7 @@ const reached = new Set<string>();
  * provided that the bucket has responded before.
  */
 export function s3Client(bucket: string, settings: S3Settings, patience?: OutageOptions): S3Client {
-  const outages = new Outages(`the bucket ${bucket}`, patience ?? operationContextOf({}));
+  const outages = new OutageRetrier(`the bucket ${bucket}`, patience ?? operationContextOf({}));
   const { environment } = settings;
   let { region } = settings;
   let endpoint = endpointOf(bucket, settings);

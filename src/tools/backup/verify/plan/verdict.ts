@@ -1,7 +1,7 @@
 // Decides the result of a verification. A backup fails only on evidence about its data.
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { nameOf, uidOf } from '../../../../core/api/meta/object.ts';
-import { listOf } from '../../../../core/volume-copy/plan/tar-messages.ts';
+import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
 import {
   containerStatusesOf,
   isUp,
@@ -67,7 +67,7 @@ export function verdictOf(seen: Observation): Verdict {
   if (culprits.length > 0)
     return { result: 'failed', reason: `${COMMAND_FAILED} ${culprits.join(', ')}`, culprits };
   if (failing.length > 0) {
-    const names = listOf(failing.map(({ member, failure }) => `${member} (${failure})`));
+    const names = abbreviatedList(failing.map(({ member, failure }) => `${member} (${failure})`));
     const hint = failing.some(({ output }) => DNS_FAILURE_PATTERN.test(output)) ? [ISOLATED] : [];
     return inconclusive([`the command could not check the data in ${names}`, ...hint]);
   }
@@ -99,7 +99,7 @@ function disturbanceOf({ working, pods }: Observation): string | undefined {
     [uidOf(pod), ...containerStatusesOf(pod).map((one) => one.restartCount)].join();
   const marks = new Set(pods.filter(({ pod }) => isUp(pod)).map(({ pod }) => markOf(pod)));
   const names = working.filter((pod) => !marks.has(markOf(pod))).map(nameOf);
-  return names.length > 0 ? `${listOf(names)} did not stay ready` : undefined;
+  return names.length > 0 ? `${abbreviatedList(names)} did not stay ready` : undefined;
 }
 
 const hasRun = (pod: Pod) =>

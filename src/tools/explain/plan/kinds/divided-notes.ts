@@ -3,9 +3,9 @@ import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { type KubernetesObject, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { ordinalsOf } from '../../../../core/api/ordinal/chosen-ordinals.ts';
-import { parseOrdinals, rangeWith } from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import { parseOrdinals, rangeContaining } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { shellWord } from '../../../../core/base/pure/shell-words.ts';
-import { electingRole } from '../../../../core/workload/plan/api-election.ts';
+import { findLeaderElectionRole } from '../../../../core/workload/plan/api-election.ts';
 import { claimNames } from '../../../../statefulset/controller/plan/claims.ts';
 import {
   destinationOf,
@@ -65,7 +65,7 @@ export function notesOnDivided(live: AnySet | undefined, wanted: AnySet): string
 }
 
 export function notesOnElection(set: AnySet, roles: readonly KubernetesObject[] = []): string[] {
-  const role = (set.spec?.clusters?.length ?? 0) > 1 && electingRole(set, roles);
+  const role = (set.spec?.clusters?.length ?? 0) > 1 && findLeaderElectionRole(set, roles);
   if (!role) return [];
   return [
     `Warning: the members may elect their leader through the Kubernetes API (Role ${nameOf(role)}), as Patroni does. Each cluster would then get its own leader, so keep such a set in one cluster.`,
@@ -80,7 +80,8 @@ function notesOnOldVolumes(
 ): string[] {
   return (set.status?.clusters ?? []).flatMap(({ context, oldVolumes }) => {
     const ordinals = ordinalsOf(set).filter(
-      (ordinal) => targetOf(ordinal) === context && rangeWith(parseOrdinals(oldVolumes), ordinal),
+      (ordinal) =>
+        targetOf(ordinal) === context && rangeContaining(parseOrdinals(oldVolumes), ordinal),
     );
     const claims = ordinals.flatMap((ordinal) => claimNames(set, ordinal));
     if (claims.length === 0) return [];
@@ -95,7 +96,7 @@ export function notesOnClusters(set: AnySet): string[] {
   const { division, cluster, clusters = [], conditions } = set.status ?? {};
   if (!division) return [];
   const askedOf = (ordinal: number) =>
-    set.spec?.clusters?.find(({ ordinals }) => rangeWith(parseOrdinals(ordinals), ordinal))
+    set.spec?.clusters?.find(({ ordinals }) => rangeContaining(parseOrdinals(ordinals), ordinal))
       ?.context;
   const returnOf = (ordinal: number) =>
     isFenced(division, askedOf(ordinal) ?? '') ? askedOf(ordinal) : undefined;

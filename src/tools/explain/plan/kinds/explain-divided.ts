@@ -4,7 +4,7 @@ import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { isTerminating, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { type AnySet, type ClusterReport } from '../../../../core/api/ordinal/any-set.ts';
 import { shellWord } from '../../../../core/base/pure/shell-words.ts';
-import { parseOrdinals, rangeWith } from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import { parseOrdinals, rangeContaining } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { clusterByOrdinal } from '../../../../statefulset/controller/plan/divided/division.ts';
 import {
   annotatedFences,
@@ -86,7 +86,7 @@ function withoutPod(set: AnySet, ordinal: number): Pick<MemberReport, 'state' | 
   const holder = division && clusterByOrdinal(division).get(ordinal);
   const report = clusters.find(({ context }) => context === holder);
   if (!report || holder === cluster) return { state: 'missing', waits: [forHome(set)] };
-  if (rangeWith(parseOrdinals(report.ready), ordinal)) return { state: 'ready', waits: [] };
+  if (rangeContaining(parseOrdinals(report.ready), ordinal)) return { state: 'ready', waits: [] };
   const isSeen = report.state === 'Answers';
   // The members of a cluster that only lacks its link still run, so it must not be fenced.
   const unseen =

@@ -4,7 +4,7 @@ import type { Node, Pod } from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { isTerminating, keyOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
-import { isOnNoNode } from '../../../../core/api/storage/lost-volume.ts';
+import { isPinnedToMissingNode } from '../../../../core/api/storage/lost-volume.ts';
 import { classOf } from '../../../../core/api/storage/match-volume.ts';
 import {
   chooseNode,
@@ -23,7 +23,7 @@ import {
 import { hasMovedGate } from '../../../../core/api/ordinal/move-record.ts';
 import {
   blockerSelects,
-  isBlocker,
+  isRestoreBlockerPod,
   STOPS_FOR_BACKUP,
 } from '../../../../core/api/ordinal/restore-blocker.ts';
 import { countWithNoun } from '../../../../core/base/pure/text.ts';
@@ -89,7 +89,7 @@ function explainExclusive(pod: Pod, { claims = [], pods }: ClusterFacts): Reason
 
 function explainBlocker(pod: Pod, { pods }: ClusterFacts): Reason | undefined {
   const blocker = pods.find(
-    (one) => isBlocker(one) && !isTerminal(one) && blockerSelects(one, pod),
+    (one) => isRestoreBlockerPod(one) && !isTerminal(one) && blockerSelects(one, pod),
   );
   if (!blocker) return undefined;
   return makeReason('RestoreBlocker', {
@@ -115,7 +115,9 @@ function explainBackup(pod: Pod, { pods }: ClusterFacts): Reason | undefined {
 
 function explainLostVolume(pod: Pod, { claims = [], volumes = [], nodes = [] }: ClusterFacts) {
   const isLost = ({ spec }: PersistentVolumeClaim) =>
-    volumes.some((volume) => nameOf(volume) === spec?.volumeName && isOnNoNode(volume, nodes));
+    volumes.some(
+      (volume) => nameOf(volume) === spec?.volumeName && isPinnedToMissingNode(volume, nodes),
+    );
   const claim = claims.find((one) => claimNames(pod).includes(nameOf(one)) && isLost(one));
   const recoveries = claim && volumeRecoveryAdviceOf(pod, claim);
   if (!claim || !recoveries) return undefined;

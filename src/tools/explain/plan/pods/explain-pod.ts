@@ -3,7 +3,7 @@ import type { Pod } from '../../../../core/api/generated/types.ts';
 import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import { controllerOf, isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { secondsToMs } from '../../../../core/api/meta/duration.ts';
-import { isBlocker } from '../../../../core/api/ordinal/restore-blocker.ts';
+import { isRestoreBlockerPod } from '../../../../core/api/ordinal/restore-blocker.ts';
 import { RESTORE_FINALIZER } from '../../../../core/api/ordinal/restore-finalizer.ts';
 import { formatTime, parseTime } from '../../../../core/base/pure/time.ts';
 import { databaseOf } from '../../../catalog/plan/catalog.ts';
@@ -43,7 +43,7 @@ export function stateSince(pod: Pod): string | undefined {
 /** Returns no reasons for a pod that is ready, can be evicted, and is not about to lose data. */
 export function explainPod(pod: Pod, facts: ClusterFacts): Reason[] {
   // A restore's blocker pod is not meant to start. The restore is explained instead.
-  if (isBlocker(pod) && pod.spec?.nodeName) return [];
+  if (isRestoreBlockerPod(pod) && pod.spec?.nodeName) return [];
   if (isTerminal(pod) && !isTerminating(pod)) return [explainEnd(pod, facts)];
   const broken = explainInjectedFaults(pod, facts);
   if ((pod.spec?.nodeName ?? '') === '') return [...broken, ...explainPlacement(pod, facts)];

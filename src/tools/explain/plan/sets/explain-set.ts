@@ -5,7 +5,7 @@ import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { helmReleaseOf, helmRollbackText } from '../../../../core/api/meta/helm-release.ts';
 import { controllerOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { reportedStall, type Stall } from '../../../../core/api/ordinal/accepted-spec.ts';
-import { isDivided, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { isMultiClusterSet, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { validationErrorsOf } from '../../../../core/api/ordinal/ordinalset-validation.ts';
 import {
   ordinalOf,
@@ -83,8 +83,9 @@ function explainMembers(set: AnySet, facts: ClusterFacts): ExplainedSet {
       ? { reason: 'InvalidSpec' as const, message: faults.join('; ') }
       : reportedStall(set);
   // A divided set explains a missing link better, together with its clusters.
-  if (stall && (faults.length > 0 || !isDivided(set))) return explainStalled(set, stall, facts);
-  if (isDivided(set)) return explainDivided(set, facts);
+  if (stall && (faults.length > 0 || !isMultiClusterSet(set)))
+    return explainStalled(set, stall, facts);
+  if (isMultiClusterSet(set)) return explainDivided(set, facts);
   const snapshot = snapshotOf(set, facts);
   const decided = plan(snapshot);
   const pods = new Map(snapshot.pods.map((pod) => [ordinalOf(pod), pod]));

@@ -10,7 +10,7 @@ import type { KindRules, RuleContext } from '../../../../core/api/kind-rules.ts'
 import { changedFields, type FieldChange } from '../../../../core/api/meta/changed-fields.ts';
 import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
 import type { JsonObject, KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { applyPatch } from '../../../../core/api/meta/patch/apply-patch.ts';
+import { createClientSideApplyPatch } from '../../../../core/api/meta/patch/apply-patch.ts';
 import { applyMergePatch } from '../../../../core/api/meta/patch/merge-patch.ts';
 import { applyStrategicMerge } from '../../../../core/api/meta/patch/strategic-merge.ts';
 import { builtinTypes } from '../../../../core/api/meta/type-model.ts';
@@ -42,7 +42,7 @@ function mergedObject({ original, wanted, stored }: ThreeWayMergeInput): Kuberne
   const model = builtinTypes;
   const name = isBuiltIn(wanted) && model.type(wanted.kind) ? wanted.kind : undefined;
   const type = name === undefined ? undefined : ({ form: 'object', name } as const);
-  const patch = applyPatch(asJson(original), asJson(wanted), { model, type });
+  const patch = createClientSideApplyPatch(asJson(original), asJson(wanted), { model, type });
   const merged =
     name === undefined
       ? applyMergePatch(asJson(stored), patch)
