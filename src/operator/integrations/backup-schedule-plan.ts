@@ -35,9 +35,9 @@ export interface BackupSchedule {
  * The name suffix of the CronJobs that check the age of backups. The Prometheus alert finds them by
  * this suffix.
  */
-export const AGE_CHECK = '-backup-age';
+export const AGE_CHECK_SUFFIX = '-backup-age';
 export const [VERIFYING, PRUNING] = ['-backup-verify', '-backup-prune'];
-export const VERIFIED_CHECK = '-backup-verified';
+export const VERIFIED_CHECK_SUFFIX = '-backup-verified';
 export const HOUR_SECONDS = 3600;
 const CRON_JOB_NAME_MAX = 52;
 const NAMESPACE_NAME_MAX = 63;
@@ -73,7 +73,7 @@ export function planBackupSchedule(wanted: BackupSchedule) {
   // could exceed the length limit.
   const scratch = verify ? `${namespace}-${isNamespace ? 'backup' : name}-verify` : undefined;
   if (
-    (name + (resticImage ? PRUNING : AGE_CHECK)).length > CRON_JOB_NAME_MAX ||
+    (name + (resticImage ? PRUNING : AGE_CHECK_SUFFIX)).length > CRON_JOB_NAME_MAX ||
     (scratch ?? '').length > NAMESPACE_NAME_MAX
   ) {
     throw refusal(`the names that follow from ${set} are too long`, 'use `ordinal example backup`');

@@ -4,12 +4,12 @@
 import { cronJobOf } from './backup-cron-job.ts';
 import { permissionsOf } from './backup-permissions.ts';
 import {
-  AGE_CHECK,
+  AGE_CHECK_SUFFIX,
   HOUR_SECONDS,
   planBackupSchedule,
   PRUNING,
   VERIFYING,
-  VERIFIED_CHECK,
+  VERIFIED_CHECK_SUFFIX,
 } from './backup-schedule-plan.ts';
 import type { BackupSchedule, SchedulePlan } from './backup-schedule-plan.ts';
 
@@ -35,11 +35,11 @@ export function backupScheduleObjects(wanted: BackupSchedule): object[] {
     cronJobOf(plan, `${name}-backup`, jobs.backup),
     cronJobOf(
       { ...plan, schedule: '17 * * * *', periodSeconds: HOUR_SECONDS, keySecret: undefined },
-      name + AGE_CHECK,
+      name + AGE_CHECK_SUFFIX,
       checks,
     ),
     ...daily(VERIFYING, VERIFY_AT, jobs.verify),
-    ...daily(VERIFIED_CHECK, CHECK_VERIFIED_AT, jobs.verified),
+    ...daily(VERIFIED_CHECK_SUFFIX, CHECK_VERIFIED_AT, jobs.verified),
     ...daily(PRUNING, PRUNE_AT, plan.resticImage ? { prune } : undefined),
   ];
 }

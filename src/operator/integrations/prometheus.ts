@@ -2,7 +2,12 @@
 // The metrics are those of set-metrics.ts and object-gauges.ts.
 import { OPERATOR_NAMES } from '../../core/api/ordinal/operator-names.ts';
 import { CONTROLLER_NAME } from '../install/set-controller.ts';
-import { AGE_CHECK, PRUNING, VERIFYING, VERIFIED_CHECK } from './backup-schedule-plan.ts';
+import {
+  AGE_CHECK_SUFFIX,
+  PRUNING,
+  VERIFYING,
+  VERIFIED_CHECK_SUFFIX,
+} from './backup-schedule-plan.ts';
 
 /** Aggregates to one series per set, because every replica of the controller reports every set. */
 const bySet = (expression: string, ...more: string[]) =>
@@ -23,7 +28,7 @@ const perCronJob = (metric: string) =>
  * time is used.
  */
 const LAST_AGE_CHECK = ['status_last_successful_time', 'created']
-  .map((metric) => perCronJob(`${metric}{cronjob=~".+${AGE_CHECK}"}`))
+  .map((metric) => perCronJob(`${metric}{cronjob=~".+${AGE_CHECK_SUFFIX}"}`))
   .join(' or ');
 
 /**
@@ -32,8 +37,8 @@ const LAST_AGE_CHECK = ['status_last_successful_time', 'created']
  */
 const FAILED_BACKUP_JOB = [
   `${perCronJob('status_last_schedule_time')} and ${perCronJob('status_active')} == 0`,
-  `and (label_replace(${perCronJob(`created{cronjob=~".+${AGE_CHECK}"}`)}, "cronjob", "$1", "cronjob", "(.+)-age")`,
-  `or ${perCronJob(`created{cronjob=~".+(${VERIFYING}|${VERIFIED_CHECK}|${PRUNING})"}`)})`,
+  `and (label_replace(${perCronJob(`created{cronjob=~".+${AGE_CHECK_SUFFIX}"}`)}, "cronjob", "$1", "cronjob", "(.+)-age")`,
+  `or ${perCronJob(`created{cronjob=~".+(${VERIFYING}|${VERIFIED_CHECK_SUFFIX}|${PRUNING})"}`)})`,
   `unless ${perCronJob('status_last_successful_time')} >= ${perCronJob('status_last_schedule_time')}`,
 ].join(' ');
 

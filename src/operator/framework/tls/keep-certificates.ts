@@ -25,7 +25,7 @@ import {
 } from './own-authority.ts';
 import {
   reloadMembers,
-  revisionOf,
+  keyMaterialHash,
   runsContainer,
   type TlsContext,
   type TlsMembers,
@@ -90,7 +90,9 @@ export async function keepCertificates(
   if (!current) return { served: undefined, state: wanted as Waiting };
 
   const pending =
-    data['loaded'] === revisionOf(current) ? [] : await reloadMembers(current, members, context);
+    data['loaded'] === keyMaterialHash(current)
+      ? []
+      : await reloadMembers(current, members, context);
   const isLoaded = pending.length === 0;
   const trustedSinceMs =
     Number(data['trusted-since']) || (isLoaded ? context.clock.now() : undefined);
@@ -103,13 +105,13 @@ export async function keepCertificates(
     overlapMs,
     nowMs,
   });
-  const isSettled = isLoaded && revisionOf(material) === revisionOf(current);
+  const isSettled = isLoaded && keyMaterialHash(material) === keyMaterialHash(current);
   await write({
     for: keyOf(storage.owner),
     'ca.crt': material.ca,
     'tls.crt': material.certificate,
     'keystore.pem': material.key + material.certificate,
-    ...(isSettled && { loaded: revisionOf(material) }),
+    ...(isSettled && { loaded: keyMaterialHash(material) }),
     ...(trustedSinceMs &&
       material.ca === current.ca && { 'trusted-since': String(trustedSinceMs) }),
   });

@@ -68,7 +68,7 @@ export function lifetimeMsOf(material: Omit<KeyMaterial, 'key'>): number | undef
   return first && endOf(first) - Date.parse(first.validFrom);
 }
 
-export function listsNames(certificate: string, names: readonly string[]): boolean {
+export function hasSubjectAltNames(certificate: string, names: readonly string[]): boolean {
   const entries = parse(certificate)[0]?.subjectAltName?.split(', ') ?? [];
   return names.every(
     (name) => entries.includes(`DNS:${name}`) || entries.includes(`IP Address:${name}`),

@@ -9,7 +9,7 @@ import {
 } from '../../../core/pki/certificate-authority.ts';
 import { nameConflict } from '../refuse-foreign.ts';
 import { storedData, type StoredDataOptions } from '../stored-data.ts';
-import { asPkcs8, expiryOf, listsNames, type KeyMaterial } from './key-material.ts';
+import { asPkcs8, expiryOf, hasSubjectAltNames, type KeyMaterial } from './key-material.ts';
 
 export const DAY_MS = 86_400_000;
 const VALIDITY_MS = 365 * DAY_MS;
@@ -36,7 +36,7 @@ export async function selfIssuedKeyMaterial(
   const authority = await keepAuthority(storage, nowMs);
   const ca = authority.certificate;
   const isFresh = current && expiryOf({ ...current, ca }) > nowMs + RENEW_BEFORE_MS;
-  if (isFresh && listsNames(current.certificate, names)) return { ...current, ca };
+  if (isFresh && hasSubjectAltNames(current.certificate, names)) return { ...current, ca };
   const { certificate, key } = issuePeer(authority, {
     names,
     nowMs,

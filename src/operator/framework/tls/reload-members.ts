@@ -24,7 +24,7 @@ export interface TlsMembers {
 
 export type TlsContext = Pick<ReconcileContext, 'client' | 'clock' | 'connection' | 'signal'>;
 
-export const revisionOf = ({ ca, certificate }: KeyMaterial) =>
+export const keyMaterialHash = ({ ca, certificate }: KeyMaterial) =>
   createHash('sha256')
     .update(ca + certificate)
     .digest('hex')
@@ -46,7 +46,7 @@ export async function reloadMembers(
   context: TlsContext,
 ): Promise<string[]> {
   const { container, directory } = members;
-  const [label, revision] = [`tls.ordinal.dev/${members.secretName}`, revisionOf(material)];
+  const [label, revision] = [`tls.ordinal.dev/${members.secretName}`, keyMaterialHash(material)];
   const reload = async (pod: Pod) => {
     if (!mountsDirectory(pod, members)) throw new Error('it has to restart to get the files');
     // A change of the pod makes the kubelet refresh its volumes at once.

@@ -28,7 +28,7 @@ export interface Certificates {
 }
 
 /** Keeps the certificates that are valid for the host, and adds a successor when one is due. */
-export function renew(
+export function renewCertificates(
   known: readonly KeyedCertificate[],
   { host, nowMs }: { host: string; nowMs: number },
 ): Certificates {

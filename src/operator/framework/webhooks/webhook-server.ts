@@ -14,7 +14,12 @@ import type { Client } from '../../../core/client/client.ts';
 import type { HttpConnection } from '../../../core/client/connection/http-transport.ts';
 import type { OperatorDefinition } from '../define-operator.ts';
 import { close, listen } from '../listen.ts';
-import { certificatesIn, renew, secretData, type Certificates } from './certificates.ts';
+import {
+  certificatesIn,
+  renewCertificates,
+  secretData,
+  type Certificates,
+} from './certificates.ts';
 import { keepTunnelsOpen } from './keep-lines.ts';
 import { webhookHandler, type WebhookHandlerContext } from './webhook-handler.ts';
 import {
@@ -194,12 +199,12 @@ class WebhookServer {
     const nowMs = this.#tools.clock.now();
     if ('url' in at) {
       const host = new URL(at.url).hostname.replace(/^\[|\]$/g, '');
-      return renew(this.#certificates?.all ?? [], { host, nowMs });
+      return renewCertificates(this.#certificates?.all ?? [], { host, nowMs });
     }
     const api = this.#client.resource(secrets);
     const secret = await api.get({ namespace: at.namespace, name: secretNameOf(this.#operator) });
     const host = `${at.name}.${at.namespace}.svc`;
-    const certificates = renew(certificatesIn(secret.data), { host, nowMs });
+    const certificates = renewCertificates(certificatesIn(secret.data), { host, nowMs });
     const data = secretData(certificates.all);
     if (jsonEqual(data, secret.data)) return certificates;
     const written = await api.update({ ...secret, data }).catch(ignoring(isConflict));
