@@ -16,7 +16,7 @@ import { verifiedRolloutState } from '../../statefulset/rollout/checked-state.ts
 import {
   failureOf,
   followRollout,
-  labelOf,
+  kindAndNameOf,
   pause,
   readHistory,
   readSet,
@@ -56,7 +56,8 @@ export async function rollout(
 ): Promise<number> {
   const target = targetOf(words, options);
   let last = 'the API server has not answered';
-  const report = (text: string) => process.stdout.write(`${labelOf(target)}: ${(last = text)}\n`);
+  const report = (text: string) =>
+    process.stdout.write(`${kindAndNameOf(target)}: ${(last = text)}\n`);
   try {
     if (verb === 'history') process.stdout.write(await historyText(target, options.revision));
     else if (verb !== 'status') {
@@ -71,7 +72,7 @@ export async function rollout(
     return 0;
   } catch (error) {
     if (!target.signal.aborted) throw error;
-    const label = labelOf(target);
+    const label = kindAndNameOf(target);
     const message = `timed out after ${options.timeout / 1000}s waiting for ${label}: ${last}`;
     const action = `see \`ordinal why ${label} -n ${target.namespace}\`, or raise --timeout`;
     throw new OrdinalError('ORD_TIMEOUT', message, { action });

@@ -17,7 +17,7 @@ import type { Informer, InformerFactory, Lister } from '../../core/client/inform
 import { findDependents } from '../../core/workload/dependents.ts';
 import { INFORMER_SELECTIONS_BY_SCOPE, type CacheScope } from './cache-scope.ts';
 import { isProtectedFromPruning } from './plan/volumes/claim-marks.ts';
-import { isGrowthHeld } from './plan/volumes/held-growth.ts';
+import { isFileSystemResizePending } from './plan/volumes/held-growth.ts';
 import { parsePodName } from './plan/identity.ts';
 import { MIGRATION_SET_ANNOTATION } from './plan/volumes/migration.ts';
 import { groupKeyOf } from './plan/rollout/group.ts';
@@ -80,7 +80,7 @@ export function createSetCaches(
     return set === undefined ? [] : [`${metadata.namespace}/${set}`];
   });
   informers.claims.addIndex(HELD_GROWTH, (claim) =>
-    isGrowthHeld(claim) ? [namespaceOf(claim)] : [],
+    isFileSystemResizePending(claim) ? [namespaceOf(claim)] : [],
   );
   const marksClaims = resource.kind === 'OrdinalSet';
   if (marksClaims) informers.claims.addIndex(UNMARKED, unmarkedKeys);

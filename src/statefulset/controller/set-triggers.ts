@@ -22,7 +22,7 @@ import type { Controller } from '../../core/client/controller-context.ts';
 import { budgetSelectsLabels } from '../../core/workload/plan/budgets.ts';
 import { hasBudgets } from './membership/keep-budget.ts';
 import { isProtectedFromPruning } from './plan/volumes/claim-marks.ts';
-import { isGrowthHeld } from './plan/volumes/held-growth.ts';
+import { isFileSystemResizePending } from './plan/volumes/held-growth.ts';
 import { parsePodName } from './plan/identity.ts';
 import { OTHER_BUDGET_CONDITION } from './plan/membership/other-budgets.ts';
 import { isToBeReplaced } from './plan/volumes/replacement.ts';
@@ -199,7 +199,8 @@ function claimEvents(
       wake(claim);
       // OS-410: queue the set when a PVC starts waiting for a pod restart, even if a user expanded
       // the PVC directly.
-      if (isGrowthHeld(claim) && !isGrowthHeld(previous)) wakeUsers(claim);
+      if (isFileSystemResizePending(claim) && !isFileSystemResizePending(previous))
+        wakeUsers(claim);
       if (isToBeReplaced(claim) || isToBeReplaced(previous)) wakeUsers(claim);
       // If an earlier set of the same name has released this PVC, queue the new set, which has
       // treated the PVC as settled until now (SS-264).

@@ -27,7 +27,7 @@ import { LostPods, type LostPodsOptions } from './fencing/lost-pods.ts';
 import { cacheRevisionDecisions } from './rollout/revision-memory.ts';
 import { createSetCaches, type TrackedCache } from './set-caches.ts';
 import { type SetKind, STATEFUL_SETS } from './set-kind.ts';
-import { createSetMetrics, publishOrdinalSets } from './status/set-metrics.ts';
+import { createSetMetrics, publishOrdinalSetMetrics } from './status/set-metrics.ts';
 import { subscribeTriggers } from './set-triggers.ts';
 import { StatusThrottle } from './status/status-pace.ts';
 import { SyncFailures } from './status/sync-failures.ts';
@@ -93,7 +93,7 @@ export function createStatefulSetController(
   const recorder = createEventRecorder({ client, clock, random, logger, component });
   const waits = new WaitIndex();
   const figures = createSetMetrics(metrics);
-  if (metrics && name === 'ordinalset') publishOrdinalSets(metrics, kind, caches.sets);
+  if (metrics && name === 'ordinalset') publishOrdinalSetMetrics(metrics, kind, caches.sets);
   const { comparesRebuilt = true } = options;
   const decide = cacheRevisionDecisions(
     revisionDecider(comparesRebuilt ? reproducesRevisionData : () => false),

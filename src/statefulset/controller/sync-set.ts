@@ -49,7 +49,7 @@ import { isMemberOf, keepsControlledObjects, revisionOf } from './plan/identity.
 import { reportOnBudgets, type BudgetReport } from './plan/membership/other-budgets.ts';
 import { plan } from './plan/plan.ts';
 import {
-  belongsTo,
+  isRevisionOfSet,
   currentRevisionOf,
   revisionsToTruncate,
   type decideUpdateRevision,
@@ -227,7 +227,9 @@ async function observe(set: AnySet, selector: Selector, context: SyncContext) {
   const nowMs = clock.now();
   const ownership = { client, owner: set, ownerResource: caches.informers.sets.resource };
 
-  const cached = caches.revisions(set).filter((revision) => belongsTo(set, selector, revision));
+  const cached = caches
+    .revisions(set)
+    .filter((revision) => isRevisionOfSet(set, selector, revision));
   const listed = await patchableRevisions(set, cached, client);
   const adopted = await adoptOrphans(listed, { ...ownership, resource: controllerRevisions });
   let podsVersion = caches.versions().pods;

@@ -2,7 +2,7 @@
 // or expansion. PVCs are the only awaited objects without a trigger of their own (SS-833).
 import { splitKey } from '../../core/api/meta/object.ts';
 import type { Wait } from './plan/snapshot.ts';
-import { claimObject } from './plan/waits/waits.ts';
+import { claimWaitKey } from './plan/waits/waits.ts';
 
 export class WaitIndex {
   readonly #waits = new Map<string, readonly Wait[]>();
@@ -34,7 +34,7 @@ export class WaitIndex {
 
   /** Keys of the sets that wait for a claim of their namespace. */
   waitingForClaim(namespace: string, name: string): readonly string[] {
-    return [...(this.#waiters.get(`${namespace}/${claimObject(name)}`) ?? [])];
+    return [...(this.#waiters.get(`${namespace}/${claimWaitKey(name)}`) ?? [])];
   }
 }
 

@@ -52,7 +52,7 @@ const POLL_MS = 250;
  */
 const CONFLICTS_MAX = 20;
 
-export const labelOf = ({ resource, name }: RolloutTarget) => `${resource.singular}/${name}`;
+export const kindAndNameOf = ({ resource, name }: RolloutTarget) => `${resource.singular}/${name}`;
 
 export function readSet({ client, resource, namespace, name, signal }: RolloutTarget) {
   return client.resource(resource).get({ namespace, name }, { signal });
@@ -117,7 +117,7 @@ async function readAgain(target: RolloutTarget, report: (state: string) => void)
 }
 
 export function rolloutFailed(target: RolloutTarget, reason: string): OrdinalError {
-  const label = labelOf(target);
+  const label = kindAndNameOf(target);
   return new OrdinalError('ORD_ROLLOUT_FAILED', `the rollout of ${label} failed: ${reason}`, {
     action: `see \`ordinal why ${label} -n ${target.namespace}\``,
   });
@@ -153,7 +153,7 @@ export function undo(
     if (!wanted) throw refusal(target, 'it has no earlier revision');
     const revision = `revision ${wanted.revision}`;
     if (!usable.includes(wanted)) {
-      const list = `ordinal rollout history ${labelOf(target)} -n ${target.namespace}`;
+      const list = `ordinal rollout history ${kindAndNameOf(target)} -n ${target.namespace}`;
       const action = `choose another one from \`${list}\` with --to-revision, or add --allow-failed`;
       throw refusal(target, failureText(set, wanted) ?? '', action);
     }
@@ -232,7 +232,7 @@ function atVersionOf({ metadata: { resourceVersion } }: AnySet, { type, body }: 
 
 function assertNotPaused(target: RolloutTarget, set: AnySet): void {
   if (!isPaused(set)) return;
-  const resumption = `ordinal rollout resume ${labelOf(target)} -n ${target.namespace}`;
+  const resumption = `ordinal rollout resume ${kindAndNameOf(target)} -n ${target.namespace}`;
   throw refusal(target, 'its rollout is paused', `run \`${resumption}\` first`);
 }
 
@@ -252,6 +252,6 @@ function manualNote({ spec }: AnySet): string {
 }
 
 function refusal(target: RolloutTarget, reason: string, action?: string): OrdinalError {
-  const message = `cannot change ${labelOf(target)}: ${reason}`;
+  const message = `cannot change ${kindAndNameOf(target)}: ${reason}`;
   return new OrdinalError('ORD_ROLLOUT', message, action === undefined ? {} : { action });
 }

@@ -16,7 +16,7 @@ import {
 import { lastAcceptedSpec, type SpecAcceptanceContext } from '../plan/acceptance/last-accepted.ts';
 import { stalledSet } from '../plan/acceptance/stalled-set.ts';
 import { guardFaults } from '../plan/fencing/fence.ts';
-import { belongsTo } from '../plan/revisions.ts';
+import { isRevisionOfSet } from '../plan/revisions.ts';
 import type { EngineOptions } from '../plan/snapshot.ts';
 import type { SetCaches } from '../set-caches.ts';
 import type { SetKind } from '../set-kind.ts';
@@ -89,7 +89,7 @@ function ownRevisions(set: AnySet, { caches }: AcceptContext) {
   const own = caches
     .revisions(set)
     .filter((one) =>
-      selector ? belongsTo(set, selector, one) : controllerOf(one)?.uid === uidOf(set),
+      selector ? isRevisionOfSet(set, selector, one) : controllerOf(one)?.uid === uidOf(set),
     );
   return sortRevisions(own);
 }

@@ -13,7 +13,7 @@ import {
   type UnreachableCluster,
 } from '../plan/divided/observation.ts';
 import { SYNC_FAILED } from '../plan/rollout/conditions.ts';
-import { readCluster, versionOf } from './look.ts';
+import { readCluster, combinedVersionOf } from './look.ts';
 import { PeerConnections } from './peers.ts';
 import { type DividedContext, type LinkedClusterAccess, DividedSetState } from './set-memory.ts';
 import { syncDivided } from './sync-divided.ts';
@@ -79,7 +79,7 @@ async function syncKey(
   memory.justMarked.clear();
   const observation = await look(key, cached, { engine, memory });
   if (!observation) return { requeueAfterMs: PAUSE_MAX_MS };
-  const version = versionOf(observation.seen);
+  const version = combinedVersionOf(observation.seen);
   const longer = Math.min(memory.pace.pauseMs * PAUSE_FACTOR, PAUSE_MAX_MS);
   memory.pace = { version, pauseMs: version === memory.pace.version ? longer : PAUSE_MIN_MS };
   memory.see(observation);

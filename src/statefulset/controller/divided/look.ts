@@ -45,7 +45,7 @@ async function readBudgets(client: Client, place: { namespace: string; name: str
 }
 
 /** A combined version that changes when any observed object changes. */
-export function versionOf(seen: ReadonlyMap<string, ObservedObjects>): string {
+export function combinedVersionOf(seen: ReadonlyMap<string, ObservedObjects>): string {
   const objects = [...seen.values()].flatMap((one) => [one.set, one.budgets, one.pods, one.claims]);
   return objects
     .flat()

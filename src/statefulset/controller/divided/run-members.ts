@@ -26,8 +26,8 @@ import { isProtectedFromPruning } from '../plan/volumes/claim-marks.ts';
 import { isFenced } from '../plan/divided/division.ts';
 import { claimsAsOwnedBySet, type MembersPlan, planMembers } from '../plan/divided/plan-members.ts';
 import { membersIn, PLACEMENT_GATE, clusterShareOf } from '../plan/divided/observation.ts';
-import { isGrowthHeld } from '../plan/volumes/held-growth.ts';
-import { belongsTo } from '../plan/revisions.ts';
+import { isFileSystemResizePending } from '../plan/volumes/held-growth.ts';
+import { isRevisionOfSet } from '../plan/revisions.ts';
 import { finishStatus, statusToWriteFirst } from '../plan/status.ts';
 import { patchableRevisions } from '../rollout/rewrite-revisions.ts';
 import { createSetEvents } from '../status/set-events.ts';
@@ -54,7 +54,7 @@ export async function reconcileMembers(
   const planned = planMembers(placement, {
     set,
     revisions,
-    heldGrowth: memory.claims.filter(isGrowthHeld),
+    heldGrowth: memory.claims.filter(isFileSystemResizePending),
     unmarkedClaims: memory.claims.filter((claim) => !isProtectedFromPruning(claim)),
     group: caches.group(set),
     endingForMs: memory.endingPods.look(keyOf(set), members, monotonicMs(clock)),
@@ -93,7 +93,8 @@ async function ownRevisions({
   engine: { client, caches },
 }: MultiClusterSync) {
   const selector = parsedSelector(set.spec?.selector);
-  const isOwn = (revision: ControllerRevision) => selector && belongsTo(set, selector, revision);
+  const isOwn = (revision: ControllerRevision) =>
+    selector && isRevisionOfSet(set, selector, revision);
   await patchableRevisions(set, caches.revisions(set).filter(isOwn), client);
   const { items } = await client
     .resource(controllerRevisions)

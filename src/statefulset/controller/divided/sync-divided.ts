@@ -21,7 +21,7 @@ import { formatTime } from '../../../core/base/pure/time.ts';
 import { acceptSpec, type Members } from '../acceptance/accept-spec.ts';
 import { stallOf } from '../plan/acceptance/stalled-set.ts';
 import { awaitedOrdinals, awaitsRestore } from '../plan/divided/awaited-members.ts';
-import { isFenced, movedOrdinals, nextDivision } from '../plan/divided/division.ts';
+import { isFenced, movedOrdinals, nextClusterAssignment } from '../plan/divided/division.ts';
 import { isMarkedFenced } from '../plan/divided/fence-marks.ts';
 import { MEMBER_NAMES_MISSING_CONDITION } from '../plan/divided/member-names.ts';
 import {
@@ -61,7 +61,7 @@ export async function syncDivided(sync: MultiClusterSync): Promise<void> {
   if (role.type === 'wait')
     return await reportStatus(judged, { replicas: 0, ...withoutRefusal(judged) });
   if (role.type === 'begin')
-    return await divide(judged, nextDivision(judged.observation, role.division));
+    return await divide(judged, nextClusterAssignment(judged.observation, role.division));
   return await decide(judged, role.division);
 }
 
@@ -101,7 +101,7 @@ async function decide(sync: MultiClusterSync, division: ClusterAssignment): Prom
     );
     return await reportStatus(sync, set.status, troubles);
   }
-  const next = nextDivision(observation, division);
+  const next = nextClusterAssignment(observation, division);
   if (next !== division) return await divide(sync, next);
   const isAlone = !set.spec?.clusters && division.clusters.length === 1;
   if (await setFinalizer(sync, !isAlone)) return;

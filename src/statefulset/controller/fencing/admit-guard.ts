@@ -13,7 +13,7 @@ import {
   helperResources,
   type NamespaceLimits,
 } from '../../../core/volume-copy/plan/helper-resources.ts';
-import { guardIn } from '../plan/fencing/guard-container.ts';
+import { guardContainerOf } from '../plan/fencing/guard-container.ts';
 
 const GUARD_LIMITS = { cpuLimit: '250m', memoryLimit: '256Mi' };
 const LEASE_VERBS = ['get', 'create', 'update'];
@@ -27,7 +27,7 @@ export async function withAdmissibleGuard(
   pod: Pod,
   { isCounted = false } = {},
 ): Promise<Pod> {
-  const guard = guardIn(pod);
+  const guard = guardContainerOf(pod);
   if (!guard || !pod.spec) return pod;
   const { limitRanges, quotas } = await readLimits(client, namespaceOf(pod));
   if (isCounted) return fitted(pod, { limitRanges, quotas });
@@ -48,11 +48,11 @@ export async function guardObstacle(
   successor: Pod,
   old: Pod,
 ): Promise<string | undefined> {
-  const guard = guardIn(successor);
+  const guard = guardContainerOf(successor);
   if (!guard) return undefined;
   const namespace = namespaceOf(successor);
   const { quotas } = await readLimits(client, namespace);
-  const added = guardIn(old) ? {} : usageOf(guard.resources);
+  const added = guardContainerOf(old) ? {} : usageOf(guard.resources);
   const full = quotas.find((quota) => exceeds(withUsage(quota, added), Object.keys(added)));
   if (full) return `the guard container would exceed ResourceQuota ${nameOf(full)}`;
   const account = successor.spec?.serviceAccountName || 'default';
@@ -62,12 +62,12 @@ export async function guardObstacle(
 
 /** The end of the message for a refused pod whose guard runs as root. */
 export const guardAdvice = (pod: Pod) =>
-  guardIn(pod)?.securityContext?.runAsUser === 0
+  guardContainerOf(pod)?.securityContext?.runAsUser === 0
     ? '; the guard runs as root unless all containers have the same non-root runAsUser'
     : '';
 
 function fitted(pod: Pod, limits: NamespaceLimits): Pod {
-  const guard = guardIn(pod);
+  const guard = guardContainerOf(pod);
   const needsLimits =
     limits.limitRanges.length > 0 ||
     limits.quotas.some(({ spec }) =>

@@ -20,14 +20,14 @@ import { hasLeaderHandOver } from '../leader/cordoned-nodes.ts';
 import {
   budgetWrites,
   PROTECTED_LEADER,
-  type Budgets,
+  type BudgetWritesInput,
   type BudgetSpec,
 } from '../plan/leader/leader-budgets.ts';
 import { isBudgetOf, BUDGET_SET_ANNOTATION } from '../plan/membership/other-budgets.ts';
 import type { Plan } from '../plan/snapshot.ts';
 import type { SetEvents } from '../status/set-events.ts';
 
-export interface BudgetContext extends Omit<Budgets, 'set'> {
+export interface BudgetContext extends Omit<BudgetWritesInput, 'set'> {
   readonly client: Client;
   readonly events: Pick<SetEvents, 'budgetFailed'>;
   readonly onWritten: (cache: 'budgets' | 'pods', written: PodDisruptionBudget | Pod) => void;

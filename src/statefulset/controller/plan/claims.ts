@@ -13,7 +13,7 @@ import { classOf } from '../../../core/api/storage/match-volume.ts';
 import {
   CLAIM_TEMPLATE_ANNOTATION,
   pruningProtection,
-  templateMark,
+  claimTemplateHash,
 } from './volumes/claim-marks.ts';
 import type { Snapshot } from './snapshot.ts';
 import { hasCanonicalName, podNameOf } from './identity.ts';
@@ -58,7 +58,7 @@ function buildClaim(
   if (set.kind === 'OrdinalSet') {
     metadata.annotations = {
       ...pruningProtection(template),
-      [CLAIM_TEMPLATE_ANNOTATION]: templateMark(template),
+      [CLAIM_TEMPLATE_ANNOTATION]: claimTemplateHash(template),
     };
   }
   return { ...template, apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata };

@@ -1,9 +1,9 @@
 // Collects the decisions of step 1 (create-missing.ts) into its tasks and waits.
 import { isPending } from '../../../core/workload/plan/pod-state.ts';
 import { claimsOf } from './claim-changes.ts';
-import { indexFrom, type FoundMembers } from './find-members.ts';
+import { firstIndexFromOrdinal, type FoundMembers } from './find-members.ts';
 import type { Member, MemberDecision } from './member.ts';
-import { isOrdered, orderOf } from './ordinals.ts';
+import { isOrdered, executionOrderOf } from './ordinals.ts';
 import { waitsForStableMembers } from './ordinalset-members.ts';
 import type { Snapshot, PlanContribution, MemberTask, Wait } from './snapshot.ts';
 import { nextStableMs } from './volumes/stable-members.ts';
@@ -11,7 +11,7 @@ import {
   isHealthWait,
   memberBlocker,
   podWait,
-  unboundWaits,
+  waitsForUnboundClaims,
   waitsOfBlockedRanges,
   type Blocker,
 } from './waits/waits.ts';
@@ -41,7 +41,7 @@ export function startCreation(snapshot: Snapshot, { members, idle }: FoundMember
     if (actions.length > 0) tasks.push({ ordinal, actions });
   }
   const result = (blocker: Blocker | undefined): CreationStep => ({
-    stages: [{ step: 'replicas', order: orderOf(snapshot.set), tasks }],
+    stages: [{ step: 'replicas', order: executionOrderOf(snapshot.set), tasks }],
     waits,
     blocker,
     dueAtMs: needsTimer ? nextStableMs(snapshot, members) : undefined,
@@ -88,7 +88,7 @@ function waitsAbove(
   { ordinal, blocker }: { ordinal: number; blocker: Blocker },
 ): Wait[] {
   const open: number[] = [];
-  for (let at = indexFrom(members, ordinal + 1); at < members.length; at++) {
+  for (let at = firstIndexFromOrdinal(members, ordinal + 1); at < members.length; at++) {
     if (!members[at]?.isSettled) open.push(at);
   }
   const missing = open.filter((at) => members[at]?.pod === undefined);
@@ -102,5 +102,5 @@ function waitsAbove(
 }
 
 function unboundClaimWaits(snapshot: Snapshot, { pod, ordinal }: Member): readonly Wait[] {
-  return pod && isPending(pod) ? unboundWaits(claimsOf(snapshot, ordinal)) : [];
+  return pod && isPending(pod) ? waitsForUnboundClaims(claimsOf(snapshot, ordinal)) : [];
 }

@@ -79,7 +79,7 @@ function missingMember({ set, revisions }: Snapshot, ordinal: number): Member {
 }
 
 /** Binary search for the first member with this ordinal or a higher one. */
-export function indexFrom(members: readonly Member[], ordinal: number): number {
+export function firstIndexFromOrdinal(members: readonly Member[], ordinal: number): number {
   let [from, to] = [0, members.length];
   while (from < to) {
     const middle = (from + to) >> 1;

@@ -15,7 +15,7 @@ export interface Member {
   /** Undefined if the pod has to be created. */
   readonly pod: Pod | undefined;
   /**
-   * The pod's revision (see `revisionIn`). For a missing pod, it is the revision that a new pod
+   * The pod's revision (see `effectiveRevisionOf`). For a missing pod, it is the revision that a new pod
    * would get under the partition.
    */
   readonly revisionName: string;
@@ -52,7 +52,11 @@ export function memberOf(
  * than its template (OS-204, OS-402, OS-404, OS-410), the result is empty, so that the rolling
  * update treats the pod as outdated.
  */
-export function revisionIn(snapshot: Snapshot, facts: PodSummary, specKey: string): string {
+export function effectiveRevisionOf(
+  snapshot: Snapshot,
+  facts: PodSummary,
+  specKey: string,
+): string {
   const { set } = snapshot;
   const { pod, ordinal, revisionName } = facts;
   if (needsMigration(snapshot, ordinal) || awaitsRestart(snapshot, pod, ordinal)) return '';

@@ -92,7 +92,7 @@ function someOf(set: AnySet): DesiredOrdinals {
 /** True with the policy OrderedReady, under which each pod waits for the previous one. */
 export const isOrdered = ({ spec }: AnySet) => spec?.podManagementPolicy !== 'Parallel';
 
-export const orderOf = (set: AnySet) => (isOrdered(set) ? 'serial' : 'slow-start');
+export const executionOrderOf = (set: AnySet) => (isOrdered(set) ? 'serial' : 'slow-start');
 
 /** The ordinals in a field of the status, such as `0-2,4`. */
 export const listedOrdinals = (list: string | undefined) =>

@@ -14,9 +14,9 @@ import { mayPassBlocker } from './rollout/down-members.ts';
 import type { Action, Snapshot, Wait } from './snapshot.ts';
 import { restartsForExpansion } from './volumes/growth.ts';
 import { keepsOldVolume, migrationOf, planMigration } from './volumes/migration.ts';
-import { replacementOf } from './volumes/replacement.ts';
-import { replaceUnbound } from './volumes/unbound-claims.ts';
-import { waitForSelf, podObject, podWait } from './waits/waits.ts';
+import { volumeReplacementStepOf } from './volumes/replacement.ts';
+import { replaceUnboundClaims } from './volumes/unbound-claims.ts';
+import { waitForSelf, podWaitKey, podWait } from './waits/waits.ts';
 
 const blocking = (actions: readonly Action[], wait: Wait | undefined): MemberDecision => ({
   actions,
@@ -32,9 +32,9 @@ export function planOrdinalSetMember(
 ): MemberDecision | undefined {
   if (snapshot.set.kind !== 'OrdinalSet') return undefined;
   const { pod, podName, ordinal } = member;
-  const replacement = replacementOf(snapshot, member, members);
+  const replacement = volumeReplacementStepOf(snapshot, member, members);
   if (replacement && replacement.step !== 'held') {
-    return blocking(replacement.actions, waitForSelf('MemberReplaced', podObject(podName)));
+    return blocking(replacement.actions, waitForSelf('MemberReplaced', podWaitKey(podName)));
   }
 
   const isUpdatedNow = downMembers?.toUpdate.has(ordinal) === true;
@@ -47,7 +47,7 @@ export function planOrdinalSetMember(
 
   const migration = pod && member.unavailable ? undefined : migrationOf(snapshot, member);
   if (migration) return planMigration(member, migration);
-  const corrections = replaceUnbound(snapshot, member);
+  const corrections = replaceUnboundClaims(snapshot, member);
   if (corrections.length > 0) return blocking(corrections, pod && podWait(snapshot, pod));
 
   if (!pod || isTerminal(pod)) return undefined;
@@ -83,7 +83,7 @@ export function membersPastBlocker(
     (member) =>
       member.ordinal > blocker.ordinal &&
       mayPassBlocker(snapshot, member, { blocker, downMembers }) &&
-      !replacementOf(snapshot, member, members),
+      !volumeReplacementStepOf(snapshot, member, members),
   );
 }
 
@@ -96,9 +96,9 @@ export function waitsForStableMembers(
   member: Member,
   members: readonly Member[],
 ): { readonly wait?: Wait } | undefined {
-  const replacement = replacementOf(snapshot, member, members);
+  const replacement = volumeReplacementStepOf(snapshot, member, members);
   if (replacement?.step === 'held') {
-    return { wait: waitForSelf('ReplacementHeld', podObject(member.podName)) };
+    return { wait: waitForSelf('ReplacementHeld', podWaitKey(member.podName)) };
   }
   return replacement || (member.isSettled && keepsOldVolume(snapshot, member)) ? {} : undefined;
 }

@@ -14,7 +14,7 @@ import { isBeingResized } from './rollout/resize.ts';
 import { verificationOf } from './rollout/verify.ts';
 import type { Snapshot } from './snapshot.ts';
 import type { UpdateDecision } from './update.ts';
-import { waitForSelf, podObject, updateBlocker, type WaitCause } from './waits/waits.ts';
+import { waitForSelf, podWaitKey, updateBlocker, type WaitCause } from './waits/waits.ts';
 
 /** OS-306: moves the leader to the end, and otherwise keeps the order. */
 export function withLeaderLast(set: AnySet, members: Member[]): Member[] {
@@ -73,6 +73,6 @@ function gateForAllMembers(
   const voter = missingVoterWait(snapshot);
   if (voter) return { gate: 'UpdateOrder', blocker: voter };
   const [unverified] = verificationOf(snapshot, members).due;
-  const blocker = unverified && waitForSelf('MemberVerifies', podObject(unverified.podName));
+  const blocker = unverified && waitForSelf('MemberVerifies', podWaitKey(unverified.podName));
   return blocker && { gate: 'UpdateOrder', blocker };
 }

@@ -2,7 +2,7 @@
 // steps, the quorum check and further steps after them, and records in the status. None of this
 // affects the plan of a StatefulSet.
 import type { AnySetStatus } from '../../../core/api/ordinal/any-set.ts';
-import { releaseOverdue } from './fencing/fence.ts';
+import { withOverduePodReleases } from './fencing/fence.ts';
 import type { FoundMembers } from './find-members.ts';
 import { planDrain } from './leader/drain.ts';
 import { rivalLeadersDueMs } from './leader/leader-record.ts';
@@ -18,7 +18,7 @@ import { keepQuorum } from './membership/quorum.ts';
 import { removalDueMs } from './membership/removal-order.ts';
 import { planRestartsToLeave } from './membership/restart-to-leave.ts';
 import { withStartedMembers } from './membership/started-members.ts';
-import { desiredOrdinals, isOrdered, orderOf } from './ordinals.ts';
+import { desiredOrdinals, isOrdered, executionOrderOf } from './ordinals.ts';
 import { pendingWork } from './rollout/pending-work.ts';
 import { nextHealthChangeMs } from './rollout/pod-health.ts';
 import { reportProgress, type ProgressInput, type UpdateProgress } from './rollout/progress.ts';
@@ -133,7 +133,11 @@ function claimOwnersFirst(
 ): PlanContribution | undefined {
   const tasks = [...planClaimDisowning(snapshot, found), ...planReleasedClaims(snapshot)];
   if (tasks.length === 0) return undefined;
-  const stage: PlanStage = { step: 'condemned-claims', order: orderOf(snapshot.set), tasks };
+  const stage: PlanStage = {
+    step: 'condemned-claims',
+    order: executionOrderOf(snapshot.set),
+    tasks,
+  };
   // Request the next sync right away for the other steps, because a write to a PVC does not trigger
   // one.
   return { stages: [stage], waits: creation.waits, dueAtMs: snapshot.nowMs };
@@ -168,7 +172,7 @@ export function withOrdinalSetRecords(snapshot: Snapshot, planned: Plan): Plan {
     const extra = desiredOrdinals(set).count - desiredOrdinals(asked).count;
     decided = { ...decided, stages: markSurgeMembers(asked, decided.stages), extra };
   }
-  decided = releaseOverdue(observed, decided);
+  decided = withOverduePodReleases(observed, decided);
   const status = withStartedMembers(decided.status, observed);
   return { ...decided, status: withLeavingMembers(status, observed, decided.stages) };
 }

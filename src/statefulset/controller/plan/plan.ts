@@ -12,7 +12,7 @@ import { countStatus } from './status.ts';
 import { updateOutdated } from './update-outdated.ts';
 import { hasUpdateBudget, maxUnavailableOf } from './update.ts';
 import { completionWait } from './waits/update-waits.ts';
-import { waitForSelf, setObject } from './waits/waits.ts';
+import { waitForSelf, setWaitKey } from './waits/waits.ts';
 
 /** The algorithm. With the policy OrderedReady, a step waits until the previous one is finished. */
 function planSet(snapshot: Snapshot): Plan {
@@ -47,7 +47,7 @@ export function plan(observed: Snapshot): Plan {
 /** SS-606: a set that is being deleted only keeps its status up to date. */
 function planDeletedSet(snapshot: Snapshot, found: FoundMembers): Plan | undefined {
   if (snapshot.set.metadata.deletionTimestamp === undefined) return undefined;
-  const waits = [waitForSelf('SetTerminating', setObject(snapshot))];
+  const waits = [waitForSelf('SetTerminating', setWaitKey(snapshot))];
   return { stages: [], status: countStatus(snapshot, found), waits };
 }
 

@@ -13,15 +13,15 @@ import {
   removalOrder,
   removalWait,
 } from './membership/removal-order.ts';
-import { isOrdered, orderOf } from './ordinals.ts';
+import { isOrdered, executionOrderOf } from './ordinals.ts';
 import type { Snapshot, PlanContribution, MemberTask, Wait } from './snapshot.ts';
 import type { GateName } from './waits/gates.ts';
 import {
   hookWaits,
   waitForSelf,
-  podObject,
+  podWaitKey,
   podWait,
-  setObject,
+  setWaitKey,
   targetOf,
   type Blocker,
 } from './waits/waits.ts';
@@ -38,14 +38,14 @@ export function removeCondemned(
 ): ScaleDownStep {
   const { condemned } = found;
   if (stallOf(snapshot.set) && condemned.length > 0) {
-    const stalled = waitForSelf('SetStalled', setObject(snapshot));
+    const stalled = waitForSelf('SetStalled', setWaitKey(snapshot));
     return { stages: [], waits: condemnedWaits(condemned, 'SetStalled', stalled), blocker };
   }
   // SS-328: in an ordered set, no pod is removed until all members are available.
   if (blocker && !mayScaleDownPastUnhealthy(snapshot, condemned, unhealthy)) {
     return { stages: [], waits: condemnedWaits(condemned, 'SlotsFirst', blocker), blocker };
   }
-  const order = orderOf(snapshot.set);
+  const order = executionOrderOf(snapshot.set);
   const scaleDown = (isOrdered(snapshot.set) ? planHighest : planTogether)(snapshot, found);
   return {
     stages: [
@@ -70,7 +70,7 @@ function planHighest(snapshot: Snapshot, found: FoundMembers): ScaleDown {
   if (!highest) return { tasks: [], waits: [], blocker: undefined };
   const wait =
     scaleDownWait(snapshot, highest, firstUnavailable) ?? removalWait(snapshot, members, highest);
-  const gone = targetOf('HigherCondemned', podObject(nameOf(highest)));
+  const gone = targetOf('HigherCondemned', podWaitKey(nameOf(highest)));
   const blocker: Blocker = { waitsFor: gone, sinceMs: wait?.sinceMs };
   const behind = condemnedWaits(others, 'HigherCondemned', blocker);
   if (wait) return { tasks: [], waits: [wait, ...behind], blocker };
@@ -84,7 +84,7 @@ function planTogether(snapshot: Snapshot, { condemned, members }: FoundMembers):
   const takeOvers = now.map((pod) => removalWait(snapshot, members, pod));
   const tasks = now.filter((_, at) => !takeOvers[at]).map((pod) => deletion(snapshot, pod));
   const going = condemned.filter(isTerminating).map((pod) => podWait(snapshot, pod));
-  const gone = first && targetOf('HigherCondemned', podObject(nameOf(first)));
+  const gone = first && targetOf('HigherCondemned', podWaitKey(nameOf(first)));
   const behind = gone ? { waitsFor: gone, sinceMs: undefined } : undefined;
   const waits = [
     ...[...going, ...takeOvers].filter((wait) => wait !== undefined),
@@ -149,7 +149,7 @@ function condemnedWaits(
     const next = condemned[index + 1];
     if (next && ordinalOf(next) === first - 1) continue;
     waits.push({
-      object: podObject(nameOf(pod)),
+      object: podWaitKey(nameOf(pod)),
       ordinals: { first, last },
       gate,
       waitsFor,

@@ -60,7 +60,11 @@ export function buildRevision(
 }
 
 /** Whether the revision matches the selector, and is owned by the set or is an orphan (SS-518). */
-export function belongsTo(set: AnySet, selector: Selector, revision: ControllerRevision): boolean {
+export function isRevisionOfSet(
+  set: AnySet,
+  selector: Selector,
+  revision: ControllerRevision,
+): boolean {
   const controller = controllerOf(revision);
   if (controller && controller.uid !== uidOf(set)) return false;
   const isKept = controller !== undefined && keepsControlledObjects(set);

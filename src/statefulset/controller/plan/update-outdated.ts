@@ -1,7 +1,7 @@
 // Step 3: pods of an old revision are deleted, from the highest ordinal down, so that step 1
 // recreates them at the update revision (SS-431 … SS-461, SS-471).
 import { internedNameOf } from './cache/pod-facts.ts';
-import { indexFrom, type FoundMembers } from './find-members.ts';
+import { firstIndexFromOrdinal, type FoundMembers } from './find-members.ts';
 import type { Member } from './member.ts';
 import { isOrdered, ordinalStart } from './ordinals.ts';
 import { isUpdatedOutOfOrder, restrictUpdate, withLeaderLast } from './ordinalset-updates.ts';
@@ -46,7 +46,7 @@ function oneByOne(snapshot: Snapshot, found: FoundMembers): UpdateDecision {
 function unfinishedMembers({ set, revisions }: Snapshot, found: FoundMembers): Member[] {
   const { members } = found;
   const update = internedNameOf(revisions.update);
-  const first = indexFrom(members, firstOrdinalToUpdate(set, ordinalStart(set)));
+  const first = firstIndexFromOrdinal(members, firstOrdinalToUpdate(set, ordinalStart(set)));
   const unfinished: Member[] = [];
   for (let index = members.length - 1; index >= first; index--) {
     const isDone = found.revisions[index] === update && members[index]?.isSettled;

@@ -2,7 +2,7 @@
 import { resolveIntOrPercent } from '../../../core/api/meta/share.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { staleClaim } from './claim-changes.ts';
-import { indexFrom, type FoundMembers } from './find-members.ts';
+import { firstIndexFromOrdinal, type FoundMembers } from './find-members.ts';
 import type { Member } from './member.ts';
 import { deletionOrHookAction } from './membership/hooks.ts';
 import { desiredOrdinals } from './ordinals.ts';
@@ -11,7 +11,13 @@ import type { Action, Snapshot, PlanContribution, MemberTask } from './snapshot.
 import { planReservations } from './volumes/migration.ts';
 import type { GateName } from './waits/gates.ts';
 import { outdatedWaits } from './waits/update-waits.ts';
-import { hookWaits, waitForSelf, podObject, updateBlocker, type WaitCause } from './waits/waits.ts';
+import {
+  hookWaits,
+  waitForSelf,
+  podWaitKey,
+  updateBlocker,
+  type WaitCause,
+} from './waits/waits.ts';
 
 export interface UpdateDecision {
   /** Members whose pods are deleted now, in this order. */
@@ -46,9 +52,11 @@ export function updateStep(
   const resizing = new Map(
     there
       .filter((_, index) => tasks[index]?.actions.length === 0)
-      .map((member) => [member, waitForSelf('MemberResizes', podObject(member.podName))]),
+      .map((member) => [member, waitForSelf('MemberResizes', podWaitKey(member.podName))]),
   );
-  const without = new Set(deletions.map(({ ordinal }) => indexFrom(found.members, ordinal)));
+  const without = new Set(
+    deletions.map(({ ordinal }) => firstIndexFromOrdinal(found.members, ordinal)),
+  );
   const blocker = awaited && (resizing.get(awaited) ?? updateBlocker(snapshot, awaited));
   const reservations = planReservations(
     snapshot,

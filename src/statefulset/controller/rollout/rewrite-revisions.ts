@@ -25,7 +25,7 @@ import { controllerRevisions } from '../../../core/api/resources.ts';
 import type { Client, ResourceClient } from '../../../core/client/client.ts';
 import { dataText } from '../../../core/workload/plan/revision-data.ts';
 import { parsedSelector } from '../../../core/workload/plan/selector.ts';
-import { belongsTo } from '../plan/revisions.ts';
+import { isRevisionOfSet } from '../plan/revisions.ts';
 
 /**
  * The name suffix of the temporary copy. It cannot collide with a real revision, because revision
@@ -76,7 +76,7 @@ export async function rewriteRevisions(set: AnySet, client: Client) {
   const selector = parsedSelector(set.spec?.selector);
   const list = async () => {
     const { items } = await api.list({ namespace: namespaceOf(set) });
-    return items.filter((revision) => selector && belongsTo(set, selector, revision));
+    return items.filter((revision) => selector && isRevisionOfSet(set, selector, revision));
   };
   const found = await list();
   const skipped: string[] = [];

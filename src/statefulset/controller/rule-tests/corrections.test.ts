@@ -8,7 +8,7 @@ import type { AnySet, AnySetSpec } from '../../../core/api/ordinal/any-set.ts';
 import { legacyOverrideMark } from '../../../core/api/ordinal/overrides.ts';
 import { persistentVolumeClaims, pods } from '../../../core/api/resources.ts';
 import { namespace, useController } from '../testing/controller-test-kit.ts';
-import { CLAIM_TEMPLATE_ANNOTATION, templateMark } from '../plan/volumes/claim-marks.ts';
+import { CLAIM_TEMPLATE_ANNOTATION, claimTemplateHash } from '../plan/volumes/claim-marks.ts';
 import { OVERRIDE_ANNOTATION } from '../plan/identity.ts';
 import { claimTemplate } from '../plan/testing/rules-test-kit.ts';
 import { DEFAULT_OPTIONS } from '../plan/testing/set-builder.ts';
@@ -130,7 +130,7 @@ describe('an OrdinalSet', () => {
 
     it('keeps a PVC that was restored from a snapshot, even if it has the annotation of an earlier template', async () => {
       await stored('data-web-0', source('backup'), {
-        [CLAIM_TEMPLATE_ANNOTATION]: templateMark(data()),
+        [CLAIM_TEMPLATE_ANNOTATION]: claimTemplateHash(data()),
       });
       expect(await correct({}, { storageClassName: 'fast' })).toMatchObject(source('backup'));
     });

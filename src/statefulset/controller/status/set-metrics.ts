@@ -118,7 +118,11 @@ const GAUGES: readonly (readonly [
 type Series = readonly [metric: Metric, labels: MetricLabels, value: number];
 
 /** Reads the cache at each scrape, so a set whose sync fails, or is invalid, is reported too. */
-export function publishOrdinalSets(sink: MetricSink, kind: SetKind, sets: Lister<AnySet>): void {
+export function publishOrdinalSetMetrics(
+  sink: MetricSink,
+  kind: SetKind,
+  sets: Lister<AnySet>,
+): void {
   let published: readonly Series[] = [];
   const byVersion = new WeakMap<AnySet, readonly Series[]>();
   sink.beforeReading?.(() => {

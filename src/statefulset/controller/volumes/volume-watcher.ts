@@ -17,7 +17,7 @@ import { mountedClaim } from '../plan/claims.ts';
 import { withRequestedSize, sizeOf } from '../plan/volumes/claim-size.ts';
 import {
   fullerLevelOf,
-  percentOf,
+  usedPercentOf,
   expandedSizeFor,
   type FillLevel,
 } from '../plan/volumes/fill-level.ts';
@@ -149,8 +149,8 @@ export class VolumeWatcher {
     if (size === undefined) return;
     const before = sizeOf(claim);
     const fill = level.isOfInodes
-      ? `uses ${percentOf(level)} % of its inodes`
-      : `is ${percentOf(level)} % full`;
+      ? `uses ${usedPercentOf(level)} % of its inodes`
+      : `is ${usedPercentOf(level)} % full`;
     if (sharesFileSystem(claim, level)) {
       const message = `PVC ${name.name} shares a file system that ${fill}; expanding it would add no space`;
       this.#say(set, 'Warning', 'SharedFileSystemFull', message);

@@ -14,10 +14,10 @@ import {
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
 import { MEMBERS_MAX, parseRange } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { claimName, undeclaredVolumes } from '../claims.ts';
-import { guardIn } from '../fencing/guard-container.ts';
+import { guardContainerOf } from '../fencing/guard-container.ts';
 import { ordinalOf } from '../identity.ts';
 import { ordinalStart } from '../ordinals.ts';
-import { isLess, sizeOf } from '../volumes/claim-size.ts';
+import { isSmallerSize, sizeOf } from '../volumes/claim-size.ts';
 
 /** What a set has in its cluster, and how its specs are read and checked. */
 export interface SpecAcceptanceContext {
@@ -126,7 +126,7 @@ function fallback(
     case 'minAvailable':
       return { minAvailable: 'Majority', updateStrategy: undefined };
     case 'fencing':
-      return pods.some(guardIn) ? {} : { fencing: undefined };
+      return pods.some(guardContainerOf) ? {} : { fencing: undefined };
     case 'updateStrategy':
     case 'volumeMigration':
       return { [field]: undefined };
@@ -152,7 +152,7 @@ function recoveredClaims(
     const { accessModes, storageClassName, volumeMode } = first;
     // The smallest size expands no PVC.
     const { resources } = specs.reduce((a, b) =>
-      isLess(sizeOf({ spec: b }), sizeOf({ spec: a })) ? b : a,
+      isSmallerSize(sizeOf({ spec: b }), sizeOf({ spec: a })) ? b : a,
     );
     return { metadata: { name }, spec: { accessModes, storageClassName, volumeMode, resources } };
   });

@@ -8,7 +8,7 @@ import {
   type ListChanges,
 } from '../../../../core/base/pure/list-memory.ts';
 import { isAvailableSince } from '../../../../core/workload/plan/pod-state.ts';
-import { memberOf, revisionIn, type Member } from '../member.ts';
+import { memberOf, effectiveRevisionOf, type Member } from '../member.ts';
 import { desiredOrdinals } from '../ordinals.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { podSummaryOf, specKeyOf, type PodSummary } from './pod-facts.ts';
@@ -119,7 +119,7 @@ function addPods(index: PodIndex, pods: readonly PodSummary[], snapshot: Snapsho
   const availability = availabilityIn(snapshot);
   for (const facts of pods) {
     const isAvailable = isAvailableSince(facts, availability);
-    const revision = revisionIn(snapshot, facts, specKey);
+    const revision = effectiveRevisionOf(snapshot, facts, specKey);
     count(index.counts, facts, { revision, isAvailable, change: 1 });
     if (facts.isReady && !isAvailable) index.awaitingMinReady.add(facts);
     const position = indexOf(facts.ordinal);
@@ -145,7 +145,7 @@ function removePods(index: PodIndex, pods: readonly PodSummary[], snapshot: Snap
   const availability = availabilityIn(snapshot);
   for (const facts of pods) {
     const isAvailable = isAvailableSince(facts, availability);
-    const revision = revisionIn(snapshot, facts, specKey);
+    const revision = effectiveRevisionOf(snapshot, facts, specKey);
     count(index.counts, facts, { revision, isAvailable, change: -1 });
     index.awaitingMinReady.delete(facts);
     index.condemned.delete(facts);

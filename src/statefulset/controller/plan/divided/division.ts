@@ -79,7 +79,7 @@ export function unfencedUnreachableClusters(
 }
 
 /** The division that the home cluster wants now. Returns the same object if nothing changes. */
-export function nextDivision(
+export function nextClusterAssignment(
   observation: ClusterObservation,
   division: ClusterAssignment,
 ): ClusterAssignment {

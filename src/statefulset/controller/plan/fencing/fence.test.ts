@@ -4,7 +4,7 @@ import type { Pod } from '../../../../core/api/generated/types.ts';
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import { guardFaults, withGuard } from './fence.ts';
-import { fencedSecondsOf, guardIn } from './guard-container.ts';
+import { fencedSecondsOf, guardContainerOf } from './guard-container.ts';
 import { planForPods, members, plannedActionTexts } from '../testing/rules-test-kit.ts';
 import {
   buildMember,
@@ -80,21 +80,23 @@ describe('OS-606: the user of the guard', () => {
     const spec = { securityContext: { runAsUser: podUser }, containers };
     return withGuard(buildSnapshot(set, [], { options }), { ...buildMember(set, 0), spec });
   };
-  const userIn = (pod: Pod) => guardIn(pod)?.securityContext?.runAsUser;
+  const userIn = (pod: Pod) => guardContainerOf(pod)?.securityContext?.runAsUser;
 
   it('is that of all containers, or else root', () => {
     expect(userIn(podWith(1000, undefined, 1000))).toBe(1000);
     expect(userIn(podWith(undefined, 999, 999))).toBe(999);
     expect(userIn(podWith(1000, undefined, 999))).toBe(0);
     expect(userIn(podWith(undefined, 999, undefined))).toBe(0);
-    expect(guardIn(podWith(1000, 1000, 999))?.securityContext?.capabilities?.add).toEqual(['KILL']);
+    expect(guardContainerOf(podWith(1000, 1000, 999))?.securityContext?.capabilities?.add).toEqual([
+      'KILL',
+    ]);
   });
 
   it('determines whether the pod counts as self-fencing, ignoring injected sidecars', () => {
     const pod = podWith(1000, undefined, 999);
     expect(fencedSecondsOf(pod)).toBe(20);
     // As earlier versions built it.
-    guardIn(pod)!.securityContext = { runAsUser: 1000 };
+    guardContainerOf(pod)!.securityContext = { runAsUser: 1000 };
     expect(fencedSecondsOf(pod)).toBeUndefined();
     const meshed = podWith(1000, undefined);
     meshed.spec?.containers.push({ name: 'proxy', securityContext: { runAsUser: 1337 } });

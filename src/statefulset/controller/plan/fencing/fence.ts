@@ -35,7 +35,7 @@ export function guardFaults(set: AnySet, { guard }: EngineOptions): string[] {
  * Adds tasks that release the fenced pods which are past their grace period, because their kubelet
  * may be unable to confirm that they have stopped.
  */
-export function releaseOverdue({ set, pods, nowMs }: Snapshot, decided: Plan): Plan {
+export function withOverduePodReleases({ set, pods, nowMs }: Snapshot, decided: Plan): Plan {
   if (!isFenced(set)) return decided;
   const stopsItself = (pod: Pod) => fencedSecondsOf(pod) !== undefined;
   const going = pods.filter((pod) => isTerminating(pod) && stopsItself(pod));

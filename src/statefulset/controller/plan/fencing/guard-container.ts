@@ -111,7 +111,8 @@ function guardOf(
   };
 }
 
-export const guardIn = ({ spec }: Pod) => spec?.initContainers?.find(({ name }) => name === GUARD);
+export const guardContainerOf = ({ spec }: Pod) =>
+  spec?.initContainers?.find(({ name }) => name === GUARD);
 
 /**
  * The Lease duration that the pod's guard uses. Undefined if the pod would not stop by itself,
@@ -119,7 +120,7 @@ export const guardIn = ({ spec }: Pod) => spec?.initContainers?.find(({ name }) 
  */
 export function fencedSecondsOf(pod: Pod): number | undefined {
   const { spec } = pod;
-  const guard = guardIn(pod);
+  const guard = guardContainerOf(pod);
   if (!spec || !guard) return undefined;
   const isBehindGate = ({ volumeMounts = [] }: Container) =>
     volumeMounts.some(

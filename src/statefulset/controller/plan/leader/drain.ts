@@ -11,7 +11,7 @@ import type { FoundMembers } from '../find-members.ts';
 import type { Member } from '../member.ts';
 import { isBuiltBySet } from '../membership/hook-target.ts';
 import { isLeaving, runHook } from '../membership/hooks.ts';
-import { budgetsOn, otherBudgets } from '../membership/other-budgets.ts';
+import { budgetsSelectingPod, otherBudgets } from '../membership/other-budgets.ts';
 import { isInUpdateRange } from '../rollout/reach.ts';
 import type { Snapshot, PlanStage } from '../snapshot.ts';
 import { isLeaderPod } from './leader-record.ts';
@@ -95,7 +95,7 @@ function mayProtect(
   const { set, revisions } = snapshot;
   if (set.spec?.leader?.evictionPolicy === 'Allow') return false;
   // Do not add a second PDB, because the API server refuses to evict a pod that two PDBs select.
-  if (budgetsOn(leader, otherBudgets(snapshot)).length > 0) return false;
+  if (budgetsSelectingPod(leader, otherBudgets(snapshot)).length > 0) return false;
   if (set.spec?.minAvailable === undefined) return true;
   // While the set is taking members down itself, its evictions need a single PDB that covers all
   // members (OS-311), so the leader gets no separate one.

@@ -31,7 +31,7 @@ export type BudgetWrite =
   | { readonly type: 'members' | 'leader'; readonly spec: BudgetSpec | undefined }
   | { readonly type: 'label' | 'unlabel'; readonly pod: Pod };
 
-export interface Budgets {
+export interface BudgetWritesInput {
   readonly set: AnySet;
   readonly pods: readonly Pod[];
   readonly ofMembers: PodDisruptionBudget | undefined;
@@ -39,7 +39,7 @@ export interface Budgets {
 }
 
 export function budgetWrites(
-  { set, pods, ofMembers, ofLeader }: Budgets,
+  { set, pods, ofMembers, ofLeader }: BudgetWritesInput,
   { minAvailable, protectedLeader }: Pick<Plan, 'minAvailable' | 'protectedLeader'>,
 ): BudgetWrite[] {
   const members = (selector: () => LabelSelector | undefined, less = 0): BudgetWrite => ({

@@ -13,7 +13,7 @@ import { awaitsHandOver, hasYetToLeave, isLeaving } from '../membership/hooks.ts
 import { desiredOrdinals } from '../ordinals.ts';
 import type { Snapshot, Wait } from '../snapshot.ts';
 import { GATES } from '../waits/gates.ts';
-import { podObject, targetOf } from '../waits/waits.ts';
+import { podWaitKey, targetOf } from '../waits/waits.ts';
 import { isLeaderPod } from './leader-record.ts';
 
 /** How long a set that has lost its leader gets to elect a new one. */
@@ -36,8 +36,8 @@ export function takeOverWait(
   const { set, pods } = snapshot;
   if (!needsTakeOver(set, pod)) return undefined;
   const wait = (gate: 'HeirMissing' | 'LeaderBroken', name: string): Wait => {
-    const waitsFor = targetOf(gate, podObject(name));
-    return { object: podObject(nameOf(pod)), gate, waitsFor, sinceMs: undefined };
+    const waitsFor = targetOf(gate, podWaitKey(name));
+    return { object: podWaitKey(nameOf(pod)), gate, waitsFor, sinceMs: undefined };
   };
   const isLeader = isLeaderPod(set, pod);
   if (isLeader && !hasCandidate(snapshot, members, pod)) {

@@ -14,8 +14,8 @@ import { ordinalOf } from '../identity.ts';
 import type { Member, MemberDecision } from '../member.ts';
 import { desiredOrdinals } from '../ordinals.ts';
 import type { HookCall, Snapshot } from '../snapshot.ts';
-import { replacementOf } from '../volumes/replacement.ts';
-import { waitForSelf, podObject } from '../waits/waits.ts';
+import { volumeReplacementStepOf } from '../volumes/replacement.ts';
+import { waitForSelf, podWaitKey } from '../waits/waits.ts';
 import { isBuiltBySet } from './hook-target.ts';
 import { HOOK_DONE, isLeaving, runHook } from './hooks.ts';
 
@@ -50,13 +50,14 @@ export function joinedMembers(snapshot: Snapshot, members: readonly Member[]): s
   }
   // OS-413: a member with empty volumes has to join again.
   for (const member of members.filter(({ unavailable }) => unavailable)) {
-    if (replacementOf(snapshot, member, members)?.step === 'delete') joined.delete(member.ordinal);
+    if (volumeReplacementStepOf(snapshot, member, members)?.step === 'delete')
+      joined.delete(member.ordinal);
   }
   return formatOrdinals([...joined]);
 }
 
 /** OS-313: in an ordered set, the next member waits until this one has joined. */
 export function planJoining(snapshot: Snapshot, pod: Pod, call: HookCall): MemberDecision {
-  const wait = waitForSelf('MemberJoins', podObject(nameOf(pod)));
+  const wait = waitForSelf('MemberJoins', podWaitKey(nameOf(pod)));
   return { actions: [runHook(snapshot, pod, call)], blocksNextMembers: true, wait };
 }

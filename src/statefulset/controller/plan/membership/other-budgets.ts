@@ -49,7 +49,7 @@ export function otherBudgets({ set, pods, budgets = [] }: Members): PodDisruptio
     .toSorted((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
 }
 
-export const budgetsOn = ({ metadata }: Pod, budgets: readonly PodDisruptionBudget[]) =>
+export const budgetsSelectingPod = ({ metadata }: Pod, budgets: readonly PodDisruptionBudget[]) =>
   budgets.filter((budget) => budgetSelectsLabels(budget, metadata.labels));
 
 /** Whether the PDB's status is up to date. */
@@ -81,7 +81,7 @@ export function countNotBeingEvicted(
  * the set deletes the pod directly, as a StatefulSet does.
  */
 export function allowsEviction(pod: Pod, others: readonly PodDisruptionBudget[]): boolean {
-  const [budget, second] = budgetsOn(pod, others);
+  const [budget, second] = budgetsSelectingPod(pod, others);
   if (!budget || second) return false;
   return isCounted(budget) && (budget.status?.disruptionsAllowed ?? 0) > 0;
 }
@@ -100,7 +100,9 @@ export function reportOnBudgets(members: Members): BudgetReport | undefined {
   const others = minAvailable === undefined ? [] : otherBudgets(members);
   const [first] = others;
   if (!first) return undefined;
-  const crowded = pods.map((pod) => budgetsOn(pod, others)).find(({ length }) => length > 1);
+  const crowded = pods
+    .map((pod) => budgetsSelectingPod(pod, others))
+    .find(({ length }) => length > 1);
   if (crowded) {
     const message = `the PodDisruptionBudgets ${crowded.map(nameOf).join(' and ')} select the same members, and a pod with more than one cannot be evicted`;
     return { reason: 'BudgetsOverlap', message };

@@ -14,7 +14,7 @@ import type { Member } from '../member.ts';
 import { desiredOrdinals } from '../ordinals.ts';
 import { brokenFromMs } from '../rollout/pod-health.ts';
 import type { Action, Plan, Snapshot, PlanContribution, MemberTask, Wait } from '../snapshot.ts';
-import { podObject, targetOf } from '../waits/waits.ts';
+import { podWaitKey, targetOf } from '../waits/waits.ts';
 import { deletionOrHookAction, hasLeft, isLeaving } from './hooks.ts';
 import { allowsEviction, otherBudgets, countNotBeingEvicted } from './other-budgets.ts';
 import { removalWait } from './removal-order.ts';
@@ -191,7 +191,7 @@ function quorumWait(
   { healthy, outgoing }: { healthy: number; outgoing: readonly Pod[] },
 ): Wait {
   const { set } = snapshot;
-  const [object, sinceMs] = [podObject(nameOf(pod)), undefined];
+  const [object, sinceMs] = [podWaitKey(nameOf(pod)), undefined];
   if (noSpareMemberMessage(set) !== undefined && !outgoing.includes(pod)) {
     const [first, last] = [ordinalOf(pod), ordinalOf(pod)];
     const waitsFor = targetOf('QuorumOfAll', `${set.kind}/${nameOf(set)}`);

@@ -23,7 +23,7 @@ import type {
   MemberTask,
   Wait,
 } from '../snapshot.ts';
-import { waitForSelf, podObject } from '../waits/waits.ts';
+import { waitForSelf, podWaitKey } from '../waits/waits.ts';
 import { isLeaving } from './hooks.ts';
 import { leaveFailure, withLeavingMark } from './leave.ts';
 import { skipsLeave } from './skip-leave.ts';
@@ -78,7 +78,7 @@ export function mustStartToLeave(snapshot: Snapshot, pod: Pod): boolean {
 }
 
 export const leaveWait = (set: AnySet, ordinal: number): Wait => ({
-  ...waitForSelf('LeaveNeedsPod', podObject(podNameOf(set, ordinal))),
+  ...waitForSelf('LeaveNeedsPod', podWaitKey(podNameOf(set, ordinal))),
   ordinals: { first: ordinal, last: ordinal },
 });
 

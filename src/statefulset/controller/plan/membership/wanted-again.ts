@@ -6,7 +6,7 @@ import { ordinalOf } from '../identity.ts';
 import { mayHoldOnlyCopy, takeOverWait } from '../leader/take-over.ts';
 import type { Member, MemberDecision } from '../member.ts';
 import type { Action, Snapshot } from '../snapshot.ts';
-import { waitForSelf, podObject, podWait } from '../waits/waits.ts';
+import { waitForSelf, podWaitKey, podWait } from '../waits/waits.ts';
 import { isLeaveCancelled, deletionOrHookAction, hasLeft } from './hooks.ts';
 
 /**
@@ -26,7 +26,7 @@ export function planLeaving(
   const stays = isLeaveCancelled(set, pod);
   const takeOver = stays ? undefined : takeOverWait(snapshot, members, pod);
   const wait =
-    takeOver ?? waitForSelf(isOver ? 'MemberLeaves' : 'LeaveUnfinished', podObject(nameOf(pod)));
+    takeOver ?? waitForSelf(isOver ? 'MemberLeaves' : 'LeaveUnfinished', podWaitKey(nameOf(pod)));
   const isNeeded = mayHoldOnlyCopy(snapshot, members, pod);
   const changes = claimChanges(snapshot, ordinalOf(pod), pod, { isNeeded });
   const claims = { ...changes, create: [], terminating: [] };

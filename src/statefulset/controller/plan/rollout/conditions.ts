@@ -102,7 +102,7 @@ export function withReadiness(
   return { ...status, conditions: [...others, ...summary] };
 }
 
-export function severalLeaders({ leader }: Partial<AnySetStatus>, nowMs: number) {
+export function multipleLeadersProblem({ leader }: Partial<AnySetStatus>, nowMs: number) {
   if (nowMs < (rivalLeadersDueMs(leader) ?? Infinity)) return undefined;
   const message = `the set has several leaders, ${leader?.rivals}, which may accept different writes`;
   return { reason: 'SeveralLeaders', message };
@@ -121,7 +121,7 @@ function obstacleOf(set: AnySet, status: AnySetStatus, { nowMs, failure }: Circu
   if (isTerminating(set)) return { reason: 'Terminating', message: 'the set is being deleted' };
   if (STALLED.includes(reason)) return { reason, message };
   if (failure !== undefined) return { reason: SYNC_FAILED, message: failure };
-  const rivals = severalLeaders(status, nowMs);
+  const rivals = multipleLeadersProblem(status, nowMs);
   if (rivals) return rivals;
   // `Held` has no message when the set has reached what its partition, pause or strategy asks for.
   const isSettled = ['', 'Complete', 'Held', 'RecreateComplete'].includes(reason) && !message;

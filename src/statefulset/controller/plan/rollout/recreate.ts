@@ -14,9 +14,9 @@ import type { Plan, Snapshot, MemberTask, Wait } from '../snapshot.ts';
 import { countStatus } from '../status.ts';
 import {
   waitForSelf,
-  podObject,
+  podWaitKey,
   podWait,
-  setObject,
+  setWaitKey,
   targetOf,
   waitsOfBlockedRanges,
 } from '../waits/waits.ts';
@@ -61,14 +61,14 @@ function refuse(snapshot: Snapshot, status: AnySetStatus): Plan {
   return {
     stages: [],
     status: withProgress(snapshot, status, progress),
-    waits: [waitForSelf('RecreateGateOff', setObject(snapshot))],
+    waits: [waitForSelf('RecreateGateOff', setWaitKey(snapshot))],
     refusal,
   };
 }
 
 function recreateWaits(snapshot: Snapshot, { members }: FoundMembers, old: Pod): Wait[] {
   const going = snapshot.pods.filter(isTerminating).map((pod) => podWait(snapshot, pod));
-  const waitsFor = targetOf('RecreateOldPods', podObject(nameOf(old)));
+  const waitsFor = targetOf('RecreateOldPods', podWaitKey(nameOf(old)));
   const blocker = { waitsFor, sinceMs: undefined };
   const missing = members.flatMap(({ pod }, index) => (pod ? [] : index));
   const later = waitsOfBlockedRanges({ members }, missing, { gate: 'RecreateOldPods', blocker });

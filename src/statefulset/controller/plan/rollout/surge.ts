@@ -8,7 +8,7 @@ import { isAvailableSince } from '../../../../core/workload/plan/pod-state.ts';
 import { memoizedPair } from '../cache/memoize.ts';
 import { podSummariesOf, internedNameOf, specKeyOf } from '../cache/pod-facts.ts';
 import { ordinalOf } from '../identity.ts';
-import { revisionIn } from '../member.ts';
+import { effectiveRevisionOf } from '../member.ts';
 import { isLeaving } from '../membership/hooks.ts';
 import { noSpareMemberMessage } from '../membership/quorum.ts';
 import { desiredOrdinals, ordinalStart, ordinalsWithOffline } from '../ordinals.ts';
@@ -96,7 +96,7 @@ function extraMembers(snapshot: Snapshot, most: number): number {
       if (isSurgeMember(pod) && isStaying && indexWithExtra(ordinal) >= 0) extra++;
       isScaledDown &&= isSurgeMember(pod);
     } else if (isInUpdateRange(set, ordinal)) {
-      const isOld = revisionIn(snapshot, facts, specKey) !== update;
+      const isOld = effectiveRevisionOf(snapshot, facts, specKey) !== update;
       isBegun ||= isOld && !isResizable(snapshot, pod, ordinal);
       if (!isOld && !facts.isTerminating && isAvailableSince(facts, availability)) done++;
     }

@@ -11,7 +11,7 @@ import {
   sortRevisions,
 } from '../../../../core/workload/plan/revision-data.ts';
 import {
-  belongsTo,
+  isRevisionOfSet,
   buildRevision,
   currentRevisionOf,
   decideUpdateRevision,
@@ -94,7 +94,9 @@ describe('the update revision', () => {
     const foreign = { ...own, metadata: { ...own.metadata, ownerReferences } };
     const set = buildSet();
     const selector = selectorFromObject(set.spec?.selector);
-    const belongs = [own, orphan, foreign].map((revision) => belongsTo(set, selector, revision));
+    const belongs = [own, orphan, foreign].map((revision) =>
+      isRevisionOfSet(set, selector, revision),
+    );
     expect(belongs).toEqual([true, true, false]);
   });
 

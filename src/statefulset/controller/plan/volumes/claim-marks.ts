@@ -45,7 +45,7 @@ export function dataSourceOf({ spec }: Claim) {
   return { kind, name, selector: spec?.selector };
 }
 
-export function templateMark(template: Claim): string {
+export function claimTemplateHash(template: Claim): string {
   return `${hashOf(template.spec ?? {})}-${hashOf(dataSourceOf(template))}`;
 }
 
@@ -53,7 +53,7 @@ export function templateMark(template: Claim): string {
  * The PVC's template annotation, or undefined if it was only copied from another PVC. A restore
  * copies the annotations but sets a snapshot as the data source, so the hash no longer matches.
  */
-export function ownTemplateMark(claim: Claim): string | undefined {
+export function recordedTemplateHashOf(claim: Claim): string | undefined {
   const mark = claim.metadata.annotations?.[CLAIM_TEMPLATE_ANNOTATION];
   return mark?.endsWith(`-${hashOf(dataSourceOf(claim))}`) ? mark : undefined;
 }

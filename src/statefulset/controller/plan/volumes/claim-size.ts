@@ -11,7 +11,7 @@ export const sizeOf = ({ spec }: ClaimShape) => spec?.resources?.requests?.['sto
 export const capacityOf = ({ status }: PersistentVolumeClaim) => status?.capacity?.['storage'];
 
 /** False if either size is unknown. */
-export function isLess(size: string | undefined, other: string | undefined): boolean {
+export function isSmallerSize(size: string | undefined, other: string | undefined): boolean {
   if (size === undefined || other === undefined || size === other) return false;
   return compareQuantities(parseQuantity(size), parseQuantity(other)) < 0;
 }
@@ -32,6 +32,6 @@ export function withAtLeastSizeOf(
 ): PersistentVolumeClaim {
   if (!found) return wanted;
   const sizes = [sizeOf(wanted), sizeOf(found), capacityOf(found)];
-  const largest = sizes.reduce((most, size) => (isLess(most, size) ? size : (most ?? size)));
+  const largest = sizes.reduce((most, size) => (isSmallerSize(most, size) ? size : (most ?? size)));
   return largest === sizeOf(wanted) ? wanted : withRequestedSize(wanted, largest);
 }

@@ -18,12 +18,12 @@ const MIB = 2 ** 20;
 const THRESHOLD = '80%';
 const INCREASE = '25%';
 
-export const percentOf = ({ used, free }: FillLevel): number =>
+export const usedPercentOf = ({ used, free }: FillLevel): number =>
   Math.ceil((100 * used) / Math.max(used + free, 1));
 
 /** A volume is full when it runs out of either bytes or inodes. */
 export const fullerLevelOf = (bytes: FillLevel, inodes: FillLevel | undefined): FillLevel =>
-  inodes && percentOf(inodes) > percentOf(bytes)
+  inodes && usedPercentOf(inodes) > usedPercentOf(bytes)
     ? { ...bytes, ...inodes, isOfInodes: true }
     : bytes;
 
@@ -37,7 +37,7 @@ export function expandedSizeFor(
   const isGrowing =
     parseQuantityToNumber(claim.status?.capacity?.['storage'] ?? 0) <
     parseQuantityToNumber(size ?? 0);
-  if (percentOf(level) < Number.parseInt(threshold) || isGrowing || size === undefined) {
+  if (usedPercentOf(level) < Number.parseInt(threshold) || isGrowing || size === undefined) {
     return undefined;
   }
   const bytes = parseQuantityToNumber(size);

@@ -8,7 +8,7 @@ import { claimName } from '../claims.ts';
 import { ordinalOf } from '../identity.ts';
 import { ordinalsWithOffline } from '../ordinals.ts';
 import type { Snapshot } from '../snapshot.ts';
-import { isLess, withRequestedSize, sizeOf } from './claim-size.ts';
+import { isSmallerSize, withRequestedSize, sizeOf } from './claim-size.ts';
 
 /**
  * The largest size to which a PVC has grown, by claim template name. A size that an override
@@ -25,7 +25,8 @@ const grownSizes = memoized(({ set, pods, claim }: Snapshot) => {
     for (const template of memberClaims(set, ordinal)) {
       const name = nameOf(template);
       const size = sizeOf(claim(claimName(name, set, ordinal)) ?? {});
-      if (isLess(sizeOf(template), size) && !isLess(size, sizes.get(name))) sizes.set(name, size);
+      if (isSmallerSize(sizeOf(template), size) && !isSmallerSize(size, sizes.get(name)))
+        sizes.set(name, size);
     }
   }
   return sizes;
@@ -42,6 +43,6 @@ export function withGrownSize(
   const [, grown] =
     [...grownSizes(snapshot)].find(([name]) => claimName(name, set, ordinal) === nameOf(wanted)) ??
     [];
-  const size = isLess(limit, grown) ? limit : grown;
-  return isLess(sizeOf(wanted), size) ? withRequestedSize(wanted, size) : wanted;
+  const size = isSmallerSize(limit, grown) ? limit : grown;
+  return isSmallerSize(sizeOf(wanted), size) ? withRequestedSize(wanted, size) : wanted;
 }

@@ -7,9 +7,9 @@ import { claimName } from '../claims.ts';
 import type { Member } from '../member.ts';
 import { isInUpdateRange } from '../rollout/reach.ts';
 import type { Action, Snapshot, MemberTask, Wait } from '../snapshot.ts';
-import { claimObject, targetOf } from '../waits/waits.ts';
-import { capacityOf, isLess, withRequestedSize, sizeOf } from './claim-size.ts';
-import { awaitsRestart, isGrowthHeld, nextRestartMs } from './held-growth.ts';
+import { claimWaitKey, targetOf } from '../waits/waits.ts';
+import { capacityOf, isSmallerSize, withRequestedSize, sizeOf } from './claim-size.ts';
+import { awaitsRestart, isFileSystemResizePending, nextRestartMs } from './held-growth.ts';
 
 export interface ExpansionPlan {
   readonly tasks: MemberTask[];
@@ -39,8 +39,8 @@ export function planGrowth(
   for (const member of members) {
     const { ordinal, podName, pod } = member;
     const claims = boundClaims(snapshot, ordinal);
-    const small = claims.filter(({ found, wanted }) => isLess(sizeOf(found), wanted));
-    const growing = claims.filter(({ found }) => isLess(capacityOf(found), sizeOf(found)));
+    const small = claims.filter(({ found, wanted }) => isSmallerSize(sizeOf(found), wanted));
+    const growing = claims.filter(({ found }) => isSmallerSize(capacityOf(found), sizeOf(found)));
     const awaited = new Map(growing.map(({ found }) => [nameOf(found), found]));
     if (small.length > 0 && (!isHeldUp || member.unavailable)) {
       const update = small.map(({ found, wanted }) => withRequestedSize(found, wanted));
@@ -50,7 +50,8 @@ export function planGrowth(
     }
     growth.waits.push(...[...awaited.values()].map(growthWait));
     if (pod) dueAtMs = Math.min(dueAtMs, nextRestartMs(snapshot, pod, ordinal) ?? Infinity);
-    const isBusy = small.length > 0 || growing.some(({ found }) => !isGrowthHeld(found));
+    const isBusy =
+      small.length > 0 || growing.some(({ found }) => !isFileSystemResizePending(found));
     isHeldUp ||= isOrdered && isBusy;
     // A member that needs a restart to finish its expansion is counted as part of the update
     // instead.
@@ -75,7 +76,7 @@ function growthOf(podName: string, update: readonly PersistentVolumeClaim[]): Ac
 }
 
 function growthWait(claim: PersistentVolumeClaim): Wait {
-  const object = claimObject(nameOf(claim));
+  const object = claimWaitKey(nameOf(claim));
   const waitsFor = targetOf('VolumeGrows', object, sizeOf(claim));
   return { object, gate: 'VolumeGrows', waitsFor, sinceMs: undefined };
 }

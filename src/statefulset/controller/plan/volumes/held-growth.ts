@@ -16,7 +16,7 @@ const PROVISIONER = 'volume.kubernetes.io/storage-provisioner';
 const OTHERS_MS = 120_000;
 
 /** Selects the PVCs for `Snapshot.heldGrowth`. */
-export function isGrowthHeld({ status }: PersistentVolumeClaim): boolean {
+export function isFileSystemResizePending({ status }: PersistentVolumeClaim): boolean {
   return findCondition(status?.conditions, 'FileSystemResizePending')?.status === 'True';
 }
 

@@ -19,8 +19,8 @@ import { parsePodName, podNameOf, ownerReferenceToSet } from '../identity.ts';
 import type { Member, MemberDecision } from '../member.ts';
 import { desiredOrdinals } from '../ordinals.ts';
 import type { ClaimMigration, Snapshot, PlanStage, MemberTask, Wait } from '../snapshot.ts';
-import { podObject, targetOf } from '../waits/waits.ts';
-import { isLess, sizeOf, withAtLeastSizeOf } from './claim-size.ts';
+import { podWaitKey, targetOf } from '../waits/waits.ts';
+import { isSmallerSize, sizeOf, withAtLeastSizeOf } from './claim-size.ts';
 import { isStable } from './stable-members.ts';
 
 /** On the new claim, when all data is in it: the names of the old volume and the new one. */
@@ -95,7 +95,7 @@ function stepOf(
   const copied = copiedVolumes(next);
   if (!copied) {
     const isOfClass = classOf(next) === wanted.spec?.storageClassName;
-    const isWanted = isAsked && isOfClass && !isLess(sizeOf(next), sizeOf(wanted));
+    const isWanted = isAsked && isOfClass && !isSmallerSize(sizeOf(next), sizeOf(wanted));
     if (!isWanted || isTerminating(next)) return 'abandon';
     return pod || isUnchecked(next) ? undefined : 'copy';
   }
@@ -155,8 +155,8 @@ export function migrationOf(snapshot: Snapshot, member: Member): ClaimMigration 
 
 /** The wait of a member during its migration. */
 function migrationWait(podName: string, { claim }: ClaimMigration): Wait {
-  const waitsFor = targetOf('VolumeMigrates', podObject(migrationClaimName(nameOf(claim))));
-  return { object: podObject(podName), gate: 'VolumeMigrates', waitsFor, sinceMs: undefined };
+  const waitsFor = targetOf('VolumeMigrates', podWaitKey(migrationClaimName(nameOf(claim))));
+  return { object: podWaitKey(podName), gate: 'VolumeMigrates', waitsFor, sinceMs: undefined };
 }
 
 export interface VolumeReservationPlan {

@@ -3,7 +3,7 @@
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { legacyOverrideMark, overrideMark } from '../../../../core/api/ordinal/overrides.ts';
-import { CLAIM_TEMPLATE_ANNOTATION, pruningProtection, templateMark } from './claim-marks.ts';
+import { CLAIM_TEMPLATE_ANNOTATION, pruningProtection, claimTemplateHash } from './claim-marks.ts';
 import { selectorMatchesAll } from '../cache/pod-facts.ts';
 import { withRestoredLabels } from '../membership/lost-labels.ts';
 import { buildClaims } from '../claims.ts';
@@ -42,7 +42,7 @@ function markClaim({ set }: Snapshot, claim: PersistentVolumeClaim): MemberTask[
   const wanted = buildClaims(set, ordinal).find((one) => nameOf(one) === nameOf(claim));
   if (!wanted || isTerminating(claim)) return [];
   const builtFrom = mayBeFromTemplate(claim, wanted) && {
-    [CLAIM_TEMPLATE_ANNOTATION]: templateMark(wanted),
+    [CLAIM_TEMPLATE_ANNOTATION]: claimTemplateHash(wanted),
   };
   const annotations = { ...builtFrom, ...pruningProtection(claim) };
   const update = [{ ...claim, metadata: { ...claim.metadata, annotations } }];

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { REPLACE_VOLUME_ANNOTATION } from '../../../../core/api/storage/lost-volume.ts';
 import { buildClaims } from '../claims.ts';
-import { replacementOf } from './replacement.ts';
+import { volumeReplacementStepOf } from './replacement.ts';
 import { findMembers } from '../find-members.ts';
 import {
   buildOrdinalSet,
@@ -36,7 +36,7 @@ function steps(states: State[], { lostMs }: { lostMs?: number } = {}) {
     lostForMs: new Map(lostMs === undefined ? [] : [['unready', lostMs]]),
   };
   const { members: all } = findMembers(snapshot);
-  return all.map((member) => replacementOf(snapshot, member, all)?.step ?? '-').join(' ');
+  return all.map((member) => volumeReplacementStepOf(snapshot, member, all)?.step ?? '-').join(' ');
 }
 
 it('OS-413: members are replaced one at a time, while the others have a quorum', () => {
@@ -62,7 +62,7 @@ it('OS-413: when the user removes the replace annotation, the controller removes
       claim: claimsIn(claims),
     };
     const { members: all } = findMembers(snapshot);
-    const replacement = replacementOf(snapshot, all[0]!, all);
+    const replacement = volumeReplacementStepOf(snapshot, all[0]!, all);
     const [action] = replacement && 'actions' in replacement ? replacement.actions : [];
     return action?.type === 'update-claims' ? action.claims.update : [];
   };

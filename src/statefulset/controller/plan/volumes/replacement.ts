@@ -84,7 +84,7 @@ function mayBegin(snapshot: Snapshot, member: Member, members: readonly Member[]
 }
 
 /** Undefined unless the member is to be replaced. */
-export function replacementOf(
+export function volumeReplacementStepOf(
   snapshot: Snapshot,
   member: Member,
   members: readonly Member[],

@@ -8,7 +8,7 @@ import { isPending } from '../../../../core/workload/plan/pod-state.ts';
 import { buildClaims } from '../claims.ts';
 import type { Member } from '../member.ts';
 import type { Action, Snapshot } from '../snapshot.ts';
-import { CLAIM_TEMPLATE_ANNOTATION, ownTemplateMark, dataSourceOf } from './claim-marks.ts';
+import { CLAIM_TEMPLATE_ANNOTATION, recordedTemplateHashOf, dataSourceOf } from './claim-marks.ts';
 
 const wasNeverBound = (claim: PersistentVolumeClaim) =>
   claim.status?.phase === 'Pending' && !claim.spec?.volumeName && !isTerminating(claim);
@@ -26,7 +26,7 @@ export function mayBeFromTemplate(found: PersistentVolumeClaim, wanted: Persiste
 
 function isOutdated(found: PersistentVolumeClaim, wanted: PersistentVolumeClaim): boolean {
   if (!wasNeverBound(found)) return false;
-  const mark = ownTemplateMark(found);
+  const mark = recordedTemplateHashOf(found);
   if (mark !== undefined) return mark !== wanted.metadata.annotations?.[CLAIM_TEMPLATE_ANNOTATION];
   // A user may have created a PVC without our annotation on purpose, to give one member another
   // class or other data. Replace it only if it has no class, data source or selector.
@@ -36,7 +36,7 @@ function isOutdated(found: PersistentVolumeClaim, wanted: PersistentVolumeClaim)
 }
 
 /** Returns the actions that replace a member's outdated, unbound PVCs. Empty if there are none. */
-export function replaceUnbound({ set, claim }: Snapshot, { pod, ordinal }: Member): Action[] {
+export function replaceUnboundClaims({ set, claim }: Snapshot, { pod, ordinal }: Member): Action[] {
   if (set.kind !== 'OrdinalSet' || (pod && !isPending(pod))) return [];
   const outdated = buildClaims(set, ordinal).flatMap((wanted) => {
     const found = claim(nameOf(wanted));

@@ -1,7 +1,7 @@
 // What outdated pods wait for, and what keeps a rollout from being complete.
 import type { AnySet, AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
 import { internedNameOf } from '../cache/pod-facts.ts';
-import { indexFrom, type FoundMembers } from '../find-members.ts';
+import { firstIndexFromOrdinal, type FoundMembers } from '../find-members.ts';
 import type { Member } from '../member.ts';
 import { desiredOrdinals, ordinalStart } from '../ordinals.ts';
 import { firstOrdinalToUpdate } from '../rollout/reach.ts';
@@ -9,7 +9,7 @@ import type { DownMembers } from '../rollout/down-members.ts';
 import type { Snapshot, Wait, WaitTarget } from '../snapshot.ts';
 import type { GateName } from './gates.ts';
 import {
-  setObject,
+  setWaitKey,
   targetOf,
   waitsOfBlockedRanges,
   type WaitCause,
@@ -31,13 +31,13 @@ export function outdatedWaits(
   const { members } = row;
   const update = internedNameOf(snapshot.revisions.update);
   const behind = (gate: 'OnDelete' | 'Partition' | 'Paused') => {
-    const blocker = { waitsFor: targetOf(gate, setObject(snapshot)), sinceMs: undefined };
+    const blocker = { waitsFor: targetOf(gate, setWaitKey(snapshot)), sinceMs: undefined };
     return { gate, blocker };
   };
   if (set.spec?.updateStrategy?.type === 'OnDelete') {
     return waitsOfBlockedRanges(row, oldPods(row, update), behind('OnDelete'));
   }
-  const first = indexFrom(members, firstOrdinalToUpdate(set, ordinalStart(set)));
+  const first = firstIndexFromOrdinal(members, firstOrdinalToUpdate(set, ordinalStart(set)));
   // OS-302: leave out an OrdinalSet's members that are down, because their waits are built in
   // down-members.ts.
   const { downMembers } = row;
@@ -73,7 +73,7 @@ const keptBy = ({ spec }: AnySet) => (spec?.paused === true ? 'Paused' : 'Partit
 export function completionWait(snapshot: Snapshot, status: AnySetStatus): Wait | undefined {
   const { set, options } = snapshot;
   if (status.currentRevision === status.updateRevision) return undefined;
-  const object = setObject(snapshot);
+  const object = setWaitKey(snapshot);
   const wait = (gate: GateName, target: Partial<WaitTarget> = {}): Wait => ({
     object,
     gate,

@@ -24,9 +24,9 @@ export interface WaitCause {
   readonly blocker: Blocker;
 }
 
-export const podObject = (name: string) => `Pod/${name}`;
-export const claimObject = (name: string) => `PersistentVolumeClaim/${name}`;
-export const setObject = ({ set }: Snapshot) => `${set.kind}/${nameOf(set)}`;
+export const podWaitKey = (name: string) => `Pod/${name}`;
+export const claimWaitKey = (name: string) => `PersistentVolumeClaim/${name}`;
+export const setWaitKey = ({ set }: Snapshot) => `${set.kind}/${nameOf(set)}`;
 
 /**
  * Returns the field of `object` that the gate waits for, and the value that opens the gate.
@@ -51,7 +51,7 @@ export function podWait({ set, nowMs }: Snapshot, pod: Pod): Wait | undefined {
   const settled =
     !isTerminating(pod) && isRunningReady(pod) && isAvailable(pod, { minReadySeconds, nowMs });
   if (settled) return undefined;
-  const object = podObject(nameOf(pod));
+  const object = podWaitKey(nameOf(pod));
   if (isTerminating(pod)) return waitForSelf('PodTerminating', object, deletedMs(pod));
   if (isTerminal(pod)) return waitForSelf('PodTerminal', object);
   const ready = pod.status?.conditions?.find(({ type }) => type === 'Ready');
@@ -89,7 +89,7 @@ export function hookWaits(tasks: readonly MemberTask[]): Wait[] {
     .flatMap((action) => {
       if (action.type !== 'run-hook') return [];
       const { pod, call } = action;
-      const object = podObject(nameOf(pod));
+      const object = podWaitKey(nameOf(pod));
       if (call.refusal === undefined)
         return [waitForSelf(HOOK_GATES[call.mark] ?? 'LeaderHandsOver', object)];
       const ordinals = { first: ordinalOf(pod), last: ordinalOf(pod) };
@@ -106,7 +106,7 @@ function deletedMs({ metadata }: Pod): number | undefined {
 /** The blocker that other members report while this member's pod is not settled. */
 export function memberBlocker(member: Member, own: Wait | undefined): Blocker {
   if (own && member.pod) return own;
-  const waitsFor = targetOf('EarlierSlot', podObject(member.podName));
+  const waitsFor = targetOf('EarlierSlot', podWaitKey(member.podName));
   return { waitsFor, sinceMs: own?.sinceMs };
 }
 
@@ -142,7 +142,7 @@ export function waitsOfBlockedRanges(
     if (next !== undefined && (next === index + 1 || areTogether(row, index, next))) continue;
     const [first, last] = [row.members[start] as Member, row.members[index] as Member];
     const ordinals = { first: first.ordinal, last: last.ordinal };
-    waits.push({ object: podObject(first.podName), ordinals, gate, waitsFor, sinceMs, ...opens });
+    waits.push({ object: podWaitKey(first.podName), ordinals, gate, waitsFor, sinceMs, ...opens });
     start = undefined;
   }
   return waits;
@@ -160,17 +160,17 @@ export function claimWait(
   gate: 'ClaimStale' | 'ClaimTerminating',
   claim: string,
 ): Wait {
-  const waitsFor = targetOf(gate, claimObject(claim));
-  return { object: podObject(member.podName), gate, waitsFor, sinceMs: undefined };
+  const waitsFor = targetOf(gate, claimWaitKey(claim));
+  return { object: podWaitKey(member.podName), gate, waitsFor, sinceMs: undefined };
 }
 
 /**
  * Returns a wait for each of a pod's unbound PVCs. These waits are informational and block nothing.
  */
-export function unboundWaits(claims: readonly PersistentVolumeClaim[]): Wait[] {
+export function waitsForUnboundClaims(claims: readonly PersistentVolumeClaim[]): Wait[] {
   const unbound = claims.filter(({ status }) => status?.phase !== 'Bound');
   return unbound.map(({ metadata }) => {
     const sinceMs = parseTime(metadata.creationTimestamp);
-    return waitForSelf('ClaimUnbound', claimObject(metadata.name ?? ''), sinceMs);
+    return waitForSelf('ClaimUnbound', claimWaitKey(metadata.name ?? ''), sinceMs);
   });
 }

@@ -7,11 +7,11 @@ import { matches } from '../../../../core/api/meta/labels.ts';
 import { controllerOf, isObserved, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
 import { isCordoned } from '../../../../statefulset/controller/plan/leader/drain.ts';
-import { isGrowthHeld } from '../../../../statefulset/controller/plan/volumes/held-growth.ts';
+import { isFileSystemResizePending } from '../../../../statefulset/controller/plan/volumes/held-growth.ts';
 import { isMemberOf } from '../../../../statefulset/controller/plan/identity.ts';
 import { leaderRecord } from '../../../../statefulset/controller/plan/leader/leader-record.ts';
 import {
-  belongsTo,
+  isRevisionOfSet,
   currentRevisionOf,
   decideUpdateRevision,
   revisionData,
@@ -38,7 +38,7 @@ export function snapshotOf(set: AnySet, facts: ClusterFacts): Snapshot {
     budget: facts.budgets?.find((budget) => nameOf(budget) === nameOf(set)),
     budgets: facts.budgets,
     group: groupOf(set, facts),
-    heldGrowth: claims.filter(isGrowthHeld),
+    heldGrowth: claims.filter(isFileSystemResizePending),
     endingForMs: endingForMs(facts),
     nowMs,
     options,
@@ -121,7 +121,7 @@ function revisionsOf(set: AnySet, { revisions }: ClusterFacts): Snapshot['revisi
 
 function isRevisionOf(set: AnySet, revision: ControllerRevision): boolean {
   const selector = parsedSelector(set.spec?.selector);
-  return selector !== undefined && belongsTo(set, selector, revision);
+  return selector !== undefined && isRevisionOfSet(set, selector, revision);
 }
 
 /** The update revision that the controller chose, if it has observed the current spec. */

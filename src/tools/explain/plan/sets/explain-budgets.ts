@@ -2,7 +2,7 @@
 import type { Pod, PodDisruptionBudget } from '../../../../core/api/generated/types.ts';
 import { controllerOf, nameOf } from '../../../../core/api/meta/object.ts';
 import {
-  budgetsOn,
+  budgetsSelectingPod,
   otherBudgets,
   reportOnBudgets,
 } from '../../../../statefulset/controller/plan/membership/other-budgets.ts';
@@ -17,7 +17,7 @@ import { makeReason, type Reason } from '../reason.ts';
 const isOfMove = (budget: PodDisruptionBudget) => nameOf(budget).endsWith('-ordinal-move');
 
 function overlapOn(pod: Pod, budgets: readonly PodDisruptionBudget[]): PodDisruptionBudget[] {
-  const found = budgetsOn(pod, budgets).filter((budget) => !isOfMove(budget));
+  const found = budgetsSelectingPod(pod, budgets).filter((budget) => !isOfMove(budget));
   return found.length > 1 ? found : [];
 }
 

@@ -17,7 +17,7 @@ import { desiredOrdinals } from '../../../../statefulset/controller/plan/ordinal
 import { verifyFailureOf } from '../../../../statefulset/controller/plan/rollout/verify.ts';
 import type { Snapshot, Wait } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { GATES, type GateName } from '../../../../statefulset/controller/plan/waits/gates.ts';
-import { setObject } from '../../../../statefulset/controller/plan/waits/waits.ts';
+import { setWaitKey } from '../../../../statefulset/controller/plan/waits/waits.ts';
 import { kubectl, patchCommand, type Command } from '../command.ts';
 import { explainLeavingPod, explainPendingLeave } from './explain-leaving.ts';
 import { makeReason, type Reason } from '../reason.ts';
@@ -56,7 +56,7 @@ const OF_ONE: ReadonlySet<GateName> = new Set([
 /** Returns undefined for gates that are explained elsewhere. */
 export function explainWait(snapshot: Snapshot, wait: Wait): Reason | undefined {
   const { gate, waitsFor, object, sinceMs, opensAtMs } = wait;
-  if (OWN.includes(gate) || object === setObject(snapshot)) return undefined;
+  if (OWN.includes(gate) || object === setWaitKey(snapshot)) return undefined;
   const [, name = ''] = waitsFor.object.split('/');
   const time = (ms: number | undefined) => (ms === undefined ? undefined : formatTime(ms));
   return makeReason(gate, {

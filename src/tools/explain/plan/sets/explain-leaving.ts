@@ -31,7 +31,7 @@ import {
   isFlapping,
 } from '../../../../statefulset/controller/plan/rollout/pod-health.ts';
 import type { Snapshot, Wait } from '../../../../statefulset/controller/plan/snapshot.ts';
-import { podObject } from '../../../../statefulset/controller/plan/waits/waits.ts';
+import { podWaitKey } from '../../../../statefulset/controller/plan/waits/waits.ts';
 import { kubectl } from '../command.ts';
 import { truncatedListText, makeReason, type Reason, type Step } from '../reason.ts';
 
@@ -139,7 +139,7 @@ export function explainLeavingPod(set: AnySet, pod: Pod) {
 export function notesOnLeaving(snapshot: Snapshot, waits: readonly Wait[]): string[] {
   const { set } = snapshot;
   const isExplained = (pod: Pod) =>
-    waits.some((wait) => isLeavingWait(wait) && wait.object === podObject(nameOf(pod)));
+    waits.some((wait) => isLeavingWait(wait) && wait.object === podWaitKey(nameOf(pod)));
   const ofPods = leavingPods(snapshot)
     .filter((pod) => isWanted(set, pod) && !hasLeft(pod) && !isExplained(pod))
     .map((pod) => {
@@ -161,7 +161,7 @@ export function notesOnLeaving(snapshot: Snapshot, waits: readonly Wait[]): stri
 export function stepsForFailingLeave({ set, pods }: Snapshot, waits: readonly Wait[]): Step[] {
   const objects = new Set(waits.filter(isLeavingWait).map(({ object }) => object));
   return pods
-    .filter((pod) => objects.has(podObject(nameOf(pod))))
+    .filter((pod) => objects.has(podWaitKey(nameOf(pod))))
     .map((pod) => {
       const { message, opens, commands } = explainLeavingPod(set, pod);
       return { how: `${nameOf(pod)}: ${message}; ${opens}`, commands };

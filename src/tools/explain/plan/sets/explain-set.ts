@@ -20,8 +20,8 @@ import {
   nameCollisionsOf,
   sharedClaims,
 } from '../../../../statefulset/controller/plan/volumes/same-claims.ts';
-import { severalLeaders } from '../../../../statefulset/controller/plan/rollout/conditions.ts';
-import { podObject } from '../../../../statefulset/controller/plan/waits/waits.ts';
+import { multipleLeadersProblem } from '../../../../statefulset/controller/plan/rollout/conditions.ts';
+import { podWaitKey } from '../../../../statefulset/controller/plan/waits/waits.ts';
 import { kubectl } from '../command.ts';
 import { isClaimOfSet, notesOnReleasedVolumes } from '../volumes/deleted-claims.ts';
 import { membersOf, runningSet, snapshotOf } from './engine-view.ts';
@@ -59,7 +59,7 @@ function withRivals(
   { nowMs }: ClusterFacts,
   explained: ExplainedSet,
 ): ExplainedSet {
-  const rivals = severalLeaders(status, nowMs);
+  const rivals = multipleLeadersProblem(status, nowMs);
   if (!rivals) return explained;
   const reason = makeReason(rivals.reason, {
     message: rivals.message,
@@ -104,7 +104,7 @@ function explainMembers(set: AnySet, facts: ClusterFacts): ExplainedSet {
     const state = stateOf(pod);
     const since = pod && state !== 'ready' ? stateSince(pod) : undefined;
     return {
-      object: podObject(podNameOf(set, ordinal)),
+      object: podWaitKey(podNameOf(set, ordinal)),
       ordinals: { first: ordinal, last: ordinal },
       state,
       ...(since === undefined ? {} : { since }),
@@ -172,7 +172,7 @@ function explainStalled(set: AnySet, stall: Stall, facts: ClusterFacts) {
     const ordinal = ordinalOf(pod);
     const ordinals = { first: ordinal, last: ordinal };
     const waits = explainPod(pod, facts);
-    return { object: podObject(nameOf(pod)), ordinals, state: stateOf(pod), waits };
+    return { object: podWaitKey(nameOf(pod)), ordinals, state: stateOf(pod), waits };
   });
   const ready = reports.filter(({ state }) => state === 'ready').length;
   const reason = makeReason('InvalidSpec', {
@@ -235,7 +235,7 @@ function gatesByOrdinal(
     const { first, last } = rangeOf(wait);
     for (let ordinal = first; ordinal <= last; ordinal++) {
       // A pod whose update waits for that same pod is explained in replacement.ts.
-      const isItself = wait.waitsFor.object === podObject(podNameOf(snapshot.set, ordinal));
+      const isItself = wait.waitsFor.object === podWaitKey(podNameOf(snapshot.set, ordinal));
       if (isItself && !blocksOnlyOwnPod(wait.gate)) continue;
       found.set(ordinal, [...(found.get(ordinal) ?? []), reason]);
     }
@@ -246,7 +246,7 @@ function gatesByOrdinal(
 /** OS-404: why the helper pod of a migration cannot continue by itself, if that is so. */
 function troubleOfHelper({ gate, waitsFor }: Wait, facts: ClusterFacts): Reason | undefined {
   if (gate !== 'VolumeMigrates') return undefined;
-  const pod = facts.pods.find((one) => podObject(nameOf(one)) === waitsFor.object);
+  const pod = facts.pods.find((one) => podWaitKey(nameOf(one)) === waitsFor.object);
   const trouble = pod && explainPod(pod, facts).find(({ byItself }) => !byItself);
   if (!trouble) return undefined;
   const helper = `the pod ${nameOf(pod)}, which copies its volume to another storage class`;

@@ -7,7 +7,7 @@ import { revisionForNewPod } from '../../../../statefulset/controller/plan/new-p
 import { ordinalOf, revisionOf } from '../../../../statefulset/controller/plan/identity.ts';
 import { plan } from '../../../../statefulset/controller/plan/plan.ts';
 import type { Snapshot, Wait } from '../../../../statefulset/controller/plan/snapshot.ts';
-import { podObject } from '../../../../statefulset/controller/plan/waits/waits.ts';
+import { podWaitKey } from '../../../../statefulset/controller/plan/waits/waits.ts';
 import { kubectl, rolloutCommand } from '../command.ts';
 import { makeReason, type Reason, type Step } from '../reason.ts';
 
@@ -75,7 +75,7 @@ const nextSnapshots = new WeakMap<Snapshot, Snapshot>();
 
 /** Whether the broken pod's update waits for that same pod to be ready, which is a deadlock. */
 function holdsItself(pod: Pod, snapshot: Snapshot): boolean {
-  const object = podObject(nameOf(pod));
+  const object = podWaitKey(nameOf(pod));
   const ordinal = ordinalOf(pod);
   const held =
     heldUpdates.get(snapshot) ??

@@ -4,7 +4,7 @@ import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { isControlledBy, isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
-import { isGrowthHeld } from '../../../../statefulset/controller/plan/volumes/held-growth.ts';
+import { isFileSystemResizePending } from '../../../../statefulset/controller/plan/volumes/held-growth.ts';
 import { kubectl } from '../command.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { updatePaceText, restartAdviser, type Restart } from '../sets/restarts.ts';
@@ -61,6 +61,6 @@ export function pendingResize(
 }
 
 function firstWaiting(members: readonly Pod[], { claims = [] }: ClusterFacts): Pod | undefined {
-  const held = new Set(claims.filter(isGrowthHeld).map(nameOf));
+  const held = new Set(claims.filter(isFileSystemResizePending).map(nameOf));
   return members.find((pod) => claimNames(pod).some((name) => held.has(name)));
 }
