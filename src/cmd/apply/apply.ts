@@ -9,11 +9,11 @@ import type { ClusterOptions, OpenCluster } from '../../core/client/open-cluster
 import type { ManifestFile } from '../../core/user-files/read-manifests.ts';
 import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
 import { applyObjects } from '../../tools/apply/apply-objects.ts';
-import { lineOf } from '../../tools/apply/line-of.ts';
+import { manifestLineOfProblem } from '../../tools/apply/line-of.ts';
 import { inOrderOfApply, reviewApply, type ApplyReview } from '../../tools/apply/review.ts';
-import { readServer } from '../../tools/explain/read-facts.ts';
+import { readServerFacts } from '../../tools/explain/read-facts.ts';
 import { stepWriter } from '../../tools/explain/write-step.ts';
-import { labelOf } from '../../tools/lint/plan/object-names.ts';
+import { kindAndNameOf } from '../../tools/lint/plan/object-names.ts';
 import { readFilesBesideOptions } from '../../tools/lint/render/resolve-sources.ts';
 import { forecastOperatorObjects } from '../explain/foresee.ts';
 import { warn } from '../until-interrupted.ts';
@@ -64,7 +64,7 @@ export async function apply(options: ApplyCommandOptions): Promise<void> {
   const change = () =>
     applyObjects(cluster, manifests, {
       placeOf,
-      onApplied: ({ object, outcome }) => say(`${labelOf(object)} ${outcome}`),
+      onApplied: ({ object, outcome }) => say(`${kindAndNameOf(object)} ${outcome}`),
     });
   if (!options.wait) return void (await change());
   await followApply(change, { cluster, manifests, writeStep, timeoutMs: options.timeout });
@@ -72,7 +72,7 @@ export async function apply(options: ApplyCommandOptions): Promise<void> {
 
 function placeIn(files: readonly ManifestFile[], manifest: KubernetesObject, problem: string) {
   const { name = '', text = '' } = files.find(({ objects }) => objects.includes(manifest)) ?? {};
-  return `${name === '-' ? 'standard input' : name}:${lineOf(text, manifest, problem)}`;
+  return `${name === '-' ? 'standard input' : name}:${manifestLineOfProblem(text, manifest, problem)}`;
 }
 
 /** As kubectl does, so that `-n test` never changes an object in another namespace. */
@@ -83,7 +83,7 @@ function assertNamespace(
 ): void {
   const other = manifests.find((one) => !['', wanted].includes(namespaceOf(one)));
   if (wanted === undefined || !other) return;
-  const message = `${placeOf(other, '')}: ${labelOf(other)} is in the namespace ${namespaceOf(other)}, not in ${wanted}; nothing was applied`;
+  const message = `${placeOf(other, '')}: ${kindAndNameOf(other)} is in the namespace ${namespaceOf(other)}, not in ${wanted}; nothing was applied`;
   const action = 'omit --namespace, or remove the namespace from the manifest';
   throw new OrdinalError('ORD_APPLY_REFUSED', message, { action });
 }
@@ -93,7 +93,7 @@ async function connect(options: ClusterOptions): Promise<OpenCluster> {
   const cluster = openCluster(options);
   const { context, server } = cluster.connection as KubeconfigConnection;
   const name = context === undefined ? server : `context ${context} (${server})`;
-  await readServer(cluster.client).catch((cause: unknown) => {
+  await readServerFacts(cluster.client).catch((cause: unknown) => {
     if (cause instanceof StatusError) throw cause;
     const action =
       'start a local cluster with `ordinal up --detach`, or choose another with --context';
@@ -110,13 +110,13 @@ function assertAccepted({ refused }: ApplyReview, placeOf: PlaceOf): void {
     const { immutable = [] } = forecast;
     const cause = immutable.length > 0 ? `${immutable.join(', ')} cannot be changed` : reason;
     const place = placeOf(manifest, immutable[0] ?? reason);
-    warn(terminalLine(`${place}: ${labelOf(manifest)}: ${cause}`));
+    warn(terminalLine(`${place}: ${kindAndNameOf(manifest)}: ${cause}`));
   }
   const hasSteps = refused.some(({ forecast }) => forecast.wayAround?.length);
   const action = hasSteps
     ? '`ordinal plan` with the same files prints the steps that make this change'
     : 'correct that, and run the same command again';
-  const labels = refused.map(({ manifest }) => labelOf(manifest)).join(', ');
+  const labels = refused.map(({ manifest }) => kindAndNameOf(manifest)).join(', ');
   const message = `nothing was applied, because the cluster would reject ${labels}`;
   throw new OrdinalError('ORD_APPLY_REFUSED', message, { action });
 }

@@ -17,7 +17,7 @@ import { durationText, explanationText } from '../../tools/explain/explanation-t
 import type { ClusterEvent } from '../../tools/explain/plan/events/cluster-event.ts';
 import { watch } from '../../tools/explain/watch.ts';
 import type { WriteStep } from '../../tools/explain/written.ts';
-import { labelOf } from '../../tools/lint/plan/object-names.ts';
+import { kindAndNameOf } from '../../tools/lint/plan/object-names.ts';
 import { eventLine } from '../explain/watch.ts';
 import { textTable } from '../text-table.ts';
 import { warn } from '../until-interrupted.ts';
@@ -88,7 +88,7 @@ async function printEvents(
 async function printOutcome({ client }: OpenCluster, { object, is, explanations }: RolloutOutcome) {
   write(
     is === 'complete'
-      ? `\n${labelOf(object)} in ${namespaceOf(object)} is ready\n`
+      ? `\n${kindAndNameOf(object)} in ${namespaceOf(object)} is ready\n`
       : `\n${explanationText(explanations, systemClock.now())}`,
   );
   const members = is === 'complete' || is === 'held' ? await readMembers(client, object) : [];
@@ -102,7 +102,7 @@ async function printOutcome({ client }: OpenCluster, { object, is, explanations 
 
 function assertFinished(outcomes: readonly RolloutOutcome[], timeoutMs: number): void {
   const labelsOf = (wanted: RolloutOutcome['is']) =>
-    outcomes.flatMap(({ object, is }) => (is === wanted ? labelOf(object) : [])).join(', ');
+    outcomes.flatMap(({ object, is }) => (is === wanted ? kindAndNameOf(object) : [])).join(', ');
   const [stuck, late] = [labelsOf('stuck'), labelsOf('late')];
   const action = 'all objects stay applied; see the explanation above';
   if (stuck !== '') {

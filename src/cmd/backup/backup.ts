@@ -15,7 +15,7 @@ import { printStartMessage } from '../first-line.ts';
 import { printJson, type OutputOption } from '../print-untrusted.ts';
 import { progressLine } from '../progress-line.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
-import { recordOnSchedule } from '../../tools/backup/create/record-on-schedule.ts';
+import { recordStoredClaimsOnCronJob } from '../../tools/backup/create/record-on-schedule.ts';
 
 export interface BackupCommandOptions
   extends
@@ -66,7 +66,8 @@ export async function backupTo(
   else
     process.stdout.write(`${done.name}: ${done.objects} objects and ${amount} in ${seconds} s\n`);
   if (to.startsWith('s3:')) noteFullCopy(done);
-  if (options.cronjob) await recordOnSchedule(openCluster(options), options.cronjob, done);
+  if (options.cronjob)
+    await recordStoredClaimsOnCronJob(openCluster(options), options.cronjob, done);
   if (done.leftOut.length === 0) return 0;
   warn(`the backup is partial; it lacks: ${done.leftOut.map(({ what }) => what).join(', ')}`);
   return PARTIAL_EXIT_CODE;

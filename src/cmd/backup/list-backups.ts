@@ -29,7 +29,10 @@ import {
 import { failureText } from '../../tools/backup/retention/last-backup.ts';
 import { overdueBackups } from '../../tools/backup/retention/overdue-backups.ts';
 import { hasRules, type RetentionPolicy } from '../../tools/backup/retention/retention.ts';
-import { selectForAgeCheck, selectListed } from '../../tools/backup/retention/select-listed.ts';
+import {
+  selectForAgeCheck,
+  selectBackupsToList,
+} from '../../tools/backup/retention/select-listed.ts';
 import { openLocation } from '../../tools/backup/storage/open-place.ts';
 import { systemClock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
@@ -75,7 +78,7 @@ export async function printBackups(
   const [all, nowMs] = [await listBackups(place), systemClock.now()];
   const [held, clusters] = [heldBackups(inOrderOfTime(all, nowMs)), clusterLabels(all)];
   const named = all.filter(({ name }) => name === (backup ?? name));
-  const { backups, scopes } = selectListed(named, { ...options, set });
+  const { backups, scopes } = selectBackupsToList(named, { ...options, set });
   if (backups.length === 0) {
     const subject =
       set ??

@@ -6,7 +6,11 @@ import { terminalLine } from '../../core/base/terminal-text.ts';
 import { isUp } from '../../core/workload/plan/working-pods.ts';
 import type { ObservedPod } from '../../tools/backup/verify/plan/server-crash.ts';
 import type { MemberResult } from '../../tools/backup/verify/plan/verdict.ts';
-import { redact, redactNamed, secretsInContainer } from '../../tools/catalog/plan/hide-secrets.ts';
+import {
+  redact,
+  redactLabelledSecrets,
+  secretsInContainer,
+} from '../../tools/catalog/plan/hide-secrets.ts';
 import type { RetentionPolicy } from '../../tools/backup/retention/retention.ts';
 import {
   type VerifyOptions,
@@ -70,7 +74,7 @@ function onLogs(pods: readonly ObservedPod[]): void {
     const secrets = [...initContainers, ...containers].flatMap(secretsInContainer);
     if (Object.keys(logs).length === 0) warn(`no log of ${nameOf(pod)} could be read`);
     for (const [container, log] of Object.entries(logs).filter(([, text]) => text !== '')) {
-      const lines = redactNamed(redact(log, secrets))
+      const lines = redactLabelledSecrets(redact(log, secrets))
         .split('\n')
         .slice(-LOG_LINES)
         .map(terminalLine);

@@ -11,7 +11,7 @@ import { nameSuffix, systemRandom } from '../../core/base/random.ts';
 import { deleteNamespace } from '../../core/volume-guard/guard.ts';
 import type { CheckedCluster, ClusterSource } from '../../tools/check/checked-cluster.ts';
 import { deleteObjects, pathOf } from '../../tools/check/cluster/apply-objects.ts';
-import { labelOf } from '../../tools/check/plan/subject.ts';
+import { kindAndNameOf } from '../../tools/check/plan/subject.ts';
 import type { Client } from '../../core/client/client.ts';
 import { KindFinder } from '../../core/client/kind-finder.ts';
 import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
@@ -92,14 +92,14 @@ async function clusterScoped(
     const isNamespaced = (await kinds.find(object))?.namespaced ?? namespaceOf(object) !== '';
     if (!isNamespaced) shared.push(object);
     else if (namespaceOf(object) !== namespace) {
-      const message = `${labelOf(object)} names the namespace ${namespaceOf(object)}, and --context touches only its own`;
+      const message = `${kindAndNameOf(object)} names the namespace ${namespaceOf(object)}, and --context touches only its own`;
       // The object is not moved to the test namespace, because rendered manifests may refer to
       // their real namespace.
       throw inputError(message, app ? 'leave out --context' : 'remove metadata.namespace');
     }
   }
   if (shared.length > 0 && !allowClusterScoped) {
-    const message = `the application has cluster-scoped objects: ${[...new Set(shared.map(labelOf))].join(', ')}`;
+    const message = `the application has cluster-scoped objects: ${[...new Set(shared.map(kindAndNameOf))].join(', ')}`;
     throw inputError(
       message,
       'leave them out, or let the check create and delete them with --allow-cluster-scoped',
@@ -111,7 +111,7 @@ async function clusterScoped(
       path && (await client.transport.request({ method: 'GET', path }).catch(ignoring(isNotFound)));
     if (existing)
       throw inputError(
-        `${labelOf(object)} exists in the cluster, and the check would change and delete it`,
+        `${kindAndNameOf(object)} exists in the cluster, and the check would change and delete it`,
         'leave it out',
       );
   }

@@ -13,7 +13,7 @@ import {
 } from '../../tools/lint/render/resolve-sources.ts';
 import { writeFindings } from '../../tools/lint/render/write-findings.ts';
 import { selfDeletingFolder } from '../../cluster/host/lifecycle/tied-folder.ts';
-import { askGit } from '../../tools/lint/repository/git/run-git.ts';
+import { tryGitOutput } from '../../tools/lint/repository/git/run-git.ts';
 import { unreadDeclarations } from '../../tools/lint/repository/unread-declarations.ts';
 import { unusedEntries } from '../../tools/lint/plan/acceptance.ts';
 import { acceptEntryText, withAcceptEntries } from '../../tools/lint/report/entries.ts';
@@ -83,7 +83,7 @@ async function fileAtRoot(command: Command, signal: AbortSignal): Promise<string
   );
   if (isGiven || optionsFileIn('.') || existsSync('.git')) return undefined;
   const git = { signal, environment: process.env, cwd: process.cwd() };
-  return optionsFileIn((await askGit(['rev-parse', '--show-cdup'], git)) ?? '.');
+  return optionsFileIn((await tryGitOutput(['rev-parse', '--show-cdup'], git)) ?? '.');
 }
 
 async function ofRepository(invocation: RepositoryInvocation, tools: ProcessContextWithFolder) {

@@ -6,7 +6,7 @@ import { KindFinder, type ServedKind } from '../../core/client/kind-finder.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import { poll } from '../../core/client/until-seen.ts';
 import { applyObject, locateManifest } from '../explain/try-apply.ts';
-import { labelOf } from '../lint/plan/object-names.ts';
+import { kindAndNameOf } from '../lint/plan/object-names.ts';
 
 export interface AppliedObject {
   readonly object: KubernetesObject;
@@ -46,9 +46,10 @@ export async function applyObjects(
   for (const manifest of manifests) {
     const applied = await applyOne(manifest).catch((cause: unknown) => {
       const problem = errorMessage(cause);
-      const labels = (some: readonly KubernetesObject[]) => some.map(labelOf).join(', ') || 'none';
+      const labels = (some: readonly KubernetesObject[]) =>
+        some.map(kindAndNameOf).join(', ') || 'none';
       const message =
-        `${placeOf(manifest, problem)}: ${labelOf(manifest)} failed: ${problem}. ` +
+        `${placeOf(manifest, problem)}: ${kindAndNameOf(manifest)} failed: ${problem}. ` +
         `Applied: ${labels(manifests.slice(0, done.length))}. ` +
         `Not applied: ${labels(manifests.slice(done.length))}`;
       const action = 'correct the cause, and run the same command again';

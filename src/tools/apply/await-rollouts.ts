@@ -17,7 +17,7 @@ import type { ExplainedKind } from '../explain/plan/explain-any.ts';
 import { why } from '../explain/why.ts';
 import type { Explanation, WriteStep } from '../explain/written.ts';
 import type { AppliedObject } from './apply-objects.ts';
-import { judgeWaits, type StuckSince } from './plan/stuck.ts';
+import { judgeRolloutProgress, type StuckSince } from './plan/stuck.ts';
 
 export interface RolloutWaitOptions {
   readonly client: Client;
@@ -93,7 +93,7 @@ function follower({ object: applied, kind }: AppliedObject, waiting: RolloutWait
     if (phase === 'Running' && !isLate && monotonicMs(clock) - askedMs < WHY_MS) return undefined;
     const explanations = await why(client, { clock, namespace, writeStep, ...subject });
     askedMs = monotonicMs(clock);
-    const verdict = judgeWaits(explanations, troubles, askedMs);
+    const verdict = judgeRolloutProgress(explanations, troubles, askedMs);
     troubles = verdict.troubles;
     if (phase === 'Failed' || verdict.isStuck) return { object, is: 'stuck', explanations };
     if (verdict.isHeld && isObserved(object) && areReady(explanations)) {

@@ -10,7 +10,11 @@ import { isBuiltIn } from '../lint/plan/object-names.ts';
  * The line of the field that `problem` names. If the manifest lacks that field, it is the line of
  * the closest one above it, or else that of the object.
  */
-export function lineOf(text: string, manifest: KubernetesObject, problem: string): number {
+export function manifestLineOfProblem(
+  text: string,
+  manifest: KubernetesObject,
+  problem: string,
+): number {
   const lineCounter = new LineCounter();
   const roots = parseAllDocuments(text, { lineCounter, uniqueKeys: false }).flatMap(
     ({ contents }): unknown[] => {

@@ -14,7 +14,7 @@ import { pods, services } from '../../core/api/resources.ts';
 import type { Client } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
 import { ordinalOf } from '../../statefulset/controller/plan/identity.ts';
-import { readServer } from '../explain/read-facts.ts';
+import { readServerFacts } from '../explain/read-facts.ts';
 import { isDatabase, isSet } from './await-rollouts.ts';
 
 export interface Member {
@@ -34,7 +34,7 @@ export async function readMembers(client: Client, owner: KubernetesObject): Prom
         (set) => controllerOf(set)?.uid === uidOf(owner),
       );
   const [server, podList, serviceList] = await Promise.all([
-    readServer(client),
+    readServerFacts(client),
     listAll(client.resource(pods), { namespace }).catch(ignoring(isNotFoundOrForbidden)),
     listAll(client.resource(services), { namespace }).catch(ignoring(isNotFoundOrForbidden)),
   ]);

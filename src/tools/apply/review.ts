@@ -6,7 +6,7 @@ import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import { forecast, type Forecast, type ForecastOptions } from '../explain/forecast.ts';
 import { NO_NAMESPACE, NO_PERMISSION } from '../explain/try-apply.ts';
 import type { Finding, RuleName } from '../lint/plan/finding.ts';
-import { definedKindOf, groupKindOf, labelOf } from '../lint/plan/object-names.ts';
+import { definedKindOf, groupKindOf, kindAndNameOf } from '../lint/plan/object-names.ts';
 import { withoutSecrets } from '../lint/plan/without-secrets.ts';
 import { lintApply } from '../lint/render/lint-in-cluster.ts';
 
@@ -94,7 +94,7 @@ const isLoss = ({ rule, severity, losesData }: Finding) =>
 /** An accepted loss counts too, because an acceptance outlasts the change that it was meant for. */
 async function lintRemarks(cluster: OpenCluster, manifests: readonly KubernetesObject[]) {
   const remarkOf = ({ object, message, rule }: Finding): ObjectMessage => ({
-    object: labelOf(object),
+    object: kindAndNameOf(object),
     message: `${message} [${rule}]`,
   });
   try {

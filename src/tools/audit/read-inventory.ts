@@ -16,7 +16,7 @@ import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
 import { discoverKinds } from '../../core/client/served-kinds.ts';
-import { readUnfinished } from '../backup/unfinished/read-unfinished.ts';
+import { readUnfinishedRestores } from '../backup/unfinished/read-unfinished.ts';
 import { operatorLinksOf } from '../catalog/plan/operated-volumes.ts';
 import { BACKUP_SOURCES } from './plan/backups/find-backups.ts';
 import { RULE_RESOURCES, type UnreadResource, type Inventory } from './plan/inventory.ts';
@@ -104,7 +104,7 @@ export async function readInventory(
     objects,
     usage,
     nodeCount,
-    restores: await readUnfinished(client, {
+    restores: await readUnfinishedRestores(client, {
       claims: claims as PersistentVolumeClaim[],
       pods: (objects.get('pods') ?? []) as Pod[],
     }),

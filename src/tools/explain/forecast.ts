@@ -25,9 +25,9 @@ import {
   emptiedVolumeFault,
   replacementsToCheck,
 } from '../../statefulset/controller/plan/acceptance/judge-edit.ts';
-import { membersOf, runningSet } from './plan/sets/engine-view.ts';
+import { membersOf, setWithRunningSpec } from './plan/sets/engine-view.ts';
 import { forecastSet, type SetForecast } from './plan/forecast/forecast-set.ts';
-import { notesOnDivided, notesOnElection } from './plan/kinds/divided-notes.ts';
+import { notesOnMultiClusterSet, notesOnElection } from './plan/kinds/divided-notes.ts';
 import type { Step } from './plan/reason.ts';
 import { immutableChanges } from './plan/forecast/workarounds.ts';
 import { KindFinder, type ServedKind } from '../../core/client/kind-finder.ts';
@@ -212,13 +212,16 @@ async function forecastOne(
   const taken =
     live || spansClusters ? undefined : notesOnSameNamedSet(wantedSet, facts.pods, write);
   if (taken) return { ...known, notes: taken };
-  const running = live && kindOfSet.read(runningSet(live, facts));
+  const running = live && kindOfSet.read(setWithRunningSpec(live, facts));
   const claim = (name: string) => facts.claims?.find((one) => nameOf(one) === name);
   const emptied = running?.kind === 'OrdinalSet' && emptiedVolumeFault(running, wantedSet, claim);
   if (emptied) return { ...known, change: 'refused', refusal: emptied };
   if (spansClusters) {
     const roles = [...manifests, ...(await readRoles(client, { namespace }))];
-    const notes = [...notesOnDivided(live, wantedSet), ...notesOnElection(wantedSet, roles)];
+    const notes = [
+      ...notesOnMultiClusterSet(live, wantedSet),
+      ...notesOnElection(wantedSet, roles),
+    ];
     return { ...known, notes };
   }
   const stall =

@@ -52,7 +52,7 @@ export async function readFacts(
     });
   const [server, podList, claims, revisions, eventList, quotas, budgets, serviceList] =
     await Promise.all([
-      readServer(client, unread),
+      readServerFacts(client, unread),
       listAll(client.resource(pods), selection),
       read(persistentVolumeClaims),
       read(controllerRevisions),
@@ -147,7 +147,7 @@ export interface ServerFacts extends Pick<ClusterFacts, 'options'> {
 }
 
 /** Derives the controller's options from the server version, and detects an Ordinal cluster. */
-export async function readServer(client: Client, unread: string[] = []): Promise<ServerFacts> {
+export async function readServerFacts(client: Client, unread: string[] = []): Promise<ServerFacts> {
   const version = await unlessForbidden(unread, { resource: 'version' }, () =>
     client.transport.request({ method: 'GET', path: '/version' }),
   );
@@ -163,7 +163,7 @@ export async function readServer(client: Client, unread: string[] = []): Promise
 }
 
 /** Narrows cluster-wide facts to one namespace. */
-export function factsOf(namespace: string, facts: ClusterFacts): ClusterFacts {
+export function factsInNamespace(namespace: string, facts: ClusterFacts): ClusterFacts {
   const own = <T extends KubernetesObject>(list: readonly T[] | undefined) =>
     list?.filter((object) => namespaceOf(object) === namespace);
   return {

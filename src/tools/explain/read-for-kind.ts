@@ -28,7 +28,7 @@ import { listAll } from '../../core/client/list-all.ts';
 import type { ExplainedKind } from './plan/explain-any.ts';
 import { isFull } from './plan/volumes/explain-full-volume.ts';
 import type { ClusterFacts } from './plan/facts.ts';
-import { readFacts, readRoles, readServer, unlessForbidden } from './read-facts.ts';
+import { readFacts, readRoles, readServerFacts, unlessForbidden } from './read-facts.ts';
 import { readClaimUsage } from './read-fills.ts';
 
 export interface FactsRequest {
@@ -48,7 +48,7 @@ export interface FactsResult {
 }
 
 /** Throws StatusError where the reader may not see pods, or the kind that is asked for. */
-export async function readForKind(question: FactsRequest): Promise<FactsResult> {
+export async function readFactsForKind(question: FactsRequest): Promise<FactsResult> {
   const { client, namespace, nowMs, kind, name } = question;
   if (kind === 'Node') return readForNodes(question);
   if (kind === 'CustomResourceDefinition') return readForDefinitions(question);
@@ -190,7 +190,7 @@ async function readForNodes(question: FactsRequest): Promise<FactsResult> {
   // The node is read first, because an unknown name may be invalid in a field selector.
   const nodeList = await oneOrAll(question, nodes);
   const [server, podList = [], budgets] = await Promise.all([
-    readServer(client, unread),
+    readServerFacts(client, unread),
     unlessForbidden(unread, pods, () => listOf(client, pods, onIt)),
     unlessForbidden(unread, podDisruptionBudgets, () => listOf(client, podDisruptionBudgets, {})),
   ]);
@@ -206,7 +206,7 @@ async function readForDefinitions(question: FactsRequest): Promise<FactsResult> 
   const around =
     name !== undefined && webhook
       ? await unlessForbidden(unread, pods, () =>
-          readForKind({
+          readFactsForKind({
             ...question,
             kind: 'Service',
             namespace: webhook.namespace,
@@ -214,7 +214,7 @@ async function readForDefinitions(question: FactsRequest): Promise<FactsResult> 
           }),
         )
       : undefined;
-  const facts = around?.facts ?? { nowMs, ...(await readServer(client, unread)), pods: [] };
+  const facts = around?.facts ?? { nowMs, ...(await readServerFacts(client, unread)), pods: [] };
   return { facts: { ...facts, definitions }, unread: [...unread, ...(around?.unread ?? [])] };
 }
 

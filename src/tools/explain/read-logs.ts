@@ -1,7 +1,7 @@
 // Reads the end of the logs of crashed containers, which usually has the cause.
 import type { ContainerStatus, Pod } from '../../core/api/generated/types.ts';
 import { controllerOf, nameOf, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
-import { redact, redactNamed, secretsInContainer } from '../catalog/plan/hide-secrets.ts';
+import { redact, redactLabelledSecrets, secretsInContainer } from '../catalog/plan/hide-secrets.ts';
 import type { Client } from '../../core/client/client.ts';
 import { isRunningReady } from '../../core/workload/plan/pod-state.ts';
 import { CRASH_LOOP_THRESHOLDS } from './plan/pods/explain-crash.ts';
@@ -79,7 +79,7 @@ export async function readLog(
     if (typeof text !== 'string') return '';
     const end = withoutGoStackTraces(text.trimEnd().split('\n')).slice(-lines).join('\n');
     const secrets = (pod.spec?.containers ?? []).flatMap(secretsInContainer);
-    return redactNamed(redact(end, secrets));
+    return redactLabelledSecrets(redact(end, secrets));
   } catch {
     return '';
   }

@@ -7,7 +7,7 @@ import { unlessAborted } from '../../core/client/abort.ts';
 import type { Client } from '../../core/client/client.ts';
 import { EventReporter } from './event-reporter.ts';
 import type { ClusterEvent } from './plan/events/cluster-event.ts';
-import { readServer } from './read-facts.ts';
+import { readServerFacts } from './read-facts.ts';
 
 export interface WatchOptions {
   readonly clock: Clock;
@@ -35,7 +35,7 @@ const ANSWER_MS = 10_000;
  */
 export async function watch(client: Client, options: WatchOptions): Promise<void> {
   const { clock, signal } = options;
-  const server = await readServer(client);
+  const server = await readServerFacts(client);
   const reporter = new EventReporter({ ...options, client, server });
   try {
     const unread = await unlessAborted(reporter.start(), signal);

@@ -14,7 +14,7 @@ import type { Client } from '../../core/client/client.ts';
 import { KindFinder } from '../../core/client/kind-finder.ts';
 import { listAll } from '../../core/client/list-all.ts';
 import { restoreAffects } from '../backup/plan/unfinished-restore.ts';
-import { readUnfinished } from '../backup/unfinished/read-unfinished.ts';
+import { readUnfinishedRestores } from '../backup/unfinished/read-unfinished.ts';
 import {
   EXPLAINED_KINDS,
   explainNamespace,
@@ -29,8 +29,8 @@ import { explainRestore } from './plan/sets/explain-restore.ts';
 import type { ClusterFacts } from './plan/facts.ts';
 import { explainCustom } from './plan/kinds/explain-custom.ts';
 import type { DerivedExplanation } from './plan/reason.ts';
-import { factsOf, findNamed } from './read-facts.ts';
-import { readForKind } from './read-for-kind.ts';
+import { factsInNamespace, findNamed } from './read-facts.ts';
+import { readFactsForKind } from './read-for-kind.ts';
 import { writeExplanation, writeStep, type Explanation, type WriteStep } from './written.ts';
 
 export interface WhyOptions {
@@ -55,7 +55,7 @@ export async function why(client: Client, options: WhyOptions): Promise<Explanat
   const { clock, namespace, object, custom, withOthers = false } = options;
   const kind = object?.kind ?? (withOthers && !custom ? undefined : 'StatefulSet');
   const question = { client, namespace, nowMs: clock.now(), kind, name: (object ?? custom)?.name };
-  const { facts, unread } = await readForKind(question);
+  const { facts, unread } = await readFactsForKind(question);
   const write = options.writeStep ?? writeStep;
   const owners = kind ? [] : await readOwners(client, facts.sets ?? []);
   const ofOwners = owners.map((one) => explainCustom(one, facts)).filter(hasProblem);
@@ -63,7 +63,7 @@ export async function why(client: Client, options: WhyOptions): Promise<Explanat
     ? await explainCustoms(client, { ...custom, namespace }, facts)
     : explainAsked(options, facts);
   const restores = (
-    facts.claims ? await readUnfinished(client, { ...facts, claims: facts.claims }) : []
+    facts.claims ? await readUnfinishedRestores(client, { ...facts, claims: facts.claims }) : []
   ).filter((one) => question.name === undefined || restoreAffects(one, question.name));
   return [...ofOwners, ...asked, ...restores.map(explainRestore)].map((one) => {
     const { object: name, namespace: place, severity, summary, waits, members, notes } = one;
@@ -85,7 +85,7 @@ async function explainCustoms(
   const objects =
     name === undefined ? (await listAll(api, place)).items : [await api.get({ ...place, name })];
   return objects.flatMap((object) => {
-    const own = factsOf(namespaceOf(object), facts);
+    const own = factsInNamespace(namespaceOf(object), facts);
     const sets = own.sets?.filter((set) => isControlledBy(set, object)) ?? [];
     return [explainCustom(object, own), ...sets.flatMap((set) => explainObject(set, own) ?? [])];
   });
@@ -112,7 +112,7 @@ export function explainAll(facts: ClusterFacts): DerivedExplanation[] {
   });
   return worstFirst([
     ...ofCluster.filter(hasProblem),
-    ...[...names].toSorted().flatMap((name) => explainNamespace(factsOf(name, facts))),
+    ...[...names].toSorted().flatMap((name) => explainNamespace(factsInNamespace(name, facts))),
   ]);
 }
 
@@ -122,7 +122,7 @@ function explainKinds(kinds: readonly ExplainedKind[], facts: ClusterFacts): Der
     .flatMap((kind) => objectsOfKind(kind, facts))
     .flatMap((object) => {
       const namespace = namespaceOf(object);
-      const own = byNamespace.get(namespace) ?? factsOf(namespace, facts);
+      const own = byNamespace.get(namespace) ?? factsInNamespace(namespace, facts);
       byNamespace.set(namespace, own);
       // Pods are explained without their set here, which would otherwise be repeated for each
       // member.

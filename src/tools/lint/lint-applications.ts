@@ -3,10 +3,10 @@ import { createHash } from 'node:crypto';
 import { namespaceOf } from '../../core/api/meta/object.ts';
 import { builtInRules } from './lint-objects.ts';
 import { totalOf } from './plan/examined.ts';
-import { labelOf } from './plan/object-names.ts';
+import { kindAndNameOf } from './plan/object-names.ts';
 import {
   acceptanceForUnexamined,
-  unusedInRepository,
+  unusedAcceptEntries,
   type AcceptOptions,
   type ApplicationOutcome,
 } from './plan/repository/entries.ts';
@@ -44,7 +44,7 @@ export function lintApplications(
       return { application, reason, from, entry };
     });
   const isUpgrade = revisions.previous !== undefined;
-  const unused = unusedInRepository(options, { findings, changed, isUpgrade });
+  const unused = unusedAcceptEntries(options, { findings, changed, isUpgrade });
   return {
     findings: findings.filter((one) => one.accepted === undefined).map(writeFinding),
     accepted: findings.flatMap((one) =>
@@ -98,7 +98,7 @@ function writeFinding(finding: RepositoryFinding): WrittenFinding {
   return {
     rule,
     severity,
-    object: labelOf(object),
+    object: kindAndNameOf(object),
     ...(namespace !== '' && { namespace }),
     application: application.name,
     ...place,

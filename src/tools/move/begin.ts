@@ -27,7 +27,7 @@ import {
 } from '../../core/api/ordinal/move-record.ts';
 import { hasOverriddenFields, overriddenFieldsPatch, specForRunning } from './plan/shape.ts';
 import { schedulingGatePatch } from './plan/placeholders.ts';
-import { hashesOf } from './plan/updates.ts';
+import { specHashesOf } from './plan/updates.ts';
 import { changeSet, patchSet, objectNameOf, readSet, setClientOf, isSameSet } from './site.ts';
 import { surveyClusters, type MoveEndpoints } from './survey.ts';
 
@@ -91,7 +91,7 @@ export async function beginMove(
     awayUid: uidOf(away),
     own: overriddenFieldsOf(set),
     heldOwners: overriddenFieldManagersOf(set),
-    specs: { home: hashesOf(set), away: hashesOf(away) },
+    specs: { home: specHashesOf(set), away: specHashesOf(away) },
     atHome: set.spec?.replicas ?? 1,
     shared: sharedClaims(survey),
     isAtOnce: options.isAtOnce === true,

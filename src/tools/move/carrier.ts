@@ -12,7 +12,12 @@ import { monotonicMs, type Clock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import { copyRequestOf, type CopyRoute } from './copy-order.ts';
 import type { VolumeCopySession, PodOperations } from './pod-operations.ts';
-import { claimFor, effectiveSizeOf, COPIED_FROM, reasonToOverwrite } from './plan/new-objects.ts';
+import {
+  claimFor,
+  effectiveSizeOf,
+  COPIED_FROM_ANNOTATION,
+  reasonToOverwrite,
+} from './plan/new-objects.ts';
 import type { Transfer, CopyProgress, MoveView } from './plan/view.ts';
 import { isCopyOf } from './plan/obstacles.ts';
 import {
@@ -22,7 +27,7 @@ import {
   annotationOf,
 } from '../../core/api/ordinal/move-record.ts';
 import type { MoveCluster } from './site.ts';
-import { classesAt } from './survey.ts';
+import { readStorageClassNames } from './survey.ts';
 
 /** A copy pass that takes less than this leaves little data for the final pass. */
 const SHORT_PASS_MS = 500;
@@ -119,7 +124,8 @@ export class VolumeTransfer {
         { action },
       );
     }
-    const isRecorded = to === 'home' || annotationOf(target, COPIED_FROM) === uidOf(source);
+    const isRecorded =
+      to === 'home' || annotationOf(target, COPIED_FROM_ANNOTATION) === uidOf(source);
     if (reason.is !== 'empty' && isRecorded) return reason;
     // These annotations allow a move to overwrite the data. The patch has preconditions, so that a
     // delayed request cannot mark a PVC that has changed since.
@@ -127,7 +133,7 @@ export class VolumeTransfer {
     const annotations = {
       [UNEXAMINED]: null,
       [COPY_OF_ANNOTATION]: uidOf(original),
-      [COPIED_FROM]: uidOf(source),
+      [COPIED_FROM_ANNOTATION]: uidOf(source),
     };
     await api.patch(name, {
       type: 'merge',
@@ -167,7 +173,10 @@ export class VolumeTransfer {
     const [room, original] = [effectiveSizeOf(claim), view.home.set];
     if (!there) {
       await finishVolumeReturns(site.client, this.#options.clock);
-      const classes = { known: await classesAt(site), chosen: this.#options.storageClass };
+      const classes = {
+        known: await readStorageClassNames(site),
+        chosen: this.#options.storageClass,
+      };
       const wanted = { set: view[to].set, ordinal, room, original, classes };
       await api.create(claimFor(withoutClusterFields(claim) as PersistentVolumeClaim, wanted));
     } else if (isTerminating(there) || (to === 'away' && !isCopyOf(there, original))) {

@@ -23,7 +23,7 @@ import { persistentVolumeClaims, podDisruptionBudgets } from '../../core/api/res
 import { releaseClaims } from './keep-claims.ts';
 import { drainBudgetNameOf } from './plan/budgets.ts';
 import { ownersAfterMove } from './plan/held-owners.ts';
-import { COPIED_FROM } from './plan/new-objects.ts';
+import { COPIED_FROM_ANNOTATION } from './plan/new-objects.ts';
 import type { SideView, MoveView } from './plan/view.ts';
 import { schedulingGatePatch } from './plan/placeholders.ts';
 import { overriddenFieldsPatch, specForRunning } from './plan/shape.ts';
@@ -132,7 +132,7 @@ async function markClaims(
     const { uid, resourceVersion } = claim.metadata;
     const source = sources.find((one) => nameOf(one) === name.name);
     const origin = source && originMark(source, claim.spec?.volumeName ?? '');
-    const annotations = { [COPY_OF_ANNOTATION]: copyOf, [COPIED_FROM]: null, ...origin };
+    const annotations = { [COPY_OF_ANNOTATION]: copyOf, [COPIED_FROM_ANNOTATION]: null, ...origin };
     const body = { metadata: { uid, resourceVersion, annotations } };
     await client
       .resource(persistentVolumeClaims)

@@ -43,7 +43,7 @@ import {
   deletePod,
   patchSet,
   readSideView,
-  confirmSet,
+  assertSetUnchanged,
   type MoveCluster,
 } from './site.ts';
 import {
@@ -203,7 +203,7 @@ class Mover {
     if (situation.type === 'deserted') {
       const { to: site } = this.#request;
       const home = await readSideView(site, set);
-      await confirmSet(site, set);
+      await assertSetUnchanged(site, set);
       await finishMoveAtSource(site, home, situation.record);
     } else if (situation.type === 'not-begun') {
       const hasBegun = await beginMove(this.#request, set, this.#options);
@@ -269,7 +269,7 @@ class Mover {
     const step = nextStep(view, mayMove ? goal : undefined, progress);
     if (step.type === 'rest') return true;
     if (step.type === 'refuse') throw new OrdinalError('ORD_MOVE_REFUSED', step.message, step);
-    if (UNCONDITIONAL_STEPS.has(step.type)) await confirmSet(sites.home, sets.home);
+    if (UNCONDITIONAL_STEPS.has(step.type)) await assertSetUnchanged(sites.home, sets.home);
     if (step.type === 'wait') await this.#waiter.pause(step.what, { isUrgent: !!record.stopped });
     else if (step.type === 'hand-over') await this.#handOver(situation, step);
     else {

@@ -69,7 +69,7 @@ export const isSameSet = (one: AnySet, other: AnySet) =>
  * Throws a conflict if the set has changed since it was read. A command can be suspended between
  * its reads of the set and of the pods, and would then judge its successor's pods by an old record.
  */
-export async function confirmSet(site: MoveCluster, set: AnySet): Promise<void> {
+export async function assertSetUnchanged(site: MoveCluster, set: AnySet): Promise<void> {
   const name = { kind: set.kind, namespace: namespaceOf(set), name: nameOf(set) };
   const now = await readSet(site, name);
   if (now && isSameSet(now, set)) return;

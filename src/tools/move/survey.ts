@@ -45,7 +45,7 @@ async function visible<T extends KubernetesObject>(
     ?.items;
 }
 
-export const classesAt = async (site: MoveCluster) =>
+export const readStorageClassNames = async (site: MoveCluster) =>
   (await visible(site, storageClasses))?.map(nameOf);
 
 export async function surveyClusters(
@@ -66,7 +66,7 @@ export async function surveyClusters(
       .catch(ignoring(isNotFound)),
     setClientOf(to, otherKind).get(objectNameOf(name)).catch(ignoring(isNotFoundOrForbidden)),
     readSideView(to, set),
-    classesAt(to),
+    readStorageClassNames(to),
   ]);
   const comesAlong = (object: KubernetesObject) =>
     !isSet(object) &&

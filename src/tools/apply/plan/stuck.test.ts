@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { judgeWaits } from './stuck.ts';
+import { judgeRolloutProgress } from './stuck.ts';
 
 const answer = (reason: string, more: object = {}) => [
   {
@@ -20,13 +20,15 @@ test.each([
 ])(
   'judgeWaits() decides whether the wait reason %s %j is stuck after %i s: %s',
   (reason, more, seconds, isStuck) => {
-    const { troubles } = judgeWaits(answer(reason, more), new Map(), 0);
-    expect(judgeWaits(answer(reason, more), troubles, seconds * 1000).isStuck).toBe(isStuck);
+    const { troubles } = judgeRolloutProgress(answer(reason, more), new Map(), 0);
+    expect(judgeRolloutProgress(answer(reason, more), troubles, seconds * 1000).isStuck).toBe(
+      isStuck,
+    );
   },
 );
 
 test('the time until a pod counts as stuck starts again after it has recovered', () => {
-  const first = judgeWaits(answer('ContainerCrashes'), new Map(), 0);
-  const { troubles } = judgeWaits([], first.troubles, 10_000);
-  expect(judgeWaits(answer('ContainerCrashes'), troubles, 60_000).isStuck).toBe(false);
+  const first = judgeRolloutProgress(answer('ContainerCrashes'), new Map(), 0);
+  const { troubles } = judgeRolloutProgress([], first.troubles, 10_000);
+  expect(judgeRolloutProgress(answer('ContainerCrashes'), troubles, 60_000).isStuck).toBe(false);
 });

@@ -22,7 +22,11 @@ function waitsOf(answers: readonly Answer[]): [string, Reason<string>][] {
     .flatMap(({ object, waits }) => waits.map((wait): [string, Reason<string>] => [object, wait]));
 }
 
-export function judgeWaits(answers: readonly Answer[], before: StuckSince, nowMs: number) {
+export function judgeRolloutProgress(
+  answers: readonly Answer[],
+  before: StuckSince,
+  nowMs: number,
+) {
   const waits = waitsOf(answers);
   const needy = waits.filter(([object, wait]) => needsUser(wait, object));
   const troubles: StuckSince = new Map(needy.map(([key]) => [key, before.get(key) ?? nowMs]));

@@ -2,7 +2,11 @@
 import type { Container, PodSpec } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { databaseOf } from '../../catalog/plan/catalog.ts';
-import { contentOf, contentOfDatabase, type DataCategory } from '../../catalog/plan/contents.ts';
+import {
+  dataCategoryOf,
+  contentOfDatabase,
+  type DataCategory,
+} from '../../catalog/plan/contents.ts';
 import type { Database } from '../../catalog/plan/database.ts';
 import { operatedStoreOf } from '../../catalog/plan/operated-store.ts';
 import {
@@ -99,7 +103,7 @@ export function volumeContentFinder(volumes: readonly Volume[]): (volume: Volume
     const isHibernated = holdsHibernatedCluster(claim);
     const isStopped =
       !isUsed(volume) && (isHibernated || (operated !== undefined && members === 0));
-    const contents = serversOn(volume).map(contentOf);
+    const contents = serversOn(volume).map(dataCategoryOf);
     // Unless a container is a database, the first container decides: a cache that runs beside an
     // application does not make the application's files a cache.
     const known =

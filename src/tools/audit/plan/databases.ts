@@ -15,7 +15,7 @@ import {
   type Directory,
   type DatabaseContainer,
 } from '../../lint/plan/data-directories.ts';
-import { identityOf, labelOf } from '../../lint/plan/object-names.ts';
+import { identityOf, kindAndNameOf } from '../../lint/plan/object-names.ts';
 import type { Workload } from '../../lint/plan/workload.ts';
 import { listOf, WORKLOAD_RESOURCES, type Inventory } from './inventory.ts';
 import { isActive, type Volume } from './volume.ts';
@@ -146,7 +146,7 @@ function writableSharesOf(workload: Workload) {
 /** Returns the workload whose database has files on the PVC of an ephemeral volume. */
 export function ephemeralStoreFinder(stores: readonly AuditedDatabase[]) {
   const byLabel = new Map(
-    stores.map((one) => [`${one.workload.namespace}/${labelOf(one.workload.object)}`, one]),
+    stores.map((one) => [`${one.workload.namespace}/${kindAndNameOf(one.workload.object)}`, one]),
   );
   return ({ claim, pods: [pod] }: Volume): KubernetesObject | undefined => {
     const store = pod && byLabel.get(`${namespaceOf(pod)}/${workloadLabelOf(pod)}`);

@@ -21,14 +21,14 @@ import type { Inventory } from './inventory.ts';
 import { objectFinder } from './operators.ts';
 import { backupsRule, mergeDatabaseFindings, mergeExpendableFindings } from './rules/backups.ts';
 import { dataOnNodesRule, persistenceOffRule } from './rules/databases.ts';
-import { deletedOnUninstall, terminatingClaims } from './rules/deletions.ts';
-import { backupsBesideData, suspendedBackups } from './rules/fragile-backups.ts';
-import { nearlyFull } from './rules/nearly-full.ts';
-import { membersOnOneNode } from './rules/one-node.ts';
+import { deletedOnUninstallRule, terminatingClaimsRule } from './rules/deletions.ts';
+import { backupsBesideDataRule, suspendedBackupsRule } from './rules/fragile-backups.ts';
+import { nearlyFullRule } from './rules/nearly-full.ts';
+import { membersOnOneNodeRule } from './rules/one-node.ts';
 import { staticLintRules } from './rules/standing.ts';
-import { restoresUnfinished } from './rules/unfinished-restores.ts';
-import { releasedVolumes, unusedClaims } from './rules/unused.ts';
-import { scratchAcceptor } from './scratch.ts';
+import { unfinishedRestoresRule } from './rules/unfinished-restores.ts';
+import { releasedVolumesRule, unusedClaimsRule } from './rules/unused.ts';
+import { scratchCopyAcceptanceFinder } from './scratch.ts';
 import { volumesOf } from './volume.ts';
 
 export interface AuditAcceptance extends AcceptanceTarget {
@@ -46,19 +46,23 @@ export interface AuditResult {
 }
 
 const REPORTED_BY: Record<AuditOnlyRuleName, readonly AuditRule[]> = {
-  'restore-unfinished': [restoresUnfinished],
-  'pvc-terminating': [terminatingClaims],
+  'restore-unfinished': [unfinishedRestoresRule],
+  'pvc-terminating': [terminatingClaimsRule],
   'no-backup': [backupsRule, dataOnNodesRule],
   'backup-too-old': [backupsRule],
-  'backup-suspended': [suspendedBackups],
-  'backup-beside-data': [backupsBesideData],
+  'backup-suspended': [suspendedBackupsRule],
+  'backup-beside-data': [backupsBesideDataRule],
   'persistence-off': [persistenceOffRule],
-  'volume-nearly-full': [nearlyFull],
-  'members-on-one-node': [membersOnOneNode],
-  'volume-released': [releasedVolumes],
-  'pvc-unused': [unusedClaims],
+  'volume-nearly-full': [nearlyFullRule],
+  'members-on-one-node': [membersOnOneNodeRule],
+  'volume-released': [releasedVolumesRule],
+  'pvc-unused': [unusedClaimsRule],
 };
-const RULES = [...new Set(Object.values(REPORTED_BY).flat()), staticLintRules, deletedOnUninstall];
+const RULES = [
+  ...new Set(Object.values(REPORTED_BY).flat()),
+  staticLintRules,
+  deletedOnUninstallRule,
+];
 const ORDER = Object.keys(AUDIT_RULES);
 
 export function judgeCluster(inventory: Inventory, criteria: AuditCriteria): AuditResult {
@@ -83,7 +87,7 @@ export function judgeCluster(inventory: Inventory, criteria: AuditCriteria): Aud
     stores,
     search: searchedToolsOf(inventory),
   };
-  const reasonInScratch = scratchAcceptor(facts);
+  const reasonInScratch = scratchCopyAcceptanceFinder(facts);
   const rank = ranker(facts);
   const findings = RULES.flatMap((rule) => rule(facts))
     .map((finding): AuditFinding => {

@@ -15,7 +15,7 @@ const COPY_MS_MAX = 24 * 3_600_000;
  * can set the scratch label, so such findings stay in the report as accepted, and the label is
  * ignored in a namespace that has older data.
  */
-export function scratchAcceptor({ inventory, volumes, nowMs }: AuditInput) {
+export function scratchCopyAcceptanceFinder({ inventory, volumes, nowMs }: AuditInput) {
   const isOld = (object: KubernetesObject) => nowMs - createdMsOf(object) > COPY_MS_MAX;
   const scratch = new Set(
     listOf(inventory, 'namespaces')

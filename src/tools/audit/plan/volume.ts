@@ -14,7 +14,7 @@ import {
 } from '../../../core/api/meta/object.ts';
 import type { Usage } from '../../../core/api/storage/volume-usage.ts';
 import { append } from '../../../core/base/pure/lists.ts';
-import { labelOf } from '../../lint/plan/object-names.ts';
+import { kindAndNameOf } from '../../lint/plan/object-names.ts';
 import { podWorkloadOf } from '../../lint/plan/workload.ts';
 import { createdMsOf, listOf, WORKLOAD_RESOURCES, type Inventory } from './inventory.ts';
 import { operatorFinder, type OperatorResource } from './operators.ts';
@@ -113,7 +113,7 @@ export const isTemporary = ({ claim, workloads }: Volume) =>
 
 /** Names the workloads that use the volume, such as `statefulset/db`, or else its pods. */
 export const usersOf = ({ workloads, pods }: Volume) =>
-  (workloads.length > 0 ? workloads : pods).map(labelOf);
+  (workloads.length > 0 ? workloads : pods).map(kindAndNameOf);
 
 /** The Released and Failed PersistentVolumes whose PVCs were in the examined namespaces. */
 export const releasedVolumesIn = (inventory: Inventory) =>

@@ -1,22 +1,22 @@
 // A report in Markdown and in SARIF.
-import { escaped, stepParagraphs } from '../../lint/report/markdown.ts';
+import { escapeMarkdown, stepParagraphs } from '../../lint/report/markdown.ts';
 import { sarifLog } from '../../lint/report/sarif.ts';
 import { AUDIT_RULES } from '../plan/finding.ts';
 import type { AuditReport } from './report.ts';
 import { summaryOf, type AuditView } from './view.ts';
 
 export function auditMarkdown({ table, groups, notes, summary }: AuditView): string {
-  const [head = [], ...rows] = table.map((cells) => cells.map(escaped));
+  const [head = [], ...rows] = table.map((cells) => cells.map(escapeMarkdown));
   const lines = [head, head.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |`);
   const paragraphs = [
     '## ordinal audit',
     ...(rows.length === 0 ? [] : [lines.join('\n')]),
     ...groups.flatMap(({ severity, objects, rule, message, steps }) => [
-      `### ${severity === 'error' ? 'Error' : 'Warning'}: ${escaped(objects)} (${rule})`,
-      escaped(message),
+      `### ${severity === 'error' ? 'Error' : 'Warning'}: ${escapeMarkdown(objects)} (${rule})`,
+      escapeMarkdown(message),
       ...steps.flatMap(stepParagraphs),
     ]),
-    ...notes.map(escaped),
+    ...notes.map(escapeMarkdown),
     summary,
   ];
   return `${paragraphs.join('\n\n')}\n`;

@@ -14,7 +14,7 @@ import {
 } from '../../../core/api/storage/volume-usage.ts';
 import { append } from '../../../core/base/pure/lists.ts';
 import type { Command } from '../../lint/plan/finding.ts';
-import { identityOf, labelOf } from '../../lint/plan/object-names.ts';
+import { identityOf, kindAndNameOf } from '../../lint/plan/object-names.ts';
 import type { WrittenStep } from '../../lint/report/report.ts';
 import { nodeLossEvents } from '../../owners/plan/deleters.ts';
 import { inlineVolumesOf, type InlineVolume } from '../plan/databases.ts';
@@ -51,11 +51,20 @@ export function writeReport({ facts, findings }: AuditResult, writing: ReportOpt
     const namespace = namespaceOf(object);
     const place = namespace === '' ? {} : { namespace };
     const others = (finding.others ?? []).map((one) => ({
-      object: labelOf(one),
+      object: kindAndNameOf(one),
       namespace: namespaceOf(one),
     }));
     const more = others.length > 0 && { others };
-    return { rule, severity, object: labelOf(object), ...place, ...more, message, fix, steps };
+    return {
+      rule,
+      severity,
+      object: kindAndNameOf(object),
+      ...place,
+      ...more,
+      message,
+      fix,
+      steps,
+    };
   };
   return {
     findings: open.map(writeFinding),
@@ -165,7 +174,7 @@ function inlineRow(volume: InlineVolume): Omit<VolumeRow, 'findings'> {
     object: place,
     namespace,
     status: storage,
-    usedBy: workloads.map(({ object }) => labelOf(object)),
+    usedBy: workloads.map(({ object }) => kindAndNameOf(object)),
     capacityBytes: 0,
     usedPercent: null,
     inodesPercent: null,

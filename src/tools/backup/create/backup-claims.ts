@@ -16,7 +16,7 @@ import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { isUnexamined } from '../../../core/volume-guard/plan/reason.ts';
 import { backupBeingWritten } from '../plan/unfinished-restore.ts';
-import { unfinishedIn } from '../unfinished/read-unfinished.ts';
+import { listBlockingRestores } from '../unfinished/read-unfinished.ts';
 import { backUpFromSnapshots, type NamespaceBackup } from './backup-snapshots.ts';
 import { backUpWithoutSnapshots, REPAIR_MEMBER_ADVICE } from './backup-stopped.ts';
 import { copyWhileInUse } from './copy-directly.ts';
@@ -29,7 +29,7 @@ import { isClaim, isUnexpectedObjectError } from '../objects/stored-objects.ts';
 import { listPods } from '../objects/list-pods.ts';
 import { claimWorkloads } from '../restore/blockers/claim-workloads.ts';
 import { snapshotClasses } from './snapshot-classes.ts';
-import { snapshotError, WITHOUT_SNAPSHOTS, type OnFailure } from './snapshots.ts';
+import { snapshotError, WITHOUT_SNAPSHOTS_ADVICE, type OnFailure } from './snapshots.ts';
 
 /** Failures of one volume. Any other failure, such as a full target, ends the backup. */
 const VOLUME_ERRORS = [
@@ -146,7 +146,7 @@ async function dropUnconfirmed(
 const isLasting = (error: unknown) =>
   error instanceof OrdinalError &&
   (error.code === 'ORD_BACKUP_HOOK' ||
-    [WITHOUT_SNAPSHOTS, REPAIR_MEMBER_ADVICE].includes(error.action ?? ''));
+    [WITHOUT_SNAPSHOTS_ADVICE, REPAIR_MEMBER_ADVICE].includes(error.action ?? ''));
 
 function hasValidExclusions(claim: PersistentVolumeClaim, onFailure: OnFailure): boolean {
   try {
@@ -165,7 +165,7 @@ function hasValidExclusions(claim: PersistentVolumeClaim, onFailure: OnFailure):
 async function claimsAwaitingRestore({ client }: OpenCluster, near: readonly KubernetesObject[]) {
   const namespace = namespaceOf(near[0]!);
   const names = [
-    ...new Set((await unfinishedIn(client, namespace)).flatMap((one) => one.claimNames)),
+    ...new Set((await listBlockingRestores(client, namespace)).flatMap((one) => one.claimNames)),
   ];
   const used = claimWorkloads(names, { live: near, stored: [], pods: [] }).flatMap(
     (one) => one.claims,

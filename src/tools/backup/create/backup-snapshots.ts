@@ -25,7 +25,11 @@ import type { BackupHooks } from './plan-hooks.ts';
 import { deleteRetainedCopies, stopRetainingVolumes } from './retained-copies.ts';
 import { volumeNamesOf, type TemporaryObjectNames } from './retained-copies.ts';
 import { mountSnapshots, type SnapshotClaims } from './snapshot-claims.ts';
-import { copyName, snapshotReaderRequest, SnapshotReaderPods } from './snapshot-readers.ts';
+import {
+  snapshotClaimName,
+  snapshotReaderRequest,
+  SnapshotReaderPods,
+} from './snapshot-readers.ts';
 import { planSnapshots, takeSnapshots, type ClaimSnapshot } from './snapshots.ts';
 import type { OnFailure } from './snapshots.ts';
 
@@ -146,7 +150,7 @@ async function readSnapshots(
   const { user, snapshots, readers, job, omitsUnchangedSince, output, temporary } = member;
   const namespace = namespaceOf(user.claims[0] ?? {});
   const helper = await readers.next(user);
-  const copyNames = snapshots.map((_, at) => copyName(helper.owner.name, at));
+  const copyNames = snapshots.map((_, at) => snapshotClaimName(helper.owner.name, at));
   await mountSnapshots(cluster.client, { ...member, helper, names: copyNames }, work);
   const provisioned = await volumeNamesOf(cluster.client, namespace, copyNames);
   temporary.volumes.push(...provisioned);

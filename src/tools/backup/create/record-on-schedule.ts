@@ -5,7 +5,7 @@ import { timeOfName } from '../format/backup-format.ts';
 import { STORED_CLAIMS, withStoredClaims } from '../plan/stored-claims.ts';
 import type { BackupResult } from './backup.ts';
 
-export async function recordOnSchedule(
+export async function recordStoredClaimsOnCronJob(
   { client, namespace }: OpenCluster,
   name: string,
   backup: BackupResult,

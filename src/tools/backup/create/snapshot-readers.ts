@@ -13,7 +13,7 @@ import type { OperationContext } from '../../../core/volume-copy/operation-conte
 import { mountsOf, type ClaimUser } from '../objects/claim-users.ts';
 
 /** The name of a PVC that the helper of this Job mounts. */
-export const copyName = (job: string, at: number) => `${job}-${at}`;
+export const snapshotClaimName = (job: string, at: number) => `${job}-${at}`;
 
 export function snapshotReaderRequest(
   cluster: OpenCluster,
@@ -73,7 +73,7 @@ export class SnapshotReaderPods {
     const name = `${owner.name}-${this.#count++}`;
     const copies = mountsOf(user.claims).map((mount, at) => ({
       ...mount,
-      claim: copyName(name, at),
+      claim: snapshotClaimName(name, at),
     }));
     const volumes = mountAll(copies, { readOnly: true });
     const request = {

@@ -54,7 +54,7 @@ const MISCONFIGURED = /snapshot ?class|CSI PersistentVolumeSource/i;
  */
 const UNHEARD_MS = 60_000;
 
-export const WITHOUT_SNAPSHOTS =
+export const WITHOUT_SNAPSHOTS_ADVICE =
   'use --without-snapshots, which stops one member at a time to copy its volumes';
 
 /**
@@ -300,7 +300,7 @@ export const snapshotError = (claim: PersistentVolumeClaim, reason: string) =>
 
 function failure(source: string, reason: string): OrdinalError {
   const message = `cannot take a snapshot of ${source}: ${reason}`;
-  return new OrdinalError('ORD_SNAPSHOT', message, { action: WITHOUT_SNAPSHOTS });
+  return new OrdinalError('ORD_SNAPSHOT', message, { action: WITHOUT_SNAPSHOTS_ADVICE });
 }
 
 /** A temporary PVC with the data of a snapshot. */

@@ -16,7 +16,7 @@ import { groupKindOf, isTemporaryObject, titleOf } from '../objects/stored-objec
 import { forbidsStopping, selectsPod, writesTo } from './plan-stop.ts';
 import {
   markOutgoing,
-  REFUSED_MS_MAX,
+  EVICTION_RETRY_MS_MAX,
   requestEviction,
   type StoppableWorkload,
 } from './stop-member.ts';
@@ -150,7 +150,7 @@ async function awaitBudgets(
   };
   const { last } = await poll(findRefusing, (budget) => !budget, {
     signal,
-    timeoutMs: REFUSED_MS_MAX,
+    timeoutMs: EVICTION_RETRY_MS_MAX,
   });
   if (last) throw cannotStop(title, `the PodDisruptionBudget ${nameOf(last)} does not allow it`);
 }
@@ -167,7 +167,7 @@ async function evictAll(
       const isThere = live.some((one) => uidOf(one) === uidOf(pod));
       const obstacle = isThere ? await requestEviction(cluster, pod) : undefined;
       if (obstacle === undefined) return true;
-      if (monotonicMs(systemClock) - startMs < REFUSED_MS_MAX) return undefined;
+      if (monotonicMs(systemClock) - startMs < EVICTION_RETRY_MS_MAX) return undefined;
       throw cannotStop(title, obstacle);
     };
     const what = `pod ${nameOf(pod)} may be stopped`;

@@ -37,7 +37,7 @@ import {
  * How long a refused eviction is retried even if the refusal looks final, because an operator may
  * still change its PodDisruptionBudget.
  */
-export const REFUSED_MS_MAX = 8000;
+export const EVICTION_RETRY_MS_MAX = 8000;
 const REPORT_AFTER_MS = 3000;
 /**
  * How often the scheduling of a pending member is triggered again. After an outage, the helper pod
@@ -218,7 +218,7 @@ async function evict(
     const nowMs = monotonicMs(systemClock);
     if (!verdict.areOthersReady || !isSteady) hopefulMs = nowMs;
     const isFinal = verdict.obstacle !== undefined || isRefusalFinal(view);
-    if (nowMs - hopefulMs > (isFinal ? REFUSED_MS_MAX : OUTAGE_MS_MAX)) {
+    if (nowMs - hopefulMs > (isFinal ? EVICTION_RETRY_MS_MAX : OUTAGE_MS_MAX)) {
       const message = `cannot stop ${name} for the backup, although no other member is down: ${obstacle}`;
       const action = 'let the PodDisruptionBudget and minAvailable allow one member to be down';
       throw new OrdinalError('ORD_BACKUP_STOP', message, { action });

@@ -38,7 +38,7 @@ import type { NamespaceFacts } from '../objects/namespace-facts.ts';
 import type { BackupOutput, PartWriterOptions } from './part-writer.ts';
 import { warnOfHistoryBreaks, withHistory } from './record-history.ts';
 import { describeRelatedBackups } from '../retention/read-history.ts';
-import { removeOld } from '../retention/remove-old.ts';
+import { removeExpiredBackups } from '../retention/remove-old.ts';
 import type { RetentionPolicy } from '../retention/retention.ts';
 import { isSet } from '../objects/set-objects.ts';
 import { DeferredTasks } from './idle-work.ts';
@@ -135,7 +135,7 @@ export async function writeBackup(
     await Promise.all(output.cleanups);
   }
   warnOfHistoryBreaks({ name, info, earlier: related }, work);
-  await removeOld(place, { name, info, here, policy: wanted }, work);
+  await removeExpiredBackups(place, { name, info, here, policy: wanted }, work);
   return { name, bytes: written.bytes, newBytes: Math.min(written.newBytes, written.bytes) };
 }
 

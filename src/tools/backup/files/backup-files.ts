@@ -11,7 +11,7 @@ import { omissionsOf } from '../format/gaps.ts';
 import { readBackup, type ReadBackup } from '../format/read-backup.ts';
 import { CLAIM_SUBJECT, parseNonSetSubject, setKeyOf } from '../objects/set-name.ts';
 import { openLocation, type OpenedLocation } from '../storage/open-place.ts';
-import { bytesOf, isWithin, displayPath, tidyPath } from './file-paths.ts';
+import { toByteString, isWithin, displayPath, tidyPath } from './file-paths.ts';
 import type { Visitor } from './visit-archive.ts';
 
 export interface FileSource extends DecryptionOptions {
@@ -56,7 +56,9 @@ export async function openFiles(source: FileSource, work: OperationContext): Pro
   }
   const isOfOneNamespace = new Set(volumes.map(({ namespace }) => namespace)).size === 1;
   const rootOf = ({ namespace, claim, kind }: VolumeFiles) =>
-    bytesOf(`${isOfOneNamespace ? '' : `${namespace}/`}${claim}${kind === 'raw' ? '.raw' : ''}`);
+    toByteString(
+      `${isOfOneNamespace ? '' : `${namespace}/`}${claim}${kind === 'raw' ? '.raw' : ''}`,
+    );
   const visit: BackupFiles['visit'] = async (paths, visitor) => {
     const unmatched = new Set(paths);
     for (const volume of volumes) {
@@ -79,7 +81,7 @@ export async function openFiles(source: FileSource, work: OperationContext): Pro
 
 /** Visits the entries that the source selects. Throws OrdinalError if a path matches nothing. */
 export async function visitSelected(files: BackupFiles, source: FileSource, visitor: Visitor) {
-  const paths = (source.paths ?? []).map((path) => tidyPath(bytesOf(path)));
+  const paths = (source.paths ?? []).map((path) => tidyPath(toByteString(path)));
   const unmatched = await files.visit(paths, visitor);
   if (unmatched.length === 0) return;
   const message = `the backup ${files.backup} does not contain ${abbreviatedList(unmatched.map(displayPath))}`;

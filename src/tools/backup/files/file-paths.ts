@@ -1,6 +1,6 @@
 // The paths of files in a backup. A name need not be UTF-8, so each character is one byte. Pure.
 
-export const bytesOf = (text: string) => Buffer.from(text).toString('latin1');
+export const toByteString = (text: string) => Buffer.from(text).toString('latin1');
 
 /** For messages and listings, in which a name must stay on its line. */
 export const displayPath = (path: string) =>

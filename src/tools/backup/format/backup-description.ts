@@ -11,7 +11,7 @@ import {
 } from './backup-format.ts';
 import {
   isArchived,
-  RELEASE_FILE,
+  HOLD_RELEASED_FILE,
   sha256,
   type BackupInfo,
   type FileChecksums,
@@ -89,7 +89,7 @@ export async function describeBackups(
 async function describeBackup(place: BackupLocation, name: string): Promise<DescribedBackup> {
   const read = (file: string) => place.read(name, file).catch(ignoreDamaged);
   const [release, namespaces] = await Promise.all([
-    read(RELEASE_FILE),
+    read(HOLD_RELEASED_FILE),
     scopeOf(name) === 'all' ? read(RELEASED_NAMESPACES_FILE) : undefined,
   ]);
   const known = {

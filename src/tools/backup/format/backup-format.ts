@@ -20,13 +20,13 @@ export const VERIFICATION_FILE = 'verification.json';
  * If this file exists, retention no longer holds the backup because of a break. SHA256SUMS does not
  * list it.
  */
-export const RELEASE_FILE = 'released.json';
+export const HOLD_RELEASED_FILE = 'released.json';
 /**
  * The file that lists the namespaces for which a user has released the backup from its retention
  * hold. Earlier versions ignore the file, and keep the backup.
  */
 export const RELEASED_NAMESPACES_FILE = 'released-namespaces.txt';
-export const AMENDED_FILES = [VERIFICATION_FILE, RELEASE_FILE, RELEASED_NAMESPACES_FILE];
+export const AMENDED_FILES = [VERIFICATION_FILE, HOLD_RELEASED_FILE, RELEASED_NAMESPACES_FILE];
 
 export const FORMAT = 1;
 /** The format of a backup with raw block volumes, which earlier versions would restore as empty. */

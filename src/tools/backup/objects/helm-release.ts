@@ -38,7 +38,7 @@ const kindsIn = (manifest: string) =>
   [...manifest.matchAll(/^\s*(?:- )?"?kind"?: *["']?(\w+)/gm)].map(([, kind = '']) => kind);
 
 /** The kinds of the top-level objects of the newest revision. */
-export function currentKinds(records: readonly KubernetesObject[]): string[] {
+export function kindsOfLatestRevision(records: readonly KubernetesObject[]): string[] {
   const revisionOf = ({ metadata }: KubernetesObject) => Number(metadata.labels?.['version']);
   const newest = records.toSorted((one, other) => revisionOf(one) - revisionOf(other)).at(-1);
   if (!newest || !renderedKinds([newest])) return [];

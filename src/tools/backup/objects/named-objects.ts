@@ -9,7 +9,11 @@ import { scopeName } from '../format/backup-format.ts';
 import { templateOf } from './claim-users.ts';
 import { isHelmRecordOf, isRenderedBy } from './helm-release.ts';
 import { groupKindOf, isClaim } from './stored-objects.ts';
-import { isOperated, objectWithDependents, operatedObjects } from './operated-objects.ts';
+import {
+  isDatabaseCustomResource,
+  objectWithDependents,
+  operatedObjects,
+} from './operated-objects.ts';
 import { CLAIM_SUBJECT, setKeyOf, type SetName } from './set-name.ts';
 import { isSet, setObjects, workloadObjects } from './set-objects.ts';
 
@@ -50,7 +54,7 @@ function withBelongings(near: readonly KubernetesObject[], object: KubernetesObj
     const workload = { ...object, spec: { template } };
     return [object, ...workloadObjects(near, workload)];
   }
-  return isOperated(near, object) ? operatedObjects(near, object) : [object];
+  return isDatabaseCustomResource(near, object) ? operatedObjects(near, object) : [object];
 }
 
 /** The scopes of the applications that can be restored by themselves from these objects. */
@@ -62,7 +66,8 @@ export function coveredScopes(objects: readonly KubernetesObject[]): string[] {
     if (isHelmRecordOf(object, release)) {
       return setKeyOf({ kind: 'Helm release', namespace, name: release });
     }
-    if (isOperated(objects, object)) return `${namespace}/${object.kind.toLowerCase()}.${name}`;
+    if (isDatabaseCustomResource(objects, object))
+      return `${namespace}/${object.kind.toLowerCase()}.${name}`;
     if (!isSet(object)) return [];
     const owner = object.metadata.ownerReferences?.find(({ controller }) => controller);
     const ofOwner = owner ? [`${namespace}/${owner.kind.toLowerCase()}.${owner.name}`] : [];

@@ -33,7 +33,10 @@ export function objectWithDependents(
 }
 
 /** True for an operator's object that controls a set, or PVCs without a set. */
-export const isOperated = (objects: readonly KubernetesObject[], object: KubernetesObject) =>
+export const isDatabaseCustomResource = (
+  objects: readonly KubernetesObject[],
+  object: KubernetesObject,
+) =>
   isCustom(object) &&
   !isSet(object) &&
   objects.some((one) => isControlledBy(one, object) && (isSet(one) || isClaim(one)));

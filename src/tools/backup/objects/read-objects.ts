@@ -26,7 +26,7 @@ import { withAcceptedSpecs } from '../../../core/workload/accepted-set.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { discoverKinds } from '../../../core/client/served-kinds.ts';
 import type { OmittedItem } from '../format/backup-format.ts';
-import { currentKinds, renderedKinds } from './helm-release.ts';
+import { kindsOfLatestRevision, renderedKinds } from './helm-release.ts';
 import { isBackedUp, isBackedUpKind, isTemporaryObject } from './stored-objects.ts';
 import type { SetName } from './set-name.ts';
 import { isSet, overrideVariantsOf } from './set-objects.ts';
@@ -137,7 +137,7 @@ export async function readRelease(
     (group !== roles.group && always.some((one) => one.kind === kind && one.group === group));
   const read = await readNamespace(client, namespace, isWanted);
   const present = new Set(read.objects.map(({ kind }) => kind));
-  const absent = currentKinds(records).filter((kind) => !present.has(kind));
+  const absent = kindsOfLatestRevision(records).filter((kind) => !present.has(kind));
   const reason = `the backup has none of its objects of these kinds: ${absent.join(', ')}; after a restore, \`helm upgrade\` creates them`;
   return { ...read, notes: absent.length > 0 ? [{ what: `Helm release ${name}`, reason }] : [] };
 }

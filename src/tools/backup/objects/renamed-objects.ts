@@ -13,7 +13,7 @@ import {
 import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { POD_NAME_LABEL } from '../../../core/volume-copy/plan/member.ts';
-import { NAMED_VOLUME } from '../restore/plan/own-volume.ts';
+import { NAMED_VOLUME_ANNOTATION } from '../restore/plan/own-volume.ts';
 import { groupKindOf } from './stored-objects.ts';
 import { isSet, memberClaimParts, ordinalInName } from './set-objects.ts';
 
@@ -226,7 +226,7 @@ export function withMetadata(
   changed: Partial<KubernetesObject['metadata']>,
 ): KubernetesObject {
   const { annotations, ...rest } = object.metadata;
-  const { [LAST_APPLIED]: _old, [NAMED_VOLUME]: _volume, ...kept } = annotations ?? {};
+  const { [LAST_APPLIED]: _old, [NAMED_VOLUME_ANNOTATION]: _volume, ...kept } = annotations ?? {};
   const others = Object.keys(kept).length > 0 ? { annotations: kept } : {};
   return { ...object, metadata: { ...rest, ...others, ...changed } };
 }

@@ -1,6 +1,10 @@
 import { expect, test } from 'vitest';
 import type { Pod, PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
-import { findUnfinished, unfinishedText, finishOrUndoInstructions } from './unfinished-restore.ts';
+import {
+  findUnfinishedRestores,
+  unfinishedText,
+  finishOrUndoInstructions,
+} from './unfinished-restore.ts';
 
 const marks = (all: Record<string, string>) =>
   Object.fromEntries(Object.entries(all).map(([key, value]) => [`ordinal.dev/${key}`, value]));
@@ -29,7 +33,7 @@ const claim = (ordinal: number, more = {}): PersistentVolumeClaim => ({
   metadata: { namespace: 'shop', name: `data-db-${ordinal}`, annotations: marks(more) },
 });
 const commands = (pods: Pod[], claims: PersistentVolumeClaim[]) =>
-  findUnfinished({ pods, claims })
+  findUnfinishedRestores({ pods, claims })
     .flatMap(finishOrUndoInstructions)
     .flatMap((way) => way.commands.map(({ args }) => args.join(' ')));
 
@@ -56,7 +60,7 @@ test.each([
 ])(
   'an unfinished restore is detected from the annotations of earlier versions (%#)',
   (pods, claims, state) => {
-    expect(findUnfinished({ pods, claims }).map(unfinishedText)).toEqual([
+    expect(findUnfinishedRestores({ pods, claims }).map(unfinishedText)).toEqual([
       expect.stringMatching(`of nightly .*${state}`),
     ]);
   },

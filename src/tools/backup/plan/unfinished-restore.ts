@@ -65,7 +65,7 @@ interface Objects {
  * Finds the unfinished restores among the objects, which may come from several namespaces. It does
  * not look up owners in the cluster.
  */
-export function findUnfinished(all: Objects): UnfinishedRestore[] {
+export function findUnfinishedRestores(all: Objects): UnfinishedRestore[] {
   const groups = new Map<string, Pod[]>();
   for (const pod of all.pods.filter(
     (one) => isStoppedForRestore(one) || isRestoreBlockerPod(one),

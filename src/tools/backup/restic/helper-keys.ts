@@ -67,11 +67,11 @@ export class HelperKeys {
     if (this.remainingMs >= neededMs) return;
     const end =
       this.remainingMs > 0 ? `expire in ${humanDuration(this.remainingMs)}` : 'have expired';
-    throw expiryError(`${end}, and the work needs them for ${humanDuration(neededMs)}`);
+    throw credentialsExpiryError(`${end}, and the work needs them for ${humanDuration(neededMs)}`);
   }
 }
 
-export const expiryError = (fault: string) =>
+export const credentialsExpiryError = (fault: string) =>
   new OrdinalError('ORD_RESTIC', `the storage credentials of the helper pod ${fault}`, {
     action:
       'use credentials that last longer, or a workload identity on the ServiceAccount ordinal-restic',

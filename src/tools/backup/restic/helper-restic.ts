@@ -13,7 +13,7 @@ import { timeoutOf, type OperationContext } from '../../../core/volume-copy/oper
 import { NAMESPACE_ACCESS_NAME, RESTIC_IMAGE, RESTIC_LABELS } from '../plan/restic-names.ts';
 import { scriptWaitingForFile } from './gate.ts';
 import { FILE_VARIABLES, type Variables } from './file-variables.ts';
-import { expiryError, HelperKeys } from './helper-keys.ts';
+import { credentialsExpiryError, HelperKeys } from './helper-keys.ts';
 import { helperVariables, proxyVariables, type HelperAccessRequest } from './helper-variables.ts';
 import { checkVersion, lastErrorsOf, RESTIC_EXIT, lineReader, messageOf } from './outcome.ts';
 import { withLockRetries, stdoutOrThrow } from './outcome.ts';
@@ -42,7 +42,7 @@ const SYSTEM_PATH = '/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin';
 const PROGRAMS = ['awk', 'find', 'grep', 'stat', 'sync', 'tail', 'timeout', 'mktemp'];
 const CHOOSE_IMAGE = `set ORDINAL_RESTIC_IMAGE to a copy of ${RESTIC_IMAGE}; on the embedded cluster, install restic in /usr/local/bin`;
 
-export const helperNeeds = ({ environment }: Repositories): HelperPodRequirements => ({
+export const resticHelperRequirements = ({ environment }: Repositories): HelperPodRequirements => ({
   image: environment['ORDINAL_RESTIC_IMAGE'] || undefined,
   defaultImage: RESTIC_IMAGE,
   memoryLimit: MEMORY_LIMIT,
@@ -114,7 +114,7 @@ export function helperRestic(shell: Shell, keys: HelperKeys, work: OperationCont
       const outcome = await restic(words, { ...call, seconds });
       if (outcome.exitCode === 0 || keys.remainingMs > 0) return outcome;
       if (transfer === 'dump' || runs === RUNS_MAX)
-        throw expiryError('have expired before it had transferred the whole volume');
+        throw credentialsExpiryError('have expired before it had transferred the whole volume');
       await keys.require();
       work.warn('the temporary storage credentials have expired; restic continues with new ones');
     }

@@ -8,7 +8,7 @@ import {
   type StoredEntry,
   type ArchiveVisitOptions,
 } from '../files/visit-archive.ts';
-import { bytesOf, isWithin } from '../files/file-paths.ts';
+import { toByteString, isWithin } from '../files/file-paths.ts';
 import { RAW_FILE, type ResticSnapshot } from '../format/restic-snapshot.ts';
 import { lineReader, messageOf, type ResticMessage } from './outcome.ts';
 import type { LocalRestic } from './repositories.ts';
@@ -81,7 +81,7 @@ function entryOf(node: ResticMessage, root: string): StoredEntry {
   const mtime = `${Date.parse(String(node['mtime'])) / 1000}`;
   return {
     root,
-    path: root + bytesOf(String(node['path'])),
+    path: root + toByteString(String(node['path'])),
     type: TYPES[String(node['type'])] ?? 'fifo',
     linkName: '',
     bytes: Number(node['size'] ?? 0),
@@ -99,5 +99,5 @@ async function targetOfLink({ restic, snapshot, check }: Source, path: string): 
   await check(outcome);
   type Tree = { nodes: { name: string; linktarget?: string }[] };
   const { nodes } = JSON.parse(outcome.stdout.toString()) as Tree;
-  return bytesOf(nodes.find(({ name }) => name === posix.basename(path))?.linktarget ?? '');
+  return toByteString(nodes.find(({ name }) => name === posix.basename(path))?.linktarget ?? '');
 }

@@ -13,7 +13,12 @@ import { writable } from '../../../core/volume-guard/plan/reason.ts';
 import { damagedBackupError, type BackupInfo, type VolumeFiles } from '../format/backup-format.ts';
 import { RAW_FILE, type ResticSnapshot } from '../format/restic-snapshot.ts';
 import type { RestoreDestination, VolumeReader, VolumeTarget } from '../format/volume-data.ts';
-import { connectHelper, helperNeeds, helperRestic, type HelperRestic } from './helper-restic.ts';
+import {
+  connectHelper,
+  resticHelperRequirements,
+  helperRestic,
+  type HelperRestic,
+} from './helper-restic.ts';
 import type { HelperKeys } from './helper-keys.ts';
 import { listSnapshots, stdoutOrThrow } from './outcome.ts';
 import { isDamaged, dumpSnapshotArguments } from './repositories.ts';
@@ -39,7 +44,7 @@ export function resticReader(
     stdoutOrThrow(outcome, what);
   };
   return {
-    helper: helperNeeds(repositories),
+    helper: resticHelperRequirements(repositories),
     isFetchedByHelper: true,
     ownerOf: async (volume) => snapshotOf(volume).user,
     async check(volume) {

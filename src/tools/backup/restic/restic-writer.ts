@@ -26,7 +26,12 @@ import { dataKindOf } from '../objects/claim-users.ts';
 import { excludedPaths } from '../objects/exclusions.ts';
 import { verifySnapshotReadable } from './damage-marks.ts';
 import { runWithDelayedRead } from './gate.ts';
-import { connectHelper, helperNeeds, helperRestic, runScript } from './helper-restic.ts';
+import {
+  connectHelper,
+  resticHelperRequirements,
+  helperRestic,
+  runScript,
+} from './helper-restic.ts';
 import type { HelperCall, HelperRestic } from './helper-restic.ts';
 import type { HelperKeys } from './helper-keys.ts';
 import { rewrittenSnapshotHost, tagsOf } from './leftovers.ts';
@@ -97,7 +102,7 @@ export class ResticWriter implements VolumeWriter {
 
   constructor(store: ResticStore, wanted: NewBackup) {
     [this.#store, this.#wanted] = [store, wanted];
-    this.helper = helperNeeds(store.repositories);
+    this.helper = resticHelperRequirements(store.repositories);
   }
 
   async check(

@@ -33,7 +33,7 @@ import {
   type SetName,
 } from '../objects/set-name.ts';
 import type { VolumeRecord } from '../format/volume-record.ts';
-import { unfinishedIn } from '../unfinished/read-unfinished.ts';
+import { listBlockingRestores } from '../unfinished/read-unfinished.ts';
 import { titleOf } from '../objects/stored-objects.ts';
 import { storedSubject } from './in-place/in-place-plan.ts';
 import { openClusterBackups } from './open-cluster-backups.ts';
@@ -129,7 +129,7 @@ async function begunBackup(
   if (backup !== undefined) return undefined;
   const names = await place.list();
   const scope = wanted.scope ?? (await lastScopeIn({ place }));
-  const restores = await unfinishedIn(client, wanted.set?.namespace ?? namespaceIn(scope));
+  const restores = await listBlockingRestores(client, wanted.set?.namespace ?? namespaceIn(scope));
   for (const { backup: name, claimNames } of restores) {
     if (!names.includes(name)) continue;
     if (scopeOf(name) === scope) return name;

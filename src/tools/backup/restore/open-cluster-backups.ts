@@ -15,7 +15,7 @@ import { homeNamespaceOf } from '../objects/home-namespace.ts';
 import { restoreHookWarnings } from '../objects/restore-hooks.ts';
 import { chooseForNamespaces } from '../retention/cluster-choice.ts';
 import type { BackupLocation } from '../storage/backup-place.ts';
-import { unfinishedIn } from '../unfinished/read-unfinished.ts';
+import { listBlockingRestores } from '../unfinished/read-unfinished.ts';
 import { namespacesWithData } from '../verify/plan/next-namespaces.ts';
 
 interface ClusterSource extends ReadOptions {
@@ -83,7 +83,7 @@ async function checkUnfinished(
   { client, warn, excludeNamespace }: ClusterSource,
 ): Promise<void> {
   const continued = new Set<string>();
-  for (const { backup: begun, namespace } of await unfinishedIn(client, '')) {
+  for (const { backup: begun, namespace } of await listBlockingRestores(client, '')) {
     const chosen = choiceFor(namespace);
     const isOfCluster = scopeOf(begun) === 'all' && all.some(({ name }) => name === begun);
     if (!isOfCluster || typeof chosen !== 'string' || excludeNamespace?.includes(namespace))

@@ -11,7 +11,7 @@ import { chooseForNamespaces } from './cluster-choice.ts';
 import { heldBackups } from './holds.ts';
 import { planRemoval } from './plan-removal.ts';
 import { hasRules, type RetentionPolicy } from './retention.ts';
-import { selectForAgeCheck, selectListed } from './select-listed.ts';
+import { selectForAgeCheck, selectBackupsToList } from './select-listed.ts';
 import { inOrderOfTime } from '../format/future-backups.ts';
 import { lastBackup } from './last-backup.ts';
 
@@ -122,7 +122,7 @@ class Location {
     return this.backups.filter(has).map(({ name }) => name);
   }
 
-  stale(question: Parameters<typeof selectListed>[1] = {}) {
+  stale(question: Parameters<typeof selectBackupsToList>[1] = {}) {
     const { judged, scopes } = selectForAgeCheck(this.backups, question, {
       nowMs: this.nowMs,
       here,
@@ -315,7 +315,7 @@ test('a namespace without a verified backup is reported only after its turn for 
   const answers = [];
   for (let night = 0; night < 5; night++) {
     await location.night({ shop: 'verified', other: 'healthy' }, DEFAULT);
-    const { judged, scopes } = selectListed(location.backups, {});
+    const { judged, scopes } = selectBackupsToList(location.backups, {});
     answers.push(unverifiedBackups(judged, { nowMs: location.nowMs, maxAgeMs: DAY_MS, scopes }));
   }
   expect(answers).toEqual([[], [], [], [], ['namespace other has no verified backup']]);

@@ -9,7 +9,7 @@ import { backupViewForScope } from '../format/scope-view.ts';
 import { parseNonSetSubject, setKeyOf } from '../objects/set-name.ts';
 import type { OpenedLocation } from '../storage/open-place.ts';
 import { isOfSameSeries } from './plan-removal.ts';
-import { isIntact, removeOld } from './remove-old.ts';
+import { isIntact, removeExpiredBackups } from './remove-old.ts';
 import { type RetentionPolicy, hasRules } from './retention.ts';
 import { scopeFilter } from './scope-filter.ts';
 import { systemClock } from '../../../core/base/clock.ts';
@@ -51,7 +51,11 @@ export async function pruneBackups(
     }
     done.push(info);
     const retention = { name, info, here: recordedIdentity(info), policy: options };
-    const removal = await removeOld(place, { ...retention, isDryRun: options.dryRun }, work);
+    const removal = await removeExpiredBackups(
+      place,
+      { ...retention, isDryRun: options.dryRun },
+      work,
+    );
     for (const one of removal.deleted) deleted.add(one);
     for (const one of removal.refused) refused.add(one);
   }

@@ -2,7 +2,7 @@
 import { systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import {
-  RELEASE_FILE,
+  HOLD_RELEASED_FILE,
   scopeOf,
   RELEASED_NAMESPACES_FILE,
   namespaceIn,
@@ -51,7 +51,7 @@ export async function releaseHold(
   const [file, lines] =
     namespace && scopeOf(backup) === 'all'
       ? [RELEASED_NAMESPACES_FILE, [...releasedNamespaces, namespace]]
-      : [RELEASE_FILE, [JSON.stringify({ time: new Date(systemClock.now()).toISOString() })]];
+      : [HOLD_RELEASED_FILE, [JSON.stringify({ time: new Date(systemClock.now()).toISOString() })]];
   await place.amend(backup, file, Buffer.from(`${lines.join('\n')}\n`));
   return result;
 }

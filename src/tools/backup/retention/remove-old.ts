@@ -22,7 +22,7 @@ import { hasRules, REPLACED_DATA_RETENTION_DAYS } from './retention.ts';
  * Deletes the expired backups. `refused` in the result lists those that the bucket still protects
  * from deletion.
  */
-export async function removeOld(
+export async function removeExpiredBackups(
   place: BackupLocation,
   retention: RetentionInput & { readonly isDryRun?: boolean | undefined },
   work: OperationContext,

@@ -30,7 +30,7 @@ interface Question {
  * namespace and the location has whole-cluster backups, the age check covers the cluster and
  * ignores backups of single applications.
  */
-export function selectListed<Backup extends DescribedBackup>(
+export function selectBackupsToList<Backup extends DescribedBackup>(
   all: readonly Backup[],
   { set, namespace, allNamespaces, excludeNamespace = [] }: Question,
 ) {
@@ -88,7 +88,7 @@ export function selectForAgeCheck(
   const counted = all.filter(
     ({ name, info }) => !isInFuture(name, nowMs) && (!here || originOf(info, here) === 'own'),
   );
-  const { judged, scopes } = selectListed(counted, question);
+  const { judged, scopes } = selectBackupsToList(counted, question);
   // If no backup counts, what the others contain is reported as having none.
-  return { judged, scopes: judged.length > 0 ? scopes : selectListed(all, question).scopes };
+  return { judged, scopes: judged.length > 0 ? scopes : selectBackupsToList(all, question).scopes };
 }

@@ -33,7 +33,7 @@ import { listWorkloads } from '../restore/blockers/claim-workloads.ts';
 import { viewNamespace } from '../restore/claims/claim-facts.ts';
 import { releaseMember } from '../restore/in-place/held-member.ts';
 import { RESTORED_BY_ANNOTATION } from '../restore/plan/blocker-pod.ts';
-import { purposeOf, readUnfinished } from './read-unfinished.ts';
+import { suspensionPurposeOf, readUnfinishedRestores } from './read-unfinished.ts';
 
 /**
  * Returns the unfinished restores that it has found. It aborts only those whose data is
@@ -49,7 +49,7 @@ export async function abortRestores(
     parseNonSetSubject(set ?? '', cluster.namespace) ?? {};
   const name = kind === 'Namespace' ? undefined : set?.split('/').at(-1);
   const read = async () =>
-    (await readUnfinished(client, await viewNamespace(client, namespace))).filter(
+    (await readUnfinishedRestores(client, await viewNamespace(client, namespace))).filter(
       (one) => !name || restoreAffects(one, name),
     );
   const restores = await onceEnded(client, read, work);
@@ -131,7 +131,11 @@ async function callOff(cluster: OpenCluster, restore: UnfinishedRestore, work: O
       for (const user of users) await removeUnpacked(cluster, user, work);
     work.signal.throwIfAborted();
     // The pods go last, so that a repeated command still finds the restore.
-    await resumeOwners(client, { purpose: purposeOf(restore), owners, report: work.warn });
+    await resumeOwners(client, {
+      purpose: suspensionPurposeOf(restore),
+      owners,
+      report: work.warn,
+    });
     for (const pod of restore.pods.filter(isStoppedForRestore))
       await releaseMember(client, { namespace, name: nameOf(pod) }, job.owner.name);
     const blockers = restore.pods.filter(isRestoreBlockerPod);

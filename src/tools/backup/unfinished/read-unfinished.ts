@@ -4,7 +4,7 @@ import type { Client } from '../../../core/client/client.ts';
 import { findOwners } from '../../owners/find-owners.ts';
 import { isSuspended, isSuspendedFor } from '../../owners/plan/suspension.ts';
 import { listPods } from '../objects/list-pods.ts';
-import { type UnfinishedRestore, findUnfinished } from '../plan/unfinished-restore.ts';
+import { type UnfinishedRestore, findUnfinishedRestores } from '../plan/unfinished-restore.ts';
 import { listWorkloads, claimWorkloads } from '../restore/blockers/claim-workloads.ts';
 import { ownersOf } from '../restore/blockers/unblocked-workloads.ts';
 import type { NamespaceView } from '../restore/claims/claim-facts.ts';
@@ -13,12 +13,12 @@ import type { NamespaceView } from '../restore/claims/claim-facts.ts';
  * Returns the unfinished restores that these pods and PVCs show. It sends API requests only if
  * there is one.
  */
-export async function readUnfinished(
+export async function readUnfinishedRestores(
   client: Client,
   { pods, claims }: NamespaceView,
 ): Promise<UnfinishedRestore[]> {
   const restores: UnfinishedRestore[] = [];
-  for (const restore of findUnfinished({ pods, claims })) {
+  for (const restore of findUnfinishedRestores({ pods, claims })) {
     const live = await listWorkloads(client, restore.namespace);
     const workloads = claimWorkloads(restore.claimNames, { live, stored: [], pods: [] });
     // An operator that creates pods directly can now be found only through the owners of its PVCs.
@@ -28,21 +28,21 @@ export async function readUnfinished(
       [...ofClaims, ...(await ownersOf(client, workloads))].map((one) => [one.title, one]),
     );
     const suspended = [...owners.values()].filter(
-      (one) => isSuspended(one) && isSuspendedFor(one, purposeOf(restore)),
+      (one) => isSuspended(one) && isSuspendedFor(one, suspensionPurposeOf(restore)),
     );
     restores.push({ ...restore, suspended });
   }
   return restores;
 }
 
-export const purposeOf = ({ namespace, claimNames: claims }: UnfinishedRestore) =>
+export const suspensionPurposeOf = ({ namespace, claimNames: claims }: UnfinishedRestore) =>
   ({ command: 'restore', namespace, claims }) as const;
 
 /** Returns the unfinished restores that keep pods down. Their PVCs and owners are not read. */
-export async function unfinishedIn(
+export async function listBlockingRestores(
   client: Client,
   namespace: string,
 ): Promise<UnfinishedRestore[]> {
   const pods = (await listPods(client, namespace).catch(ignoring(isForbidden))) ?? [];
-  return findUnfinished({ pods, claims: [] });
+  return findUnfinishedRestores({ pods, claims: [] });
 }

@@ -54,7 +54,7 @@ const DNS_RULES: NetworkPolicyEgressRule[] = [
   },
 ];
 
-export const NOT_ENFORCED = 'this cluster does not enforce NetworkPolicies';
+export const POLICIES_NOT_ENFORCED_TEXT = 'this cluster does not enforce NetworkPolicies';
 
 export interface Isolation {
   readonly scratch: Pick<ScratchNamespace, 'name' | 'owner'>;
@@ -194,7 +194,7 @@ export async function isolateAndCheck(
       probes.map((one) => connects(one, { ...one, address: '127.0.0.1' })),
     );
     if (listening.includes(false)) return 'a test pod stopped listening';
-    return isBlocked ? undefined : NOT_ENFORCED;
+    return isBlocked ? undefined : POLICIES_NOT_ENFORCED_TEXT;
   } finally {
     await Promise.all(helpers.map((helper) => helper.remove()));
   }

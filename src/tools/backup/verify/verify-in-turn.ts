@@ -7,7 +7,7 @@ import { scopeOf } from '../format/backup-format.ts';
 import { identityOf, originOf } from '../format/cluster-id.ts';
 import { hasRules } from '../retention/retention.ts';
 import { openLocation } from '../storage/open-place.ts';
-import { NOT_ENFORCED } from './isolation.ts';
+import { POLICIES_NOT_ENFORCED_TEXT } from './isolation.ts';
 import { nextNamespaces } from './plan/next-namespaces.ts';
 import { verifyBackup, type VerifyOptions, type VerifyResult } from './verify.ts';
 
@@ -37,7 +37,8 @@ export async function verifyNextNamespace(
       work.signal.throwIfAborted();
       // If NetworkPolicies are not enforced, the loop ends too, because no other namespace could be
       // isolated either.
-      if (result !== 'inconclusive' || errorMessage(error).endsWith(NOT_ENFORCED)) throw error;
+      if (result !== 'inconclusive' || errorMessage(error).endsWith(POLICIES_NOT_ENFORCED_TEXT))
+        throw error;
       work.warn(errorMessage(error));
       inconclusive.push(namespace);
     }

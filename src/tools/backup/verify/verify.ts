@@ -23,7 +23,7 @@ import { missingProbeCaveat } from '../restore/await-working.ts';
 import { adaptToClusterStorage } from '../restore/claims/fit-storage.ts';
 import { selectObjects } from '../restore/objects/restore-selection.ts';
 import { openBackup, warnOfGaps, type BackupSource } from '../restore/open-backup.ts';
-import { removeOld } from '../retention/remove-old.ts';
+import { removeExpiredBackups } from '../retention/remove-old.ts';
 import { hasRules, type RetentionPolicy } from '../retention/retention.ts';
 import { openLocation } from '../storage/open-place.ts';
 import type { ObservedPod } from './plan/server-crash.ts';
@@ -148,7 +148,11 @@ async function verifyAndStore(cluster: OpenCluster, options: VerifyOptions, find
   }
   report.result = 'passed';
   await storeSuccess(subject, work);
-  await removeOld(place, { name, info, here: recordedIdentity(info), policy: options }, work);
+  await removeExpiredBackups(
+    place,
+    { name, info, here: recordedIdentity(info), policy: options },
+    work,
+  );
 }
 
 /** Throws unless the copy has passed. */

@@ -1,6 +1,6 @@
 import { readdirSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { CATALOG, DATABASE_OF_WORKLOAD, entryOf, PROTOCOLS } from './catalog.ts';
+import { CATALOG, DATABASE_OF_WORKLOAD, catalogEntryOf, PROTOCOLS } from './catalog.ts';
 import { imageFamilyOf } from './families.ts';
 import { LOGGED_CAUSES } from './log-signs.ts';
 import { versionOf } from './versions.ts';
@@ -48,7 +48,7 @@ test.each([
   ['mongo-express:1', ''],
   ['hashicorp/vault-k8s:1.4', ''],
 ])('the image %s is identified as "%s"', (image, expected) => {
-  const entry = entryOf({ image });
+  const entry = catalogEntryOf({ image });
   const facts = entry && [
     entry.name,
     versionOf(image, entry)?.join('.'),

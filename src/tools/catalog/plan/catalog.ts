@@ -94,12 +94,12 @@ interface HasImage {
 }
 
 /** The database or the application that an image runs. */
-export function entryOf(container: HasImage): Database | undefined {
+export function catalogEntryOf(container: HasImage): Database | undefined {
   if (!ENTRIES.has(container)) ENTRIES.set(container, findIn(CATALOG, container));
   return ENTRIES.get(container);
 }
 
-/** Caches `entryOf`, because most rules of `lint` call it for every container. */
+/** Caches `catalogEntryOf`, because most rules of `lint` call it for every container. */
 const ENTRIES = new WeakMap<HasImage, Database | undefined>();
 
 function findIn(entries: readonly Database[], { image }: HasImage): Database | undefined {
@@ -113,9 +113,9 @@ function findIn(entries: readonly Database[], { image }: HasImage): Database | u
   );
 }
 
-/** As `entryOf`, but without applications. */
+/** As `catalogEntryOf`, but without applications. */
 export function databaseOf(container: HasImage): Database | undefined {
-  const entry = entryOf(container);
+  const entry = catalogEntryOf(container);
   return entry?.application ? undefined : entry;
 }
 

@@ -15,7 +15,7 @@ export const contentOfDatabase = ({ name }: Database): DataCategory =>
   BROKERS.has(name) ? 'log' : 'database';
 
 /** Undefined for an unknown program. */
-export function contentOf(container: {
+export function dataCategoryOf(container: {
   readonly image?: string | undefined;
 }): DataCategory | undefined {
   const [name, database] = [imageNameOf(container), databaseOf(container)];

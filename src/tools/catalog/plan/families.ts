@@ -29,7 +29,10 @@ export function imageFamilyOf(
 }
 
 /** Where the files are unless a setting moves them. */
-export function directoryOf(image: string | undefined, database: Database): string | undefined {
+export function defaultDataDirectoryOf(
+  image: string | undefined,
+  database: Database,
+): string | undefined {
   const family = imageFamilyOf(image, database);
   const directory = family && database.files?.directories?.[family];
   if (typeof directory !== 'function') return directory;

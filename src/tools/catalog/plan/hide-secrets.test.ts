@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import {
   isInSecretOf,
   redact,
-  redactNamed,
+  redactLabelledSecrets,
   secretsInContainer,
   secretsInSecrets,
   secretsInValues,
@@ -34,7 +34,7 @@ test.each([
   ],
   ['password authentication failed for key=user', 'password authentication failed for key=user'],
 ])('redactNamed() turns the text %s into %s', (text, shown) => {
-  expect(redactNamed(text)).toBe(shown);
+  expect(redactLabelledSecrets(text)).toBe(shown);
 });
 
 test('secrets are found in values, containers and Secrets', () => {

@@ -43,7 +43,7 @@ export function redact(text: string, secrets: Iterable<string>): string {
 }
 
 /** Hides what a text itself marks as secret, such as a password in a URL. */
-export const redactNamed = (text: string) =>
+export const redactLabelledSecrets = (text: string) =>
   text
     .replaceAll(LOGIN_IN_URL, HIDDEN)
     .replaceAll(ASSIGNMENT, (whole, name: string, value: string) =>
@@ -151,7 +151,7 @@ export function showsSecret({ field, from, to }: FieldChange): boolean {
   const text = JSON.stringify(values);
   const isVariable = /\.env(\[[^\]]+\](\.value)?)?$/.test(field);
   return (
-    redactNamed(text) !== text ||
+    redactLabelledSecrets(text) !== text ||
     (isVariable && secretsInValues(values, [variable ?? '']).length > 0)
   );
 }

@@ -4,7 +4,7 @@ import type { CheckOptions } from '../check-options.ts';
 import type { Application } from '../observe/application.ts';
 import { mainContainerOf, restartsOf, type ApplicationState } from '../plan/application-state.ts';
 import { targetsOf } from '../plan/layout.ts';
-import { runShell, toolsFor } from './user-commands.ts';
+import { runShell, processContextForCluster } from './user-commands.ts';
 
 /** Runs `--after-restart` for each member that has restarted, and returns its failures. */
 export async function runAfterRestart(
@@ -28,7 +28,11 @@ export async function runAfterRestart(
       NAMESPACE: namespaceOf(pod),
       STATE_DIR: installation.stateFolder,
     };
-    const failure = await runShell(afterRestart, toolsFor(cluster, options), variables);
+    const failure = await runShell(
+      afterRestart,
+      processContextForCluster(cluster, options),
+      variables,
+    );
     if (failure === undefined) initialized.add(start);
     else failures.push(`--after-restart fails for pod ${nameOf(pod)}: ${failure}`);
   }

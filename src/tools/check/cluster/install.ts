@@ -30,7 +30,7 @@ const POLL_MS = 200;
 const HOOK_POLL_MS = 10_000;
 
 /** Runs `work` while the StorageClasses that it asks for are provided. */
-export async function withStorage<T>(
+export async function withStorageClasses<T>(
   cluster: CheckedCluster,
   work: () => Promise<T>,
   onPoll = () => {},
@@ -110,7 +110,7 @@ export async function install(
   const guarded = guardHooks(application, () => [...pods.values()], ended);
   try {
     const prepare = () => preparation(application.cluster, tools);
-    const refusal = await withStorage(application.cluster, prepare, guard).catch(
+    const refusal = await withStorageClasses(application.cluster, prepare, guard).catch(
       (error: unknown) => {
         if (error instanceof HookBlocked) return error.message;
         throw error;

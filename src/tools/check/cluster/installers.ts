@@ -16,7 +16,7 @@ import { runTool } from '../../../core/shell/run-tool.ts';
 import type { CheckedCluster } from '../checked-cluster.ts';
 import { applyObjects, deleteObjects, isNamespaceOrCrd } from './apply-objects.ts';
 import { changedImmutableFields, isAboutImmutableFields } from './immutable-fields.ts';
-import { runShell, toolsFor } from './user-commands.ts';
+import { runShell, processContextForCluster } from './user-commands.ts';
 
 /** `timeoutMs` limits each hook of a chart. Helm's default is five minutes. */
 type TimedTools = ProcessContext & { readonly timeoutMs?: number | undefined };
@@ -39,7 +39,7 @@ export interface Installer {
 export const commandPreparation =
   (command: string): ClusterSetupStep =>
   (cluster, tools) =>
-    runShell(command, toolsFor(cluster, tools));
+    runShell(command, processContextForCluster(cluster, tools));
 
 export function installerOf(source: ApplicationSource, previous?: ApplicationSource): Installer {
   return source.kind === 'chart' ? chartInstaller(source) : manifestInstaller(source, previous);
@@ -74,7 +74,7 @@ function manifestInstaller(
 }
 
 async function helm(args: readonly string[], cluster: CheckedCluster, tools: ProcessContext) {
-  const outcome = await runTool(['helm', ...args], toolsFor(cluster, tools));
+  const outcome = await runTool(['helm', ...args], processContextForCluster(cluster, tools));
   if (!outcome) throw notInstalled('--chart needs helm');
   return outcome;
 }

@@ -15,11 +15,11 @@ import {
 } from '../observe/ports.ts';
 import { untilReady, readinessWaits, type ReadyWait } from '../observe/until-ready.ts';
 import { whatIsNotReady, type ApplicationState } from '../plan/application-state.ts';
-import { imagesOf, isProbed, targetsOf } from '../plan/layout.ts';
-import { install, withStorage } from './install.ts';
+import { imagesOf, hasReadinessOrStartupProbe, targetsOf } from '../plan/layout.ts';
+import { install, withStorageClasses } from './install.ts';
 import type { Installer } from './installers.ts';
 import { startTraffic, type Traffic } from './start-traffic.ts';
-import { runShell, toolsFor } from './user-commands.ts';
+import { runShell, processContextForCluster } from './user-commands.ts';
 
 /** The limit for each pod of a first start, besides image pulls and the pod's own probes. */
 const FIRST_START_MS = 120_000;
@@ -149,7 +149,7 @@ export class ClusterPreparer {
       this.notes.add(HOST_PROGRAMS_NOTE);
     application.expectMembers(state);
     for (const { object, members } of targetsOf(state)) {
-      if (members.every(({ pod }) => isProbed(pod))) continue;
+      if (members.every(({ pod }) => hasReadinessOrStartupProbe(pod))) continue;
       this.notes.add(
         `${object} has no readiness probe, so Kubernetes takes a member for ready as soon as it runs, and a rollout or a drain does not wait for it. Between two faults, the check waits until its ports are open again.`,
       );
@@ -176,7 +176,7 @@ export class ClusterPreparer {
       const wasListening =
         (await areServersListening(application)) ??
         monotonicMs(systemClock) - startMs > UNKNOWN_PORTS_MS;
-      const tools = toolsFor(application.cluster, this.#options);
+      const tools = processContextForCluster(application.cluster, this.#options);
       return { wasListening, failure: await runShell(postInstall, tools, variables) };
     };
     const { last } = await poll(
@@ -196,7 +196,7 @@ export class ClusterPreparer {
     wait: Omit<ReadyWait, 'timeoutMs'>,
   ): Promise<void> {
     const { timeoutMs = FIRST_START_MS } = this.#options;
-    const waits = await withStorage(application.cluster, () =>
+    const waits = await withStorageClasses(application.cluster, () =>
       untilReady(application, { ...wait, timeoutMs, isFirstStart: true }, this.#options),
     );
     if (waits.length === 0) return;

@@ -11,7 +11,7 @@ const COMMAND_MINUTES_MAX = 15;
  * Points helm, kubectl and ordinal at the checked cluster, and removes the environment variables
  * that could lead them to one of the user's clusters.
  */
-export function toolsFor(
+export function processContextForCluster(
   cluster: CheckedCluster,
   { environment, signal }: ProcessContext,
 ): ProcessContext {

@@ -3,7 +3,11 @@ import type { Pod } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { sleep, systemClock } from '../../../core/base/clock.ts';
 import { readLogLines } from '../../../core/client/pod-streams.ts';
-import { redact, redactNamed, secretsInContainer } from '../../catalog/plan/hide-secrets.ts';
+import {
+  redact,
+  redactLabelledSecrets,
+  secretsInContainer,
+} from '../../catalog/plan/hide-secrets.ts';
 import { mainContainerOf } from '../plan/application-state.ts';
 import { loggedErrors } from '../plan/log-evidence.ts';
 import type { Application } from './application.ts';
@@ -41,6 +45,6 @@ export async function errorsLoggedDuringStop(
     done.abort();
   }
   const secrets = (pod.spec?.containers ?? []).flatMap(secretsInContainer);
-  const log = redactNamed(redact(lines.join('\n'), secrets));
+  const log = redactLabelledSecrets(redact(lines.join('\n'), secrets));
   return loggedErrors(log).map((line) => line.slice(0, LINE_LENGTH_MAX));
 }

@@ -7,7 +7,7 @@ import { services } from '../../../core/api/resources.ts';
 import { sleep, systemClock } from '../../../core/base/clock.ts';
 import { connectToPod } from '../../../core/client/connect-to-pod.ts';
 import { mainContainerOf } from '../plan/application-state.ts';
-import { isProbed, targetsOf } from '../plan/layout.ts';
+import { hasReadinessOrStartupProbe, targetsOf } from '../plan/layout.ts';
 import type { Application } from './application.ts';
 
 /**
@@ -40,7 +40,7 @@ export async function areServersListening(application: Application): Promise<boo
 /** Remembers the ports on which all members of a group without a probe listen now. */
 export async function recordListeningPorts(application: Application): Promise<void> {
   const groups = targetsOf(await application.read()).filter(({ members }) =>
-    members.some(({ pod }) => !isProbed(pod)),
+    members.some(({ pod }) => !hasReadinessOrStartupProbe(pod)),
   );
   const own = groups.length > 0 ? await application.list(services) : [];
   for (const { object, podSpec, labels, members } of groups) {

@@ -18,7 +18,7 @@ import { containerStatusesOf, isUp } from '../../../core/workload/plan/working-p
 import {
   claimsOf,
   isSet,
-  labelOf,
+  kindAndNameOf,
   type Member,
   type PodGroup,
   type CheckedApplication,
@@ -65,7 +65,7 @@ export function whatIsNotReady(state: ApplicationState): string[] {
   return [
     ...state.groups.flatMap(groupWaits),
     ...state.owners.flatMap(ownerWaits),
-    ...state.jobs.filter(isRunningJob).map((job) => `${labelOf(job)} has not finished`),
+    ...state.jobs.filter(isRunningJob).map((job) => `${kindAndNameOf(job)} has not finished`),
   ];
 }
 
@@ -100,7 +100,7 @@ function ownerWaits(owner: Owner): string[] {
   const conditions = owner.status?.conditions;
   const ready = Array.isArray(conditions) ? conditions.find(({ type }) => type === 'Ready') : null;
   if (!ready || ready.status === 'True') return [];
-  return [`${labelOf(owner)} is not ready${ready.message ? `: ${ready.message}` : ''}`];
+  return [`${kindAndNameOf(owner)} is not ready${ready.message ? `: ${ready.message}` : ''}`];
 }
 
 function isRunningJob(job: Job): boolean {

@@ -8,7 +8,7 @@ import {
   type History,
   type MemberFiles,
 } from './history.ts';
-import { destroyedBy } from './schedules/fault-traits.ts';
+import { dataDestroyedBy } from './schedules/fault-traits.ts';
 import { writeOutcomes } from './write-outcome.ts';
 
 export interface StoredFile extends WrittenFile {
@@ -63,7 +63,7 @@ function pairFiles(history: History): FileChange[] {
   const [first, last] = [filesAt(history, 'before'), filesAt(history, 'after')];
   if (!first || !last || !history.comparesFiles) return [];
   const damaged = faultStepsOf(history).flatMap(({ fault, members = [] }) =>
-    destroyedBy(fault) === 'nothing' ? [] : members,
+    dataDestroyedBy(fault) === 'nothing' ? [] : members,
   );
   const outcomes = writeOutcomes(history);
   return first.members

@@ -198,7 +198,7 @@ export function redactHistory(history: History, redact: (text: string) => string
 }
 
 /** Turns the times of the clock into those of a history that began at `startMs`. */
-export function relativeTo(startMs: number, event: HistoryEvent): HistoryEvent {
+export function withRelativeTimes(startMs: number, event: HistoryEvent): HistoryEvent {
   const since = (ms: number) => Math.round(ms - startMs);
   const atMs = since(event.atMs);
   if (event.kind === 'write-check') return { ...event, atMs, fromMs: since(event.fromMs) };

@@ -97,7 +97,7 @@ export function storesOf({ groups, databases, refused }: ApplicationLayout): Gro
   return stores.length > 0 ? stores : groups.filter(({ isTarget }) => isTarget);
 }
 
-export function isProbed(pod: Pick<Pod, 'metadata' | 'spec'>): boolean {
+export function hasReadinessOrStartupProbe(pod: Pick<Pod, 'metadata' | 'spec'>): boolean {
   const { readinessProbe, startupProbe } = mainContainerOf(pod) ?? {};
   return (readinessProbe ?? startupProbe) !== undefined;
 }
@@ -127,6 +127,6 @@ export function groupLayouts(
       members: group.members.map(({ name, pod }) => ({ name, node: pod.spec?.nodeName ?? '' })),
       images: imagesOf(group),
       initContainers: initContainersWithClaims(group),
-      hasReadinessProbe: group.members.every(({ pod }) => isProbed(pod)),
+      hasReadinessProbe: group.members.every(({ pod }) => hasReadinessOrStartupProbe(pod)),
     }));
 }

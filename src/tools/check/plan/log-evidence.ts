@@ -53,7 +53,7 @@ function lineOf(text: string): Line {
   return { text: parts.join(' '), isError: typeof level === 'string' && ERROR_LEVEL.test(level) };
 }
 
-export const NO_ACCESS =
+export const PERMISSION_ERROR_PATTERN =
   /permission denied|EACCES|operation not permitted|wrong ownership|AccessDenied|readonly database/i;
 
 const linesOf = (log: string) =>
@@ -79,4 +79,6 @@ export function logEvidence(log: string): string[] {
 }
 
 export const loggedErrors = (log: string): string[] =>
-  lastDistinct(linesOf(log).filter(({ isError, text }) => isError || NO_ACCESS.test(text)));
+  lastDistinct(
+    linesOf(log).filter(({ isError, text }) => isError || PERMISSION_ERROR_PATTERN.test(text)),
+  );

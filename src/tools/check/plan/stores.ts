@@ -14,7 +14,7 @@ import {
 import type { CheckedApplication } from './subject.ts';
 import {
   evidenceGapOf,
-  gapOfWrites,
+  noWritesEvidenceGap,
   workloadRefusalFor,
   supplyWritesAdvice,
 } from './unverified.ts';
@@ -117,7 +117,7 @@ function storeOf(group: GroupLayout, all: readonly JudgedRun[]): CheckedStore {
     const nextStep = `Files do not show that ${object} keeps what clients write. ${supplyWritesAdvice(first.history, object)}`;
     return { object, images, workload, verified, detail, ...(lacksWrites && { nextStep }) };
   }
-  const { cause, nextStep, wanted } = (first.lacksWrites ? gapOfWrites : evidenceGapOf)(
+  const { cause, nextStep, wanted } = (first.lacksWrites ? noWritesEvidenceGap : evidenceGapOf)(
     first.history,
     object,
   );

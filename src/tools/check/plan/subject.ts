@@ -45,7 +45,7 @@ export interface CheckedApplication {
   readonly objects: readonly KubernetesObject[];
 }
 
-export const labelOf = (object: Pick<KubernetesObject, 'kind' | 'metadata'>): string =>
+export const kindAndNameOf = (object: Pick<KubernetesObject, 'kind' | 'metadata'>): string =>
   `${object.kind.toLowerCase()}/${nameOf(object)}`;
 
 export const isSet = ({ kind }: { kind: string }): boolean => /^(Stateful|Ordinal)Set$/.test(kind);
@@ -64,7 +64,7 @@ export function checkedApplicationOf(objects: readonly KubernetesObject[]): Chec
     podsByGroup.set(key, [...(podsByGroup.get(key) ?? []), pod]);
   }
   const controlled = objects.filter(isController).map((controller) => {
-    const key = `${namespaceOf(controller)}/${labelOf(controller)}`;
+    const key = `${namespaceOf(controller)}/${kindAndNameOf(controller)}`;
     const own = podsByGroup.get(key) ?? [];
     podsByGroup.delete(key);
     return controlledGroup(controller, own);
@@ -104,7 +104,7 @@ function controlledGroup(controller: AnySet | Deployment, pods: readonly Pod[]):
   }));
   const own = (spec?.volumes ?? []).filter(({ name }) => !claims.some((one) => one.name === name));
   const podSpec = { containers: [], ...spec, volumes: [...claims, ...own] };
-  const [object, name] = [labelOf(controller), nameOf(controller)];
+  const [object, name] = [kindAndNameOf(controller), nameOf(controller)];
   const members = pods.map((pod, index) => {
     return { name: isSet(controller) ? nameOf(pod) : `${name}#${index}`, group: object, pod };
   });

@@ -65,7 +65,7 @@ export const expectedEvidenceGaps = (history: History): EvidenceGap[] =>
     .filter(({ object }) => unverifiedAcceptanceOf(history, object) === undefined)
     .flatMap(({ object }) => earlyGapOf(history, object) ?? []);
 
-export const gapOfWrites = (history: History, store: string): EvidenceGap => ({
+export const noWritesEvidenceGap = (history: History, store: string): EvidenceGap => ({
   store,
   cause: 'nothing was written to it, and a power loss cannot take files that are already on disk',
   nextStep: supplyWritesAdvice(history, store),

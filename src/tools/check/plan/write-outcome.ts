@@ -1,7 +1,7 @@
 // Compares what the clients of one database have written with what its members have at the end.
 import { eventsOf, excusedMembersIn, faultStepsOf, type EventOf, type History } from './history.ts';
 import { intersectIds, countOf, unionOf, subtractIds, type Ids } from './id-ranges.ts';
-import { destroyedBy } from './schedules/fault-traits.ts';
+import { dataDestroyedBy } from './schedules/fault-traits.ts';
 import type { MemberRead, Role, WriteRun } from './traffic.ts';
 
 export interface MemberIds {
@@ -125,7 +125,7 @@ export function lossOf(history: History, { runs, final }: WriteOutcome): WriteLo
   });
   const known = windows.filter((window) => window !== undefined);
   const longest = known.toSorted((left, right) => right.ms - left.ms)[0];
-  const isDamaged = faults.some(({ fault }) => destroyedBy(fault) === 'old-writes');
+  const isDamaged = faults.some(({ fault }) => dataDestroyedBy(fault) === 'old-writes');
   return {
     runs: lost,
     count: countOf(final.lost),

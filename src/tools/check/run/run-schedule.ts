@@ -10,7 +10,7 @@ import { summarizeUnchangedFiles } from '../plan/fold-files.ts';
 import {
   HISTORY_FORMAT,
   redactHistory,
-  relativeTo,
+  withRelativeTimes,
   type History,
   type HistoryEvent,
 } from '../plan/history.ts';
@@ -92,7 +92,7 @@ function historyOf({ setting, events }: Run, startMs: number): History {
     layout,
     limits: options.limits,
     durationMs: systemClock.now() - startMs,
-    events: events.map((event) => relativeTo(startMs, event)),
+    events: events.map((event) => withRelativeTimes(startMs, event)),
   };
 }
 

@@ -5,7 +5,7 @@ import { ignoring, isNotFound, isNotFoundOrConflict } from '../../../core/api/me
 import { pods } from '../../../core/api/resources.ts';
 import { sleep, monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
-import { redact, redactNamed } from '../../catalog/plan/hide-secrets.ts';
+import { redact, redactLabelledSecrets } from '../../catalog/plan/hide-secrets.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { CheckOptions } from '../check-options.ts';
 import type { PreparedCluster } from '../cluster/prepare-cluster.ts';
@@ -37,7 +37,7 @@ export interface RunContext extends PreparedCluster {
 }
 
 export const secretRedactor = (secrets: ReadonlySet<string>) => (text: string) =>
-  redactNamed(redact(text, secrets));
+  redactLabelledSecrets(redact(text, secrets));
 
 export class Run {
   readonly setting: RunContext;

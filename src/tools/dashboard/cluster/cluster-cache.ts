@@ -13,7 +13,7 @@ import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import { unlessAborted } from '../../../core/client/abort.ts';
 import { plannerOptions } from '../../../statefulset/controller/engine-options.ts';
 import { parsePodName } from '../../../statefulset/controller/plan/identity.ts';
-import { readServer, type ServerFacts } from '../../explain/read-facts.ts';
+import { readServerFacts, type ServerFacts } from '../../explain/read-facts.ts';
 import type { Ref } from '../protocol.ts';
 import { WatchedKind, type WatchOptions } from './watched-kind.ts';
 
@@ -157,7 +157,7 @@ export class ClusterCache {
       patience.abort(new OrdinalError('ORD_CONNECTION', silence)),
     );
     try {
-      this.server = await unlessAborted(readServer(client), patience.signal);
+      this.server = await unlessAborted(readServerFacts(client), patience.signal);
     } finally {
       timer.cancel();
     }

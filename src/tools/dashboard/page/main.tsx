@@ -12,14 +12,14 @@ import { VolumesPage } from './overview/volumes-page.tsx';
 import { ActionDialog } from './parts/action-dialog.tsx';
 import { PortForwardList } from './parts/forwards.tsx';
 import { Modal } from './parts/modal.tsx';
-import { onDemand } from './parts/on-demand.tsx';
+import { lazyComponent } from './parts/on-demand.tsx';
 import { ContextPicker, NamespacePicker } from './parts/pickers.tsx';
 import { navigate, linkTo, currentRoute, searchQuery } from './place.ts';
 import { PlanPage } from './plan/plan-page.tsx';
 import { switchTheme, theme } from './theme.ts';
 import { WorkloadPage } from './workload/workload-page.tsx';
 
-const LearnPage = onDemand(async () => (await import('./learn/learn-page.tsx')).LearnPage);
+const LearnPage = lazyComponent(async () => (await import('./learn/learn-page.tsx')).LearnPage);
 
 const PAGES = {
   learn: 'Lesson',

@@ -15,7 +15,7 @@ import * as resources from '../../../core/api/resources.ts';
 import { explainAutoscaler } from './kinds/explain-autoscaler.ts';
 import { explainCronJob } from './kinds/explain-cronjob.ts';
 import { explainDaemonSet } from './kinds/explain-daemonset.ts';
-import { explainDefinition } from './kinds/explain-definition.ts';
+import { explainCrd } from './kinds/explain-definition.ts';
 import { explainDeployment } from './kinds/explain-deployment.ts';
 import { explainIngress } from './kinds/explain-ingress.ts';
 import { explainJob } from './kinds/explain-job.ts';
@@ -67,7 +67,7 @@ const setRow = (kind: AnySet['kind']) =>
 
 const ROWS: Readonly<Record<ExplainedKind, KindRow>> = {
   Node: row(({ nodes }) => nodes, explainNodeObject),
-  CustomResourceDefinition: row(({ definitions }) => definitions, explainDefinition),
+  CustomResourceDefinition: row(({ definitions }) => definitions, explainCrd),
   StatefulSet: setRow('StatefulSet'),
   OrdinalSet: setRow('OrdinalSet'),
   Deployment: row(({ deployments }) => deployments, explainDeployment),

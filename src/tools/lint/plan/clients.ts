@@ -15,7 +15,7 @@ import { allContainers, type Workload } from './workload.ts';
 /**
  * Returns a function that lists the names of the Services through which clients reach a workload.
  */
-export function hostFinder(application: Application): (workload: Workload) => string[] {
+export function serviceNameFinder(application: Application): (workload: Workload) => string[] {
   const services = objectsOfKind<Service>(application, 'Service')
     .filter(({ spec }) => Object.keys(spec?.selector ?? {}).length > 0)
     .map((service) => ({ service, selector: selectorFromMap(service.spec?.selector ?? {}) }));

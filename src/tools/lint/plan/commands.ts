@@ -3,7 +3,7 @@ import { namespaceOf, type KubernetesObject } from '../../../core/api/meta/objec
 import { deletionWithPods } from '../../owners/plan/recreation.ts';
 import type { Change } from './change.ts';
 import type { Command } from './finding.ts';
-import { identityOf, isBuiltIn, labelOf } from './object-names.ts';
+import { identityOf, isBuiltIn, kindAndNameOf } from './object-names.ts';
 import type { Workload } from './workload.ts';
 
 /** Runs in the namespace of the object. */
@@ -13,7 +13,7 @@ export function kubectlInNamespaceOf(object: KubernetesObject, ...args: string[]
 }
 
 export const deleteCommand = (object: KubernetesObject, ...flags: string[]) =>
-  kubectlInNamespaceOf(object, 'delete', labelOf(object), ...flags, '--ignore-not-found');
+  kubectlInNamespaceOf(object, 'delete', kindAndNameOf(object), ...flags, '--ignore-not-found');
 
 /** `others` are further annotations to set. */
 export function keepAnnotationCommands(
@@ -31,7 +31,7 @@ export function keepAnnotationCommands(
   );
   return [
     ...removals,
-    markCommand('annotate', object, { ...deployer.keepingAnnotations, ...others }),
+    annotateOrLabelCommand('annotate', object, { ...deployer.keepingAnnotations, ...others }),
   ];
 }
 
@@ -41,10 +41,10 @@ export function keepAnnotationCommands(
  */
 function fullLabelOf(object: KubernetesObject): string {
   const group = isBuiltIn(object) ? '' : `.${object.apiVersion.split('/')[0]}`;
-  return labelOf(object).replace('/', `${group}/`);
+  return kindAndNameOf(object).replace('/', `${group}/`);
 }
 
-export function markCommand(
+export function annotateOrLabelCommand(
   verb: 'annotate' | 'label',
   object: KubernetesObject,
   marks: Readonly<Record<string, string>>,

@@ -2,7 +2,11 @@
 import type { Container, VolumeMount } from '../../../core/api/generated/types.ts';
 import { databaseOf } from '../../catalog/plan/catalog.ts';
 import type { Database } from '../../catalog/plan/database.ts';
-import { directoryOf, imageFamilyOf, imageVolumeOf } from '../../catalog/plan/families.ts';
+import {
+  defaultDataDirectoryOf,
+  imageFamilyOf,
+  imageVolumeOf,
+} from '../../catalog/plan/families.ts';
 import { objectInNamespaceOf, type Application } from './application.ts';
 import {
   dataPathsOf,
@@ -10,7 +14,7 @@ import {
   isBelow,
   volumePathOf,
   settingsText,
-  textsOf,
+  commandAndConfigTextsOf,
   valueOfOption,
   withSubPaths,
   type ContainerInVersion,
@@ -190,9 +194,9 @@ function certainPathOf(server: DatabaseContainer, settings: string): string | un
   const { database, container, workload, application } = server;
   const { option, variable } = database.files ?? {};
   const paths = dataPathsOf(container, workload, application);
-  const usual = directoryOf(container.image, database);
+  const usual = defaultDataDirectoryOf(container.image, database);
   const given =
-    (option && valueOfOption(option, textsOf(container, workload, application))) ??
+    (option && valueOfOption(option, commandAndConfigTextsOf(container, workload, application))) ??
     (variable && paths.get(variable));
   if (given !== undefined && given !== usual) return given;
   // The default directory is trusted only for official images, or if the catalog knows the option
@@ -251,7 +255,7 @@ function usualVolumeOf(server: DatabaseContainer): Directory | undefined {
     !readOnly &&
     (/data|storage/.test(`${name}/${mountPath}`) ||
       database.protocol?.dataPath?.test(mountPath) === true);
-  return [directoryOf(container.image, database) ?? [], mountPathsOf(container, isUsual)]
+  return [defaultDataDirectoryOf(container.image, database) ?? [], mountPathsOf(container, isUsual)]
     .flat()
     .map((path) => filesAt(path, server))
     .find(({ storage }) => ['hostPath', 'nfs', 'ephemeral'].includes(storage));

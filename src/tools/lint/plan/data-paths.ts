@@ -1,7 +1,7 @@
 // Finds the settings that tell a container where its data is, and the volume that has such a path.
 import type { ConfigMap, Container } from '../../../core/api/generated/types.ts';
 import { databaseOf } from '../../catalog/plan/catalog.ts';
-import { directoryOf, imageFamilyOf } from '../../catalog/plan/families.ts';
+import { defaultDataDirectoryOf, imageFamilyOf } from '../../catalog/plan/families.ts';
 import { objectInNamespaceOf, type Application } from './application.ts';
 import type { Workload } from './workload.ts';
 
@@ -54,7 +54,7 @@ export function volumePathOf(
  * configuration key.
  */
 export function dataPathsOf(container: Container, workload: Workload, application: Application) {
-  const inTexts = textsOf(container, workload, application).flatMap((text) =>
+  const inTexts = commandAndConfigTextsOf(container, workload, application).flatMap((text) =>
     Array.from(text.matchAll(SETTING), ([, name = '', path = '']) => [name, path] as const),
   );
   const paths = new Map(
@@ -69,7 +69,7 @@ export function dataPathsOf(container: Container, workload: Workload, applicatio
   const database = databaseOf(container);
   // The charts of other families move the directory with variables of their own.
   const isOfficial = database && imageFamilyOf(container.image, database) === 'official';
-  const directory = isOfficial && directoryOf(container.image, database);
+  const directory = isOfficial && defaultDataDirectoryOf(container.image, database);
   const variable = database?.files?.variable;
   const isMoved = variable ? paths.has(variable) : [...paths.keys()].some(isDataSetting);
   if (directory && !isMoved) paths.set(variable ?? DATA_DIRECTORY, directory);
@@ -90,7 +90,7 @@ export function comparablePathsOf(
   const paths = dataPathsOf(container, workload, application);
   const { option, variable } = databaseOf(container)?.files ?? {};
   if (!option) return paths;
-  const ofOption = valueOfOption(option, textsOf(container, workload, application));
+  const ofOption = valueOfOption(option, commandAndConfigTextsOf(container, workload, application));
   const directory = ofOption ?? (variable && paths.get(variable));
   if (ofOption && variable) paths.delete(variable);
   if (directory) paths.set(DATA_DIRECTORY, directory);
@@ -128,7 +128,11 @@ export function withSubPaths(container: Container, workload: Workload, applicati
 /**
  * The container's command line, and the files of the ConfigMaps that it mounts, without comments.
  */
-export function textsOf(container: Container, workload: Workload, application: Application) {
+export function commandAndConfigTextsOf(
+  container: Container,
+  workload: Workload,
+  application: Application,
+) {
   const { command = [], args = [], volumeMounts = [] } = container;
   const files = (workload.pod.volumes ?? [])
     .filter((volume) => volumeMounts.some(({ name }) => name === volume.name))
@@ -142,7 +146,7 @@ export function textsOf(container: Container, workload: Workload, application: A
 export function settingsText({ container, workload, application }: ContainerInVersion): string {
   const variables = [...variablesOf(container, workload, application)];
   return [
-    ...textsOf(container, workload, application),
+    ...commandAndConfigTextsOf(container, workload, application),
     ...variables.map(([name, value]) => `${name}=${value}`),
   ].join('\n');
 }

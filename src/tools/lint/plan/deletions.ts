@@ -8,7 +8,7 @@ import { deletionPoliciesOf } from './effect/helm.ts';
 import { appliesHooks, RECENT_HELM } from './effect/helm-versions.ts';
 import { isDeletedOrReplaced, type ObjectOutcome } from './effect/outcome.ts';
 import type { Problem } from './finding.ts';
-import { identityOf, labelOf } from './object-names.ts';
+import { identityOf, kindAndNameOf } from './object-names.ts';
 import { fieldsText, rejectedFields } from './rejected-fields.ts';
 
 const SHORT_KINDS: Readonly<Record<string, string>> = {
@@ -65,10 +65,10 @@ export function deletionText(outcome: ObjectOutcome, change: Change): string {
   const { object, cause, action } = outcome;
   const [noun, deleter] = [shortKindOf(object), change.deployer.name];
   if (cause?.is === 'dependent') {
-    return `The upgrade ${isConditional(outcome, change) ? 'may delete' : 'deletes'} ${labelOf(cause.of)}, to which this ${noun} belongs, so Kubernetes deletes it`;
+    return `The upgrade ${isConditional(outcome, change) ? 'may delete' : 'deletes'} ${kindAndNameOf(cause.of)}, to which this ${noun} belongs, so Kubernetes deletes it`;
   }
   if (cause?.is === 'script') {
-    return `The script of the hook ${labelOf(cause.of)} names this ${noun}, and probably deletes it`;
+    return `The script of the hook ${kindAndNameOf(cause.of)} names this ${noun}, and probably deletes it`;
   }
   if (cause?.is === 'hook') {
     const when = action === 'replace' ? 'creates it anew in each upgrade, and first ' : '';
@@ -119,7 +119,7 @@ export function keepAnnotationObstacle(
   const { annotations = {} } = wanted.metadata;
   const key = Object.keys(deployer.keepingAnnotations).find((one) => one in annotations);
   if (key === undefined || deployer.keeps(wanted)) return undefined;
-  return `First make the chart set the annotation ${key} of ${labelOf(wanted)} to exactly "${deployer.keepingAnnotations[key]}". Otherwise a rollback deletes it.`;
+  return `First make the chart set the annotation ${key} of ${kindAndNameOf(wanted)} to exactly "${deployer.keepingAnnotations[key]}". Otherwise a rollback deletes it.`;
 }
 
 /** The steps that prevent a deletion. */
@@ -128,9 +128,11 @@ export function preventionSteps(
   change: Change,
 ): Pick<Problem, 'steps' | 'solved'> {
   const { object, cause } = rootDeletionOf(outcome, change);
-  const name = object === outcome.object ? `the ${shortKindOf(object)}` : labelOf(object);
+  const name = object === outcome.object ? `the ${shortKindOf(object)}` : kindAndNameOf(object);
   if (cause?.is === 'script') {
-    return { steps: [{ how: `Read the script of ${labelOf(cause.of)} before you upgrade.` }] };
+    return {
+      steps: [{ how: `Read the script of ${kindAndNameOf(cause.of)} before you upgrade.` }],
+    };
   }
   if (cause?.is === 'forced') {
     const fields = cause.rejection ? 'keep the immutable fields as they are, and ' : '';

@@ -1,11 +1,11 @@
 // Explains what the deployer itself refuses, before the API server is asked.
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { Change } from './change.ts';
-import { keepAnnotationCommands, markCommand } from './commands.ts';
+import { keepAnnotationCommands, annotateOrLabelCommand } from './commands.ts';
 import { keepAnnotationObstacle, shortKindOf } from './deletions.ts';
 import type { ObjectRefusal } from './effect/outcome.ts';
 import type { Problem } from './finding.ts';
-import { identityOf, labelOf } from './object-names.ts';
+import { identityOf, kindAndNameOf } from './object-names.ts';
 import type { RenderedVersions } from './renders.ts';
 
 export function refusedByDeployer(
@@ -24,7 +24,7 @@ export function refusedByDeployer(
   return {
     severity: isCertain ? 'error' : 'warning',
     object,
-    message: `It needs ${labelOf(refusal.definition)}, which Helm does not install before it reads the objects of an upgrade. So Helm refuses the upgrade${condition}.`,
+    message: `It needs ${kindAndNameOf(refusal.definition)}, which Helm does not install before it reads the objects of an upgrade. So Helm refuses the upgrade${condition}.`,
     steps: [{ how: 'Apply the CRD of the new version before you upgrade.' }],
   };
 }
@@ -52,7 +52,7 @@ function foreign(object: KubernetesObject, change: Change): Problem {
     return { severity: 'error', object, message: message(origin), steps: [{ how: obstacle }] };
   const commands = [
     ...keepAnnotationCommands(object, change, annotations),
-    markCommand('label', object, labels),
+    annotateOrLabelCommand('label', object, labels),
   ];
   const how = `Hand the ${noun} to the release, and keep a rollback from deleting it:`;
   const asEdit = `Give the ${noun} of the chart another name, or let Helm take ownership of the existing one.`;

@@ -19,14 +19,14 @@ import { databaseRemoved } from './rules/database-removed.ts';
 import { evictionBlocked } from './rules/eviction-blocked.ts';
 import { filesDeleted } from './rules/files-deleted.ts';
 import { imageReplaced } from './rules/image-replaced.ts';
-import { majorVersion } from './rules/major-version.ts';
+import { majorVersionRule } from './rules/major-version.ts';
 import { membersRemoved } from './rules/members-removed.ts';
 import { modeRejected } from './rules/mode-rejected.ts';
 import { nameTooLong } from './rules/name-too-long.ts';
 import { namespaceDeleted } from './rules/namespace-deleted.ts';
 import { noReadinessProbe } from './rules/no-readiness-probe.ts';
 import { objectMissing } from './rules/object-missing.ts';
-import { operatorStorage } from './rules/operator-storage.ts';
+import { operatorStorageRule } from './rules/operator-storage.ts';
 import { pvcDeleted } from './rules/pvc-deleted.ts';
 import { pvcDeletedOnRollback } from './rules/pvc-deleted-on-rollback.ts';
 import { pvcDeletedOnUninstall } from './rules/pvc-deleted-on-uninstall.ts';
@@ -47,14 +47,14 @@ const IMPLEMENTATIONS: Record<RuleName, Rule> = {
   'upgrade-rejected': upgradeRejected,
   'unknown-field': unknownField,
   'object-missing': objectMissing,
-  'major-version': majorVersion,
+  'major-version': majorVersionRule,
   'image-replaced': imageReplaced,
   'user-changed': userChanged,
   'mode-rejected': modeRejected,
   'files-deleted': filesDeleted,
   'database-removed': databaseRemoved,
   'members-removed': membersRemoved,
-  'operator-storage': operatorStorage,
+  'operator-storage': operatorStorageRule,
   'name-too-long': nameTooLong,
   'secret-regenerated': secretRegenerated,
   'backup-renamed': backupRenamed,

@@ -5,7 +5,7 @@ import {
   type ValuePath,
 } from '../../../core/api/meta/decode-context.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
-import { labelOf } from './object-names.ts';
+import { kindAndNameOf } from './object-names.ts';
 
 export interface InvalidManifest {
   readonly object: KubernetesObject;
@@ -17,6 +17,6 @@ export function invalidManifest(object: KubernetesObject, error: DecodeError): I
   return {
     object,
     path: error.path,
-    message: `${labelOf(object)} is not valid: ${plainMessage(error)}`,
+    message: `${kindAndNameOf(object)} is not valid: ${plainMessage(error)}`,
   };
 }

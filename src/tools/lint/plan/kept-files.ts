@@ -1,10 +1,10 @@
 // Pairs the containers of two versions that work on the same files.
-import { CATALOG, databaseOf, entryOf } from '../../catalog/plan/catalog.ts';
+import { CATALOG, databaseOf, catalogEntryOf } from '../../catalog/plan/catalog.ts';
 import type { Change } from './change.ts';
 import { directoriesOf, locateVolume, serverIn } from './data-directories.ts';
-import { textsOf, variablesOf, type ContainerInVersion } from './data-paths.ts';
+import { commandAndConfigTextsOf, variablesOf, type ContainerInVersion } from './data-paths.ts';
 import { identityOf } from './object-names.ts';
-import { nextContainer, successionsOf } from './successors.ts';
+import { successorContainerOf, successionsOf } from './successors.ts';
 import { allContainers } from './workload.ts';
 
 export interface ContainerPair {
@@ -15,13 +15,13 @@ export interface ContainerPair {
 type Pods = Omit<ContainerInVersion, 'container'>;
 
 /** The names of the volumes with data: the PVCs, and the host paths and NFS shares of a server. */
-export function keptVolumesOf({ workload, application }: Pods): string[] {
+export function dataVolumeNamesOf({ workload, application }: Pods): string[] {
   const claims = workload.disks.map(({ volume }) => volume);
   if (!workload.pod.volumes?.some(({ hostPath, nfs }) => hostPath ?? nfs)) return claims;
   const server = serverIn(workload, application);
   // The catalog has no data directories for applications, so all their writable mounts count.
   const ofApplications = (workload.pod.containers ?? [])
-    .filter((one) => entryOf(one)?.application === 'with-pvc')
+    .filter((one) => catalogEntryOf(one)?.application === 'with-pvc')
     .flatMap(({ volumeMounts = [] }) => volumeMounts.filter(({ readOnly }) => !readOnly))
     .map(({ name }) => locateVolume(name, workload));
   const others = [...(server ? directoriesOf(server) : []), ...ofApplications];
@@ -30,7 +30,7 @@ export function keptVolumesOf({ workload, application }: Pods): string[] {
 
 /** The container's mounts of the volumes with data. */
 export function keptMountsOf(running: ContainerInVersion) {
-  const volumes = keptVolumesOf(running);
+  const volumes = dataVolumeNamesOf(running);
   return (running.container.volumeMounts ?? []).filter(({ name }) => volumes.includes(name));
 }
 
@@ -55,7 +55,7 @@ function findPairs(change: Change): ContainerPair[][] {
   return [...successionsOf(change), ...withoutClaims].flatMap(({ old, next }) => {
     if (!next) return [];
     const pairs = (old.pod.containers ?? []).flatMap((container) => {
-      const successor = nextContainer(container, next);
+      const successor = successorContainerOf(container, next);
       if (!successor) return [];
       return {
         old: { container, workload: old, application: before },
@@ -85,9 +85,11 @@ export const containersWithFiles = ({
     .filter((one) => keptMountsOf(one).length > 0);
 
 /** The command lines and scripts of these containers. */
-export const scriptsOnFiles = (running: ContainerInVersion): string =>
+export const scriptsOfDataContainers = (running: ContainerInVersion): string =>
   containersWithFiles(running)
-    .flatMap(({ container, workload, application }) => textsOf(container, workload, application))
+    .flatMap(({ container, workload, application }) =>
+      commandAndConfigTextsOf(container, workload, application),
+    )
     .join('\n');
 
 /**

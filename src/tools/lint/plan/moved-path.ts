@@ -7,10 +7,10 @@ import {
   isDataSetting,
   isBelow,
   volumePathOf,
-  textsOf,
+  commandAndConfigTextsOf,
   withSubPaths,
 } from './data-paths.ts';
-import { nextContainer } from './successors.ts';
+import { successorContainerOf } from './successors.ts';
 import {
   allContainers,
   containersOn,
@@ -36,7 +36,7 @@ export interface MovedPath {
 
 export function movedPath(old: DiskInVersion, next: DiskInVersion): MovedPath | undefined {
   const moves = containersOn(old.workload, [old.disk]).flatMap((container) => {
-    const successor = nextContainer(container, next.workload);
+    const successor = successorContainerOf(container, next.workload);
     // A sidecar may lose its mount without any harm.
     const users = containersOn(next.workload, [next.disk]);
     if (!successor || (users.length > 0 && !users.includes(successor))) return [];
@@ -129,7 +129,7 @@ export function movesFiles(old: DiskInVersion, next: DiskInVersion): boolean {
   const linesOf = ({ application, workload, disk }: DiskInVersion) =>
     allContainers(workload)
       .filter((container) => mountsOf(container, disk).length > 0)
-      .flatMap((container) => textsOf(container, workload, application))
+      .flatMap((container) => commandAndConfigTextsOf(container, workload, application))
       .flatMap((text) => text.split('\n'))
       .filter((line) => /\b(mv|cp|rsync|pg_upgrade)\s/.test(line));
   const known = new Set(linesOf(old));

@@ -7,7 +7,7 @@ import {
 } from '../../../core/api/meta/object.ts';
 
 /** `statefulset/db`, as kubectl takes it. */
-export const labelOf = (object: KubernetesObject) =>
+export const kindAndNameOf = (object: KubernetesObject) =>
   `${object.kind.toLowerCase()}/${nameOf(object)}`;
 
 /**

@@ -16,7 +16,7 @@ interface Move {
   readonly change: Change;
 }
 
-export function reassignment(move: Move): Pick<Problem, 'steps' | 'solved'> {
+export function volumeReassignmentSteps(move: Move): Pick<Problem, 'steps' | 'solved'> {
   const { old, next, disk, replacement, change } = move;
   const { before, after, renders } = change;
   const usersOf = ({ users }: Application, { claims }: PvcVolume) =>

@@ -120,7 +120,7 @@ function mostSimilar(old: Workload, candidates: Iterable<Workload>): Workload | 
 }
 
 /** The container of the successor that does the work of an old one. */
-export function nextContainer(old: Container, next: Workload): Container | undefined {
+export function successorContainerOf(old: Container, next: Workload): Container | undefined {
   const containers = next.pod.containers ?? [];
   return (
     containers.find(({ name }) => name === old.name) ??

@@ -23,7 +23,10 @@ const WANTED = /^((Chart|values|requirements)\.yaml$|(templates|crds|charts)(\/|
 export function readChartFiles(chart: string): ChartFiles {
   try {
     const isFolder = statSync(chart).isDirectory();
-    return treeOf(isFolder ? new Map(inFolder(chart, '', [])) : inArchive(readFileSync(chart)), 0);
+    return treeOf(
+      isFolder ? new Map(inFolder(chart, '', [])) : filesInArchive(readFileSync(chart)),
+      0,
+    );
   } catch (error) {
     throw inputError(`cannot read the chart ${chart}: ${errorMessage(error)}`);
   }
@@ -41,7 +44,7 @@ function inFolder(root: string, prefix: string, parents: readonly string[]): [st
   });
 }
 
-export function inArchive(archive: Buffer): Map<string, Buffer> {
+export function filesInArchive(archive: Buffer): Map<string, Buffer> {
   const files = new Map<string, Buffer>();
   let [path, parts] = ['', new Array<Buffer>()];
   const reader = new TarReader({
@@ -62,7 +65,7 @@ function treeOf(all: ReadonlyMap<string, Buffer>, depth: number): ChartFiles {
     else if (depth === DEPTH_MAX || /^[._]/.test(name)) continue;
     else if (rest)
       inner.set(name, (inner.get(name) ?? new Map<string, Buffer>()).set(rest, content));
-    else if (name.endsWith('.tgz')) inner.set(name, inArchive(content));
+    else if (name.endsWith('.tgz')) inner.set(name, filesInArchive(content));
   }
   return { files, subcharts: [...inner.values()].map((one) => treeOf(one, depth + 1)) };
 }

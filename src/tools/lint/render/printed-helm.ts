@@ -83,11 +83,11 @@ function chartWords(
   ];
 }
 
-export const isOfRepository = (flags: PrintedCommandFlags): boolean =>
+export const selectsRepositoryApplication = (flags: PrintedCommandFlags): boolean =>
   flags.app !== undefined && flags.chart === undefined && manifestArguments(flags).length === 0;
 
 function applyCommand(flags: PrintedCommandFlags): string | undefined {
-  if (isOfRepository(flags)) return undefined;
+  if (selectsRepositoryApplication(flags)) return undefined;
   if (flags.filename?.some((path) => !isRepeatable(path))) return undefined;
   const place = [
     ...optionArguments({ '-n': flags.namespace }),

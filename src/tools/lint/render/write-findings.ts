@@ -2,7 +2,7 @@
 import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { RECENT_HELM, canRollBackKeptObjects } from '../plan/effect/helm-versions.ts';
 import type { Command, Finding, Step } from '../plan/finding.ts';
-import { labelOf, listText } from '../plan/object-names.ts';
+import { kindAndNameOf, listText } from '../plan/object-names.ts';
 import { withoutSecrets } from '../plan/without-secrets.ts';
 import type { LintReport, WrittenFinding, WrittenStep } from '../report/report.ts';
 import { ordinalCommand, quoteForUserShell } from '../../../core/shell/printed-commands.ts';
@@ -10,7 +10,7 @@ import type { LintResult } from './lint-sources.ts';
 import {
   clusterArguments,
   hasUnprintedValues,
-  isOfRepository,
+  selectsRepositoryApplication,
   manifestArguments,
   optionArguments,
   rollbackCommand,
@@ -70,7 +70,7 @@ function remedyOf(result: LintResult, flags: PrintedCommandFlags): Partial<LintR
   const isBlocked = errors.some((one) => !one.solved && one.accepted === undefined);
   const hasWayBack = !isBlocked || solved.some((one) => one.solved?.undo?.length);
   return {
-    resolved: solved.map(({ rule, object }) => ({ rule, object: labelOf(object) })),
+    resolved: solved.map(({ rule, object }) => ({ rule, object: kindAndNameOf(object) })),
     ...(upgrade === undefined ? {} : { upgrade }),
     ...(hasWayBack && { rollback: wayBack(solved, result, flags) }),
   };
@@ -133,7 +133,16 @@ function writeFinding(finding: Finding, flags: PrintedCommandFlags): WrittenFind
     ...(from !== undefined && { from }),
     ...(isUnchanged && { unchanged: true as const }),
   };
-  return { rule, severity, object: labelOf(object), ...place, message, fix, steps, ...origin };
+  return {
+    rule,
+    severity,
+    object: kindAndNameOf(object),
+    ...place,
+    message,
+    fix,
+    steps,
+    ...origin,
+  };
 }
 
 function commandText({ program, args, outputFile }: Command, flags: PrintedCommandFlags): string {
@@ -147,7 +156,7 @@ function commandText({ program, args, outputFile }: Command, flags: PrintedComma
 }
 
 function checkStep(scenarios: readonly string[], flags: PrintedCommandFlags): WrittenStep {
-  if (isOfRepository(flags)) return repositoryCheckStep(scenarios, flags);
+  if (selectsRepositoryApplication(flags)) return repositoryCheckStep(scenarios, flags);
   const upgrades = scenarios.includes('upgrade');
   const ofPrevious = upgrades ? previousValuesOf(flags) : undefined;
   const words = [

@@ -21,20 +21,22 @@ export function lintMarkdown(report: LintReport, view: ReportViewOptions): strin
   const unexamined = groupedUnexamined(report);
   const paragraphs = [
     '## ordinal lint',
-    ...(note === undefined ? [] : [escaped(note)]),
+    ...(note === undefined ? [] : [escapeMarkdown(note)]),
     ...shownFindings(report, view).flatMap(findingParagraphs),
     ...(unexamined.length === 0 ? [] : ['### Not examined']),
     ...unexamined.map(
-      (one) => `- ${escaped(`${one.name} (${one.deployer}): ${unexaminedText(one)}`)}`,
+      (one) => `- ${escapeMarkdown(`${one.name} (${one.deployer}): ${unexaminedText(one)}`)}`,
     ),
-    ...(resolved ? ['### Upgrade', escaped(resolvedText(report))] : []),
+    ...(resolved ? ['### Upgrade', escapeMarkdown(resolvedText(report))] : []),
     ...(upgrade === undefined ? [] : [codeBlock([upgrade])]),
     ...(rollback ? ['### Rollback', ROLLBACK_TEXT, ...rollback.flatMap(stepParagraphs)] : []),
     ...(accepted.length === 0 ? [] : ['### Accepted']),
-    ...accepted.map(({ rule, object, reason }) => `- ${escaped(`${object} (${rule}): ${reason}`)}`),
-    ...earlierBaseTexts(report).map(escaped),
+    ...accepted.map(
+      ({ rule, object, reason }) => `- ${escapeMarkdown(`${object} (${rule}): ${reason}`)}`,
+    ),
+    ...earlierBaseTexts(report).map(escapeMarkdown),
     ...acceptanceAdvice(report, view).flatMap(([text, lines]) => [
-      escaped(text),
+      escapeMarkdown(text),
       codeBlock(lines, 'yaml'),
     ]),
     summaryOf(report, view),
@@ -44,26 +46,26 @@ export function lintMarkdown(report: LintReport, view: ReportViewOptions): strin
 
 /** For a run that has ended without a report. */
 export const failureMarkdown = (messages: string) =>
-  `## ordinal lint\n\nNothing was examined, because the command failed.\n\n${escaped(messages)}\n`;
+  `## ordinal lint\n\nNothing was examined, because the command failed.\n\n${escapeMarkdown(messages)}\n`;
 
 function findingParagraphs(finding: WrittenFinding): string[] {
   const { severity, object, rule, message, steps } = finding;
   const origin = originText(finding);
   return [
-    `### ${severity === 'error' ? 'Error' : 'Warning'}: ${escaped(object)} (${rule})`,
-    ...(origin === '' ? [] : [escaped(`In ${origin}.`)]),
-    escaped(message),
+    `### ${severity === 'error' ? 'Error' : 'Warning'}: ${escapeMarkdown(object)} (${rule})`,
+    ...(origin === '' ? [] : [escapeMarkdown(`In ${origin}.`)]),
+    escapeMarkdown(message),
     ...steps.flatMap(stepParagraphs),
   ];
 }
 
 export const stepParagraphs = (step: WrittenStep) => [
-  escaped(stepText(step)),
+  escapeMarkdown(stepText(step)),
   ...(step.commands.length === 0 ? [] : [codeBlock(step.commands)]),
 ];
 
 /** Names come from the chart, and must not become markup, links or mentions. */
-export function escaped(text: string): string {
+export function escapeMarkdown(text: string): string {
   return text
     .replaceAll(/\s+/g, ' ')
     .split(/(`helm [a-z ]+`)/)

@@ -3,7 +3,7 @@
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { buildError } from '../render/application-source.ts';
-import { at, orElse } from './fields.ts';
+import { jsonValueAt, orElse } from './fields.ts';
 import { isManifestName, objectsIn } from './manifest-index.ts';
 import { nodesOf, type ApplicationTree, type ApplicationNode } from './node.ts';
 import type { Revision } from './revision.ts';
@@ -67,7 +67,7 @@ function hasGarbled(file: string, declaration: KubernetesObject, { index }: Revi
     // A document that is not an object counts only if it has a top-level `spec`, because a
     // kustomization or a values file may embed a declaration further down.
     if (!object) return /^(?:\{.*)?"?spec"?:/m.test(document);
-    const hasFields = source.fields.some((field) => at(object, 'spec', field));
+    const hasFields = source.fields.some((field) => jsonValueAt(object, 'spec', field));
     return !sourceOf(object) && hasFields && nameOf(object) === nameOf(declaration);
   });
 }

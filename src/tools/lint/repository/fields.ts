@@ -7,7 +7,7 @@ import {
   type JsonObject,
 } from '../../../core/api/meta/object.ts';
 
-export function at(value: unknown, ...path: readonly string[]): Json | undefined {
+export function jsonValueAt(value: unknown, ...path: readonly string[]): Json | undefined {
   return path.reduce<Json | undefined>(
     (inner, name) => (isJsonObject(inner) ? memberOf(inner, name) : undefined),
     value as Json,
@@ -19,18 +19,18 @@ export function at(value: unknown, ...path: readonly string[]): Json | undefined
  * empty string counts as absent, as it does in Go.
  */
 export function textAt(value: unknown, ...path: readonly string[]): string | undefined {
-  const found = at(value, ...path);
+  const found = jsonValueAt(value, ...path);
   const isScalar = found !== undefined && typeof found !== 'object';
   return isScalar && found !== '' ? String(found) : undefined;
 }
 
 export function mappingAt(value: unknown, ...path: readonly string[]): JsonObject {
-  const found = at(value, ...path);
+  const found = jsonValueAt(value, ...path);
   return isJsonObject(found) ? found : {};
 }
 
 export function listAt(value: unknown, ...path: readonly string[]): Json[] {
-  const found = at(value, ...path);
+  const found = jsonValueAt(value, ...path);
   return Array.isArray(found) ? found : [];
 }
 
@@ -41,11 +41,14 @@ export const textsAt = (value: unknown, ...path: readonly string[]) =>
   listAt(value, ...path).flatMap((item) => textAt(item) ?? []);
 
 /** As Helm merges values files: mappings are merged, and everything else is replaced. */
-export function merged(...mappings: readonly JsonObject[]): JsonObject {
+export function mergeHelmValues(...mappings: readonly JsonObject[]): JsonObject {
   const members = new Map<string, Json>();
   for (const [name, value] of mappings.flatMap((one) => Object.entries(one))) {
     const old = members.get(name);
-    members.set(name, isJsonObject(old) && isJsonObject(value) ? merged(old, value) : value);
+    members.set(
+      name,
+      isJsonObject(old) && isJsonObject(value) ? mergeHelmValues(old, value) : value,
+    );
   }
   return Object.fromEntries(members);
 }

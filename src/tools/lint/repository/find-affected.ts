@@ -12,7 +12,7 @@ import {
   type ApplicationNode,
   type ApplicationRoot,
 } from './node.ts';
-import { at, jsonText, textAt } from './fields.ts';
+import { jsonValueAt, jsonText, textAt } from './fields.ts';
 import { isWithin } from './git/file-tree.ts';
 import {
   pairApplications,
@@ -128,7 +128,10 @@ async function fingerprintOf(node: ApplicationNode, { revision }: ApplicationTre
   const above = ancestorsOf(node).map((one) => [one.key, one.application.generator?.metadata.name]);
   const { declaration, generator, destination, inputs } = application;
   const settings = await application.settings?.().catch(errorMessage);
-  const ofGenerator = generator && [generator.metadata, at(generator, 'spec', 'syncPolicy')];
+  const ofGenerator = generator && [
+    generator.metadata,
+    jsonValueAt(generator, 'spec', 'syncPolicy'),
+  ];
   const files = inputs.map((file) => `${file} ${revision.tree.idOf(file)}`);
   return jsonText([declaration, ofGenerator, above, destination, settings, files]);
 }
@@ -243,7 +246,7 @@ function mayRefer(
   const { inputs, declaration } = node.application;
   if (!inputs.some((file) => sourcesIn(file, revision).length > 0)) return false;
   const texts = [
-    jsonText(at(declaration, 'spec')),
+    jsonText(jsonValueAt(declaration, 'spec')),
     ...inputs.map((file) => revision.index.readText(file)),
   ];
   // The name in a reference may be assembled by a patch or from a variable, so it may not appear

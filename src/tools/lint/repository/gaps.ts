@@ -2,7 +2,7 @@
 import { posix } from 'node:path';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { isRelease } from './application.ts';
-import { at, jsonText, mappingsAt, textAt } from './fields.ts';
+import { jsonValueAt, jsonText, mappingsAt, textAt } from './fields.ts';
 import { pathFrom } from './git/file-tree.ts';
 import type { ApplicationNode } from './node.ts';
 import { sidesOf, type ApplicationTrees, type ApplicationNodePair } from './pair-applications.ts';
@@ -40,7 +40,7 @@ export function submoduleChangeText(
 function sourceGap({ previous, current }: ApplicationNodePair): string | undefined {
   const { missingSource, declaration } = current?.application ?? {};
   const [before, after] = [previous?.application.declaration, declaration].map((one) =>
-    jsonText(at(one, 'spec', 'sourceRef')),
+    jsonText(jsonValueAt(one, 'spec', 'sourceRef')),
   );
   if (!previous || missingSource === undefined || before === after) return undefined;
   return `it now follows ${missingSource}, which is not in the repository`;

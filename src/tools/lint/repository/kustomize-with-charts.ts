@@ -5,14 +5,14 @@ import { join, parse, relative, sep } from 'node:path';
 import { inputError, type ProcessContextWithFolder } from '../render/application-source.ts';
 import { decodeUserFile } from '../../../core/user-files/user-file.ts';
 import { pathFrom, type FileTree } from './git/file-tree.ts';
-import { askGit } from './git/run-git.ts';
+import { tryGitOutput } from './git/run-git.ts';
 import { readKustomization } from './render/kustomization-file.ts';
 import { buildKustomization } from './render/run-kustomize.ts';
 import { revisionsOf } from './revision.ts';
 
 export async function kustomizeWithCharts(given: string, tools: ProcessContextWithFolder) {
   const folder = realpathSync(given);
-  const top = await askGit(['rev-parse', '--show-toplevel'], { ...tools, cwd: folder }).catch(
+  const top = await tryGitOutput(['rev-parse', '--show-toplevel'], { ...tools, cwd: folder }).catch(
     () => undefined,
   );
   const root = top ?? parse(folder).root;

@@ -14,7 +14,7 @@ import { findApplicationTree } from './find-roots.ts';
 import { isWithin } from './git/file-tree.ts';
 import { findBase, repositoryRoot } from './git/find-base.ts';
 import { changedPaths, commitTree, workingTree } from './git/read-trees.ts';
-import { askGit, type Git } from './git/run-git.ts';
+import { tryGitOutput, type Git } from './git/run-git.ts';
 import { withLastBuilds, type GitHistory } from './last-build.ts';
 import {
   SIDES,
@@ -94,8 +94,8 @@ export async function readRepository(
 
 async function cloneOf(git: Git): Promise<Clone> {
   const [remotes, tags] = await Promise.all([
-    askGit(['config', '--get-regexp', '^remote\\..*\\.url$'], git),
-    askGit(['tag', '--list'], git),
+    tryGitOutput(['config', '--get-regexp', '^remote\\..*\\.url$'], git),
+    tryGitOutput(['tag', '--list'], git),
   ]);
   return {
     remotes: remotes?.split('\n').map((line) => line.slice(line.indexOf(' ') + 1)) ?? [],

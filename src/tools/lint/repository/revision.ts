@@ -1,5 +1,5 @@
 // One revision of the user's repository, and the resolution of its URLs to files.
-import { at, listAt, once, textAt } from './fields.ts';
+import { jsonValueAt, listAt, once, textAt } from './fields.ts';
 import { pathFrom, type FileTree } from './git/file-tree.ts';
 import { commitTree } from './git/read-trees.ts';
 import { isPinned, remoteTree, repositoryName } from './git/remote-tree.ts';
@@ -95,9 +95,10 @@ export const branchOf = ({ revision = '' }: GitLocation) =>
 export const rootedPath = (path = '.') => pathFrom('.', path.replace(/^\/+/, '') || '.');
 
 function namedPlaces(index: ManifestIndex): GitLocation[] {
-  const specs = (kind: string) => index.objectsOfKind(kind).map(([, one]) => at(one, 'spec'));
+  const specs = (kind: string) =>
+    index.objectsOfKind(kind).map(([, one]) => jsonValueAt(one, 'spec'));
   const ofArgo = specs('Application')
-    .flatMap((spec) => [at(spec, 'source'), ...listAt(spec, 'sources')])
+    .flatMap((spec) => [jsonValueAt(spec, 'source'), ...listAt(spec, 'sources')])
     .filter((source) => !isPinned(textAt(source, 'targetRevision') ?? ''))
     .map((source) => ({ url: textAt(source, 'repoURL'), path: textAt(source, 'path') }));
   const ofValues = specs('Application').flatMap((spec) => valuePlaces(listAt(spec, 'sources')));

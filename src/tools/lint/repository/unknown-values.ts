@@ -8,7 +8,7 @@ import {
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
 import type { UnknownValue, ValuesSource } from '../plan/repository/rendered-application.ts';
-import { at, digestOf, jsonText, mappingAt, mapTexts, textAt } from './fields.ts';
+import { jsonValueAt, digestOf, jsonText, mappingAt, mapTexts, textAt } from './fields.ts';
 import { computeOnce, type Workspace } from './workspace.ts';
 
 const PLACEHOLDER = /unknown-[\da-f]{8}/g;
@@ -58,7 +58,7 @@ export function dataOf(object: KubernetesObject): Map<string, string> {
   ]);
 }
 
-export const isEncrypted = (value: unknown) => isJsonObject(at(value, 'sops'));
+export const isEncrypted = (value: unknown) => isJsonObject(jsonValueAt(value, 'sops'));
 
 /** Replaces what SOPS has encrypted. `where` names the file or the object. */
 export function withoutCiphertext(value: JsonObject, where: string, workspace: Workspace) {

@@ -8,7 +8,7 @@ import {
 } from '../../../core/api/meta/object.ts';
 import { parseYaml } from '../../../core/api/meta/parse-yaml.ts';
 import { applicationOf } from '../plan/application.ts';
-import { identityOf, labelOf } from '../plan/object-names.ts';
+import { identityOf, kindAndNameOf } from '../plan/object-names.ts';
 import { withoutUnreadableFields } from '../plan/repository/unknown-values.ts';
 import type { ManifestSource } from '../render/application-source.ts';
 import type { ApplicationSources } from '../render/resolve-sources.ts';
@@ -33,7 +33,7 @@ export function withoutVariables(
       if (!malformed.has(object)) return object;
       const [own, opposite] = [object, others.get(identityOf(object))] as unknown as Json[];
       return filled(own ?? null, opposite, () =>
-        onChange(labelOf(object)),
+        onChange(kindAndNameOf(object)),
       ) as unknown as KubernetesObject;
     });
     const unknown = [{ name: 'a variable', placeholder: '${' }];

@@ -81,7 +81,7 @@ export function effectiveSizeOf({ spec, status }: PersistentVolumeClaim): string
 }
 
 /** On a PVC that a move writes: the UID of the PVC in the other cluster whose data it gets. */
-export const COPIED_FROM = 'ordinal.dev/copied-from';
+export const COPIED_FROM_ANNOTATION = 'ordinal.dev/copied-from';
 
 /**
  * Returns why `target` may be overwritten with the data of `source`. Without such a reason, the
@@ -96,7 +96,8 @@ export function reasonToOverwrite(
     return { is: 'own-copy', of: 'the move' };
   // Moves by earlier versions of Ordinal did not record the source PVC, so a missing annotation
   // counts as a match.
-  const isLeftBehind = (annotationOf(source, COPIED_FROM) ?? uidOf(target)) === uidOf(target);
+  const isLeftBehind =
+    (annotationOf(source, COPIED_FROM_ANNOTATION) ?? uidOf(target)) === uidOf(target);
   return isLeftBehind ? { is: 'stored', at: 'the side where the member ran last' } : undefined;
 }
 
@@ -125,7 +126,7 @@ export function claimFor(
   const marks = {
     ...annotations,
     [COPY_OF_ANNOTATION]: uidOf(original),
-    [COPIED_FROM]: uidOf(portable),
+    [COPIED_FROM_ANNOTATION]: uidOf(portable),
     [UNEXAMINED]: 'move',
   };
   return {

@@ -10,7 +10,7 @@ import {
 } from '../../../core/api/ordinal/move-record.ts';
 import { budget, claim, pod, setWith, sideOf } from './views.fixture.ts';
 import { specForRunning } from './shape.ts';
-import { hashesOf } from './updates.ts';
+import { specHashesOf } from './updates.ts';
 
 /** Three members; both clusters are as the record asks. */
 function viewOf(
@@ -18,7 +18,7 @@ function viewOf(
   changed: Partial<Record<MoveSide, Partial<SideView>>> = {},
 ) {
   const plain = { to: 'b', awayUid: 'b', own: { replicas: 3 }, shared: [], isAtOnce: false };
-  const hashes = hashesOf(setWith({}));
+  const hashes = specHashesOf(setWith({}));
   const record: MoveRecord = {
     ...plain,
     atHome: 3,

@@ -21,7 +21,7 @@ const sortedKeys = (_key: string, value: unknown) =>
     ? Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1)))
     : value;
 
-export function hashesOf({ spec }: AnySet): SpecHashes {
+export function specHashesOf({ spec }: AnySet): SpecHashes {
   const isHeld = (field: string) => (OVERRIDDEN_FIELDS as readonly string[]).includes(field);
   const fields = Object.entries(spec ?? {}).filter(([field]) => !isHeld(field));
   return Object.fromEntries(
@@ -53,7 +53,7 @@ interface Changes {
 }
 
 function changesOf({ home, away, record }: MoveView): Changes {
-  const now = { home: hashesOf(home.set), away: hashesOf(away.set) };
+  const now = { home: specHashesOf(home.set), away: specHashesOf(away.set) };
   const noted = record.specs ?? now;
   const fields = Object.keys({ ...now.home, ...now.away });
   const differing = fields.filter((field) => now.home[field] !== now.away[field]);

@@ -14,7 +14,7 @@ import {
 import { ownerMarksOf } from './owner-marks.ts';
 import { isRetained } from './storage.ts';
 
-export interface HeldClaim {
+export interface ClaimWithVolume {
   readonly claim: KubernetesObject;
   readonly persistent: PersistentVolume | undefined;
   /** The set whose claim template created the PVC. */
@@ -44,7 +44,7 @@ export interface ClaimDeletionCauses {
 
 const HELM_UNINSTALL = 'helm uninstall';
 
-export function deletionCausesOf(held: HeldClaim, find: FindObject): ClaimDeletionCauses {
+export function deletionCausesOf(held: ClaimWithVolume, find: FindObject): ClaimDeletionCauses {
   const { persistent, set } = held;
   if (isRetained(persistent)) return { events: nodeLossEvents(persistent), inRelease: undefined };
   const { deployed, labels } = holdersOf(held, find);
@@ -98,7 +98,7 @@ export function deletesClaimsWithIt(object: KubernetesObject): boolean | undefin
  * The objects whose deletion also deletes the PVC: its set, its database, its owners, and their
  * owners.
  */
-function holdersOf({ claim, set, operators }: HeldClaim, find: FindObject) {
+function holdersOf({ claim, set, operators }: ClaimWithVolume, find: FindObject) {
   const databases = operators.flatMap(({ object }) => object ?? []);
   const holders = new Set([
     claim,

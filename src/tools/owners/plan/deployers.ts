@@ -70,7 +70,7 @@ export function fluxFate(object: KubernetesObject, declaration?: Declaration): D
 export const SYNC_OPTIONS = 'argocd.argoproj.io/sync-options';
 
 /** The items of an annotation that is a list with commas. */
-export function listIn({ metadata }: KubernetesObject, annotation: string): string[] {
+export function annotationItemsOf({ metadata }: KubernetesObject, annotation: string): string[] {
   const text: unknown = metadata.annotations?.[annotation];
   return typeof text === 'string' ? text.split(',').map((one) => one.trim()) : [];
 }
@@ -83,7 +83,7 @@ export function syncOptionsOf(application: KubernetesObject | undefined): string
 
 /** An object's own option takes precedence over that of its Application. */
 function optionOf(name: string, object: KubernetesObject, application?: KubernetesObject) {
-  const options = [...listIn(object, SYNC_OPTIONS), ...syncOptionsOf(application)];
+  const options = [...annotationItemsOf(object, SYNC_OPTIONS), ...syncOptionsOf(application)];
   return options.find((one) => one.startsWith(`${name}=`))?.slice(name.length + 1);
 }
 
@@ -97,7 +97,7 @@ const PHASES_OF_HELM: Readonly<Record<string, string>> = {
 
 /** The phases of a sync in which Argo CD runs the object as a hook. */
 export function argoPhasesOf(object: KubernetesObject): string[] {
-  const own = listIn(object, 'argocd.argoproj.io/hook');
+  const own = annotationItemsOf(object, 'argocd.argoproj.io/hook');
   const ofHelm = hookEventsOf(object).filter((event) => event !== 'crd-install');
   return own.length > 0 ? own : ofHelm.map((event) => PHASES_OF_HELM[event] ?? 'Skip');
 }
@@ -131,7 +131,7 @@ export function argoFateOnDeletion(
   const isKept =
     option === 'false' ||
     object.kind === 'CustomResourceDefinition' ||
-    listIn(object, HELM_POLICY).includes('keep');
+    annotationItemsOf(object, HELM_POLICY).includes('keep');
   if (isKept) return KEPT;
   return option === 'confirm' ? CONFIRMED : DELETED;
 }

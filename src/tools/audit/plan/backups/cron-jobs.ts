@@ -12,7 +12,7 @@ import {
 import { append } from '../../../../core/base/pure/lists.ts';
 import { DUMP_PROGRAMS } from '../../../catalog/plan/contents.ts';
 import type { DatabaseContainer } from '../../../lint/plan/data-directories.ts';
-import { labelOf } from '../../../lint/plan/object-names.ts';
+import { kindAndNameOf } from '../../../lint/plan/object-names.ts';
 import { databaseOn, podSpecOf, serverNameOf } from '../content.ts';
 import { isAnyUnread, listOf, timeOf, type Inventory, WORKLOAD_RESOURCES } from '../inventory.ts';
 import { permittedAgeMs } from '../max-age.ts';
@@ -27,7 +27,7 @@ const COPIES_FILES = /(?<![a-z])(backups?|restic|kopia|borg(matic)?)(?![a-z])/;
 
 export function lastRunOf(cronJob: CronJob): BackupCopy | DoubtfulBackup {
   const atMs = timeOf(cronJob.status?.lastSuccessfulTime);
-  if (atMs === undefined) return { doubt: `${labelOf(cronJob)} has never succeeded.` };
+  if (atMs === undefined) return { doubt: `${kindAndNameOf(cronJob)} has never succeeded.` };
   return { atMs, cronJob, intervalMs: intervalOf(cronJob.spec?.schedule) };
 }
 
@@ -179,7 +179,7 @@ function writesTo({ cronJob }: Task, { claim }: Volume): boolean {
 }
 
 function hint({ cronJob }: Task, action: string): BackupEvidence {
-  const seems = `${labelOf(cronJob)} seems to ${action}`;
+  const seems = `${kindAndNameOf(cronJob)} seems to ${action}`;
   if (cronJob.spec?.suspend) return { doubt: `${seems}, but is suspended.` };
   const run = lastRunOf(cronJob);
   return 'doubt' in run

@@ -1,7 +1,7 @@
 // VolSync's ReplicationSource has the time of its last successful synchronization.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { fieldOf, listAt } from '../../../lint/plan/effect/fields.ts';
-import { labelOf } from '../../../lint/plan/object-names.ts';
+import { kindAndNameOf } from '../../../lint/plan/object-names.ts';
 import { objectsOf, timeOf } from '../inventory.ts';
 import { isUnchangedSince } from './edits.ts';
 import { intervalOf } from './interval.ts';
@@ -45,11 +45,11 @@ const moverClaimsOf = (source: KubernetesObject) =>
 
 const failureOf = (source: KubernetesObject): BackupEvidence[] =>
   fieldOf(source, 'status.latestMoverStatus.result') === 'Failed'
-    ? [{ doubt: `The last run of ${labelOf(source)} has failed.` }]
+    ? [{ doubt: `The last run of ${kindAndNameOf(source)} has failed.` }]
     : [];
 
 function traceOf(source: KubernetesObject): BackupEvidence {
-  const doubt = (text: string) => ({ doubt: `${labelOf(source)} ${text}.` });
+  const doubt = (text: string) => ({ doubt: `${kindAndNameOf(source)} ${text}.` });
   if (MIRRORS.some((mover) => fieldOf(source, `spec.${mover}`))) {
     return doubt('mirrors it, and so also repeats each deletion');
   }

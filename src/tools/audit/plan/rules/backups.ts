@@ -5,10 +5,10 @@ import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.
 import { append } from '../../../../core/base/pure/lists.ts';
 import { kubectlInNamespaceOf } from '../../../lint/plan/commands.ts';
 import type { Step } from '../../../lint/plan/finding.ts';
-import { labelOf, listText } from '../../../lint/plan/object-names.ts';
+import { kindAndNameOf, listText } from '../../../lint/plan/object-names.ts';
 import { isExpendable, managingResourcesOf, serverKeyOf } from '../content.ts';
 import type { AuditedVolume, AuditFinding, AuditRule, AuditInput } from '../finding.ts';
-import { USUAL_AGE_MS } from '../max-age.ts';
+import { DEFAULT_MAX_AGE_MS } from '../max-age.ts';
 import { isBound, isTemporary } from '../volume.ts';
 import { isUnused } from './unused.ts';
 import { exclusionsOf } from '../backups/exclusions.ts';
@@ -74,7 +74,7 @@ function findingOf(volume: AuditedVolume, { search, nowMs, maxAgeMs }: AuditInpu
   ].filter((one) => one !== false);
   // A backup is only late if a frequent schedule has missed some runs, but the backup is from about
   // the last day.
-  const isOnlyLate = maxAgeMs === undefined && ageMs <= USUAL_AGE_MS;
+  const isOnlyLate = maxAgeMs === undefined && ageMs <= DEFAULT_MAX_AGE_MS;
   const whose =
     maxAgeMs === undefined && last.intervalMs !== undefined
       ? 'the limit for its schedule'
@@ -150,7 +150,9 @@ function trialSteps(cronJob: CronJob, nowMs: number): Step[] {
   return [
     {
       how: 'Run the schedule once now:',
-      commands: [kubectlInNamespaceOf(cronJob, 'create', 'job', job, `--from=${labelOf(cronJob)}`)],
+      commands: [
+        kubectlInNamespaceOf(cronJob, 'create', 'job', job, `--from=${kindAndNameOf(cronJob)}`),
+      ],
     },
     {
       how: 'If that Job fails, read its log:',

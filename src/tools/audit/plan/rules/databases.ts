@@ -2,7 +2,7 @@
 // or in memory.
 import type { PersistenceOption } from '../../../catalog/plan/database.ts';
 import { imageFamilyOf } from '../../../catalog/plan/families.ts';
-import { textsOf, variablesOf } from '../../../lint/plan/data-paths.ts';
+import { commandAndConfigTextsOf, variablesOf } from '../../../lint/plan/data-paths.ts';
 import { hasPvc } from '../../../lint/plan/data-directories.ts';
 import { inlineVolumesOf, type AuditedDatabase } from '../databases.ts';
 import type { AuditRule } from '../finding.ts';
@@ -50,7 +50,7 @@ export const persistenceOffRule: AuditRule = ({ stores }) =>
 
 function storesNothing(store: AuditedDatabase, ways: readonly PersistenceOption[]): boolean {
   const { container, workload, application, database } = store;
-  const own = textsOf(container, workload, application);
+  const own = commandAndConfigTextsOf(container, workload, application);
   const texts = [...own, ...variablesOf(container, workload, application).values()];
   // The defaults are not assumed if the server names a config file that we cannot read, such as one
   // from a Secret or from the image.

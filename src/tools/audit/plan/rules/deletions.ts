@@ -6,7 +6,7 @@ import {
   controllerOf,
 } from '../../../../core/api/meta/object.ts';
 import type { Step } from '../../../lint/plan/finding.ts';
-import { labelOf, listText } from '../../../lint/plan/object-names.ts';
+import { kindAndNameOf, listText } from '../../../lint/plan/object-names.ts';
 import { deletesClaimsOnScaleDown } from '../../../owners/plan/deleters.ts';
 import { isRetained } from '../../../owners/plan/storage.ts';
 import { reclaimCommand } from '../commands.ts';
@@ -26,7 +26,7 @@ const fateText = (volume: Volume) =>
     ? 'with most storage classes also its data'
     : `also its data, because the reclaim policy is ${policyOf(volume)}`;
 
-export const terminatingClaims: AuditRule = ({ volumes, inventory }) =>
+export const terminatingClaimsRule: AuditRule = ({ volumes, inventory }) =>
   volumes
     .filter((one) => isTerminating(one.claim) && isBound(one) && !isTemporary(one))
     .filter(({ pods }) => pods.length > 0 || isAnyUnread(inventory, ['pods']))
@@ -60,7 +60,7 @@ export const terminatingClaims: AuditRule = ({ volumes, inventory }) =>
       };
     });
 
-export const deletedOnUninstall: AuditRule = ({ volumes }) =>
+export const deletedOnUninstallRule: AuditRule = ({ volumes }) =>
   volumes.filter(isBound).flatMap((volume) => {
     const {
       claim,
@@ -72,8 +72,8 @@ export const deletedOnUninstall: AuditRule = ({ volumes }) =>
     const edit =
       inRelease === set
         ? "In the chart's values, set persistentVolumeClaimRetentionPolicy.whenDeleted of its set to Retain."
-        : `Give ${isDirect ? 'it' : labelOf(inRelease)} the annotation helm.sh/resource-policy: keep through the chart.`;
-    const what = isDirect ? 'this PVC' : `${labelOf(inRelease)}, with it this PVC`;
+        : `Give ${isDirect ? 'it' : kindAndNameOf(inRelease)} the annotation helm.sh/resource-policy: keep through the chart.`;
+    const what = isDirect ? 'this PVC' : `${kindAndNameOf(inRelease)}, with it this PVC`;
     return {
       rule: 'pvc-deleted-on-uninstall',
       severity: 'warning',

@@ -3,7 +3,7 @@
 import { keyOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { append } from '../../../../core/base/pure/lists.ts';
 import { kubectlInNamespaceOf } from '../../../lint/plan/commands.ts';
-import { labelOf, listText } from '../../../lint/plan/object-names.ts';
+import { kindAndNameOf, listText } from '../../../lint/plan/object-names.ts';
 import { isRetained } from '../../../owners/plan/storage.ts';
 import type { BackupCopy } from '../backups/source.ts';
 import { reclaimCommand } from '../commands.ts';
@@ -14,19 +14,19 @@ import { isUnused } from './unused.ts';
 
 const recentCopies = ({ backups }: AuditedVolume) => backups.copies.filter((one) => one.isRecent);
 
-export const suspendedBackups: AuditRule = (facts) =>
+export const suspendedBackupsRule: AuditRule = (facts) =>
   facts.volumes.flatMap((volume) => {
     const schedules = recentCopies(volume).map(({ cronJob }) => cronJob);
     const [cronJob] = schedules;
     if (!cronJob || !schedules.every((one) => one?.spec?.suspend)) return [];
     if (!needsBackup(volume) || isUnused(volume, facts.inventory)) return [];
-    const resume = kubectlInNamespaceOf(cronJob, 'patch', labelOf(cronJob), '-p', RESUME);
+    const resume = kubectlInNamespaceOf(cronJob, 'patch', kindAndNameOf(cronJob), '-p', RESUME);
     return {
       rule: 'backup-suspended',
       severity: 'warning',
       object: volume.claim,
       related: [...volume.workloads, cronJob],
-      message: `Its last backup is recent, but no other will follow, because ${labelOf(cronJob)} is suspended.`,
+      message: `Its last backup is recent, but no other will follow, because ${kindAndNameOf(cronJob)} is suspended.`,
       steps: [{ how: 'Resume the schedule:', commands: [resume] }],
     };
   });
@@ -36,7 +36,7 @@ const RESUME = JSON.stringify({ spec: { suspend: false } });
 const goesWithClaim = ({ persistent }: Volume) =>
   persistent !== undefined && !isRetained(persistent);
 
-export const backupsBesideData: AuditRule = (facts) => {
+export const backupsBesideDataRule: AuditRule = (facts) => {
   const byClaim = new Map(facts.volumes.map((volume) => [volume.claim, volume]));
   /**
    * The backup PVCs that would be deleted with the volume's namespace. Empty if any recent copy

@@ -16,7 +16,7 @@ import type { Volume } from '../volume.ts';
 const [WARNING_PERCENT, ERROR_PERCENT] = [85, 95];
 const MIB = 2 ** 20;
 
-export const nearlyFull: AuditRule = ({ volumes, inventory }) =>
+export const nearlyFullRule: AuditRule = ({ volumes, inventory }) =>
   volumes.flatMap((volume) => {
     const { bytes = 0, inodes = 0 } = percentagesOf(volume.usage);
     const percent = Math.max(bytes, inodes);

@@ -15,7 +15,7 @@ const FEW_NODES =
 const PINNED =
   'Its volumes are bound to that node, so then replace the members with new volumes, one at a time and after a backup.';
 
-export const membersOnOneNode: AuditRule = ({ inventory, volumes }) => {
+export const membersOnOneNodeRule: AuditRule = ({ inventory, volumes }) => {
   const workloads = new Map(
     listOf(inventory, ...WORKLOAD_RESOURCES).map((one) => [uidOf(one), one]),
   );

@@ -1,5 +1,5 @@
 // Applies the standing rules of `lint`, which need no change to judge, to the objects of a cluster.
-import { contentOf } from '../../../catalog/plan/contents.ts';
+import { dataCategoryOf } from '../../../catalog/plan/contents.ts';
 import { changeOf } from '../../../lint/plan/change.ts';
 import { outlivesPod } from '../../../lint/plan/data-directories.ts';
 import { findProblems } from '../../../lint/plan/find-problems.ts';
@@ -15,7 +15,7 @@ export const staticLintRules: AuditRule = ({ manifests, stores }) => {
   const change = changeOf({ current: manifests }, () => undefined);
   const uncovered = new Set(
     stores
-      .filter(({ container }) => contentOf(container) === 'database')
+      .filter(({ container }) => dataCategoryOf(container) === 'database')
       .filter(({ offPvc }) => !offPvc.every(outlivesPod))
       .map(({ workload }) => workload.object),
   );

@@ -5,7 +5,7 @@ import {
 } from '../../../backup/plan/unfinished-restore.ts';
 import type { AuditRule } from '../finding.ts';
 
-export const restoresUnfinished: AuditRule = ({ inventory }) =>
+export const unfinishedRestoresRule: AuditRule = ({ inventory }) =>
   (inventory.restores ?? []).map((restore) => ({
     rule: 'restore-unfinished',
     severity: 'error',

@@ -5,7 +5,7 @@ import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { bytesOf, capacityOf } from '../../../../core/api/storage/volume-usage.ts';
 import { kubectlInNamespaceOf } from '../../../lint/plan/commands.ts';
 import type { Step } from '../../../lint/plan/finding.ts';
-import { labelOf } from '../../../lint/plan/object-names.ts';
+import { kindAndNameOf } from '../../../lint/plan/object-names.ts';
 import { isRetained } from '../../../owners/plan/storage.ts';
 import { reclaimCommand } from '../commands.ts';
 import type { AuditedVolume, AuditRule } from '../finding.ts';
@@ -27,7 +27,7 @@ export const isUnused = (volume: AuditedVolume, inventory: Inventory) =>
   !isTemporary(volume) &&
   !isAnyUnread(inventory, CLAIM_USER_RESOURCES);
 
-export const unusedClaims: AuditRule = ({ volumes, inventory }) =>
+export const unusedClaimsRule: AuditRule = ({ volumes, inventory }) =>
   volumes
     .filter((volume) => isUnused(volume, inventory) && !isTerminating(volume.claim))
     .map((volume) => {
@@ -35,7 +35,8 @@ export const unusedClaims: AuditRule = ({ volumes, inventory }) =>
       const owner = claim.metadata.ownerReferences?.find(({ name }) => name !== set?.metadata.name);
       const message = [
         `No pod, workload or CronJob uses this PVC of ${formatBinary(capacityOf(claim))}.`,
-        set && `A removed member of ${labelOf(set)} had it, and would get it again in a scale-up.`,
+        set &&
+          `A removed member of ${kindAndNameOf(set)} had it, and would get it again in a scale-up.`,
         owner &&
           `It belongs to ${owner.kind.toLowerCase()}/${owner.name}, which may need it again.`,
       ];
@@ -67,7 +68,7 @@ function stepForUnused({ claim }: AuditedVolume): Step {
   };
 }
 
-export const releasedVolumes: AuditRule = ({ inventory }) =>
+export const releasedVolumesRule: AuditRule = ({ inventory }) =>
   releasedVolumesIn(inventory).map((object) => {
     const { namespace = '', name = '' } = object.spec?.claimRef ?? {};
     const size = formatBinary(bytesOf(object.spec?.capacity));

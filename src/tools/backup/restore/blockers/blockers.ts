@@ -26,7 +26,7 @@ import type { LiveAndStoredWorkloads, ClaimWorkload } from './claim-workloads.ts
 import { blockerNameOf, isUsedByOtherRestore, patchPod, createBlocker } from './blocker.ts';
 import { removeBlocker, replacePendingPods } from './blocker.ts';
 import { stopPodsUsingClaims } from './stop-users.ts';
-import { ownersOf, stopUnblocked } from './unblocked-workloads.ts';
+import { ownersOf, stopUnblockableWorkloads } from './unblocked-workloads.ts';
 
 export interface BlockerOptions {
   /** Suspend the owners of workloads that cannot be blocked, instead of refusing. */
@@ -71,7 +71,11 @@ export class Blockers {
   async check(): Promise<void> {
     const { claims, suspend = false } = this.#scope;
     const workloads = this.#obstaclesOf(await this.#workloadsToBlock(claims));
-    await stopUnblocked(this.#client, { workloads, suspend, isDryRun: true }, this.#work);
+    await stopUnblockableWorkloads(
+      this.#client,
+      { workloads, suspend, isDryRun: true },
+      this.#work,
+    );
   }
 
   /** Resolves when no further pod can start on these PVCs. Throws OrdinalError `ORD_OWNER`. */
@@ -100,7 +104,7 @@ export class Blockers {
     };
     await allOrFirstError([...byBlocker.values()].map(raise));
     const unblocked = this.#obstaclesOf(workloads, refusals);
-    await stopUnblocked(this.#client, { workloads: unblocked, suspend }, this.#work);
+    await stopUnblockableWorkloads(this.#client, { workloads: unblocked, suspend }, this.#work);
     for (const claim of claims) {
       this.#raised.set(
         claim,

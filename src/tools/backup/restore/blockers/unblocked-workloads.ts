@@ -26,7 +26,7 @@ export async function ownersOf(
   return [...owners, ...live.map(({ object }) => asOwner(object))];
 }
 
-export interface UnblockedWorkloads {
+export interface UnblockableWorkloads {
   /** The workloads that cannot be blocked, each with the reason. */
   readonly workloads: ReadonlyMap<ClaimWorkload, string>;
   readonly suspend: boolean;
@@ -41,9 +41,9 @@ const SUSPENSIONS_MAX = 5;
  * Stops the workloads, and resolves when nothing will recreate their pods. Throws OrdinalError
  * `ORD_OWNER`.
  */
-export async function stopUnblocked(
+export async function stopUnblockableWorkloads(
   client: Client,
-  { workloads, suspend, isDryRun }: UnblockedWorkloads,
+  { workloads, suspend, isDryRun }: UnblockableWorkloads,
   work: OperationContext,
 ) {
   const [[first, reason] = []] = [...workloads].toSorted(([a], [b]) => +b.isLive - +a.isLive);

@@ -55,7 +55,7 @@ import { existingClaimsError, viewNamespace } from './claim-facts.ts';
 import { assertOnlyHelpersUse, patchClaim, rereadClaim } from './claim-identity.ts';
 import type { Blockers } from '../blockers/blockers.ts';
 import {
-  setCopyMark,
+  setUnfinishedCopyAnnotation,
   checkVolumeWritable,
   handWrittenVolumeError,
   createClaimFromBackup,
@@ -70,7 +70,7 @@ import { bindingOf } from './restore-class.ts';
  * whose data is then kept. `empty`: only empty volumes. `none`: no existing volume, so a
  * provisioner has to create one.
  */
-export type VolumeUse = 'own-data' | 'empty' | 'none';
+export type ExistingVolumePolicy = 'own-data' | 'empty' | 'none';
 
 export interface ClaimsRestore {
   /**
@@ -86,7 +86,7 @@ export interface ClaimsRestore {
   readonly volumes: ReadonlyMap<PersistentVolumeClaim, VolumeFiles>;
   readonly blockers: Blockers;
   readonly ignorePlacement: boolean;
-  readonly volumeUse: VolumeUse;
+  readonly volumeUse: ExistingVolumePolicy;
   /**
    * For a PVC that is restored without its workload: the member whose user and placement the helper
    * pod takes.
@@ -334,7 +334,7 @@ async function fill(
         mayKeep,
       });
       if (!reason) continue;
-      await setCopyMark(client, bound, 'unfinished');
+      await setUnfinishedCopyAnnotation(client, bound, 'unfinished');
       await patchClaim(client, own, {
         ownerReferences: [deletedWith(helper.owner, reason)],
         annotations: { [UNEXAMINED]: null },
@@ -344,7 +344,7 @@ async function fill(
         checkUnused,
       );
       await checkUnused();
-      await setCopyMark(client, bound, 'complete');
+      await setUnfinishedCopyAnnotation(client, bound, 'complete');
       const ownerReferences = [{ $patch: 'delete', uid: helper.owner.uid }];
       await patchClaim(client, own, {
         ownerReferences,

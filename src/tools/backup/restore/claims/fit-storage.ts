@@ -20,7 +20,11 @@ import type { ReadBackup } from '../../format/read-backup.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
 import type { SetName } from '../../objects/set-name.ts';
 import { groupKindOf, isClaim, isVolume, titleOf } from '../../objects/stored-objects.ts';
-import { defaultAmong, defaultMarksOf, type ClusterStorage } from '../plan/cluster-storage.ts';
+import {
+  defaultAmong,
+  defaultClassAnnotationsOf,
+  type ClusterStorage,
+} from '../plan/cluster-storage.ts';
 import { namedVolumeOf } from '../plan/own-volume.ts';
 import { planClasses } from '../plan/plan-classes.ts';
 import { parseClassMapping, withMappedClasses, type ClassMapping } from './class-mapping.ts';
@@ -162,7 +166,9 @@ async function secondDefaults(client: Client, objects: readonly KubernetesObject
     volumeSnapshotClasses,
     ingressClasses,
   ] as ResourceDefinition[]) {
-    const stored = objects.filter(isOf(kind)).filter((one) => defaultMarksOf(one).length > 0);
+    const stored = objects
+      .filter(isOf(kind))
+      .filter((one) => defaultClassAnnotationsOf(one).length > 0);
     const live = (stored.length > 0 && (await visible(client, kind))) || [];
     for (const one of stored) {
       const isRival = (other: KubernetesObject) => driverOf(other) === driverOf(one);
@@ -175,6 +181,6 @@ async function secondDefaults(client: Client, objects: readonly KubernetesObject
 
 function withoutDefaultMark(object: KubernetesObject): KubernetesObject {
   const annotations = { ...object.metadata.annotations };
-  for (const key of defaultMarksOf(object)) annotations[key] = 'false';
+  for (const key of defaultClassAnnotationsOf(object)) annotations[key] = 'false';
   return { ...object, metadata: { ...object.metadata, annotations } };
 }

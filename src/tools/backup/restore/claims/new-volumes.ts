@@ -43,8 +43,8 @@ import { REPLACED_DATA } from '../../plan/restore-record.ts';
 import {
   hasUnfinishedCopy,
   namedVolumeOf,
-  UNFINISHED_COPY,
-  NAMED_VOLUME,
+  UNFINISHED_COPY_ANNOTATION,
+  NAMED_VOLUME_ANNOTATION,
 } from '../plan/own-volume.ts';
 import { rereadClaim, patchClaim } from './claim-identity.ts';
 import { bindingOf, type ClaimBinding } from './restore-class.ts';
@@ -65,7 +65,7 @@ export async function createClaimFromBackup(
   { spec, own, marks }: ClaimBinding & { readonly marks: Record<string, string> },
 ) {
   const { namespace, name, labels, annotations: stored } = claim.metadata;
-  const { [NAMED_VOLUME]: _named, [REPLACED_DATA]: _replaced, ...others } = stored ?? {};
+  const { [NAMED_VOLUME_ANNOTATION]: _named, [REPLACED_DATA]: _replaced, ...others } = stored ?? {};
   const metadata = { namespace, name, labels, annotations: { ...others, ...marks } };
   const api = client.resource(persistentVolumeClaims);
   const created = await api.create({ ...claim, metadata, spec }).catch(ignoring(isAlreadyExists));
@@ -79,7 +79,7 @@ export async function createClaimFromBackup(
   await patchVolume(client, volume, {
     annotations: {
       [BOUND_BY_CONTROLLER]: null,
-      ...(hasUnfinishedCopy(volume) && { [UNFINISHED_COPY]: uid }),
+      ...(hasUnfinishedCopy(volume) && { [UNFINISHED_COPY_ANNOTATION]: uid }),
     },
     spec: { claimRef: { uid, resourceVersion: null } },
   });
@@ -101,13 +101,13 @@ async function handWrittenVolume(client: Client, claim: PersistentVolumeClaim) {
  * The volume outlives a half-filled PVC, and its files must not be mistaken for the application's
  * data.
  */
-export async function setCopyMark(
+export async function setUnfinishedCopyAnnotation(
   client: Client,
   claim: PersistentVolumeClaim,
   copy: 'unfinished' | 'complete',
 ) {
   const volume = await handWrittenVolume(client, claim);
-  const annotations = { [UNFINISHED_COPY]: copy === 'unfinished' ? uidOf(claim) : null };
+  const annotations = { [UNFINISHED_COPY_ANNOTATION]: copy === 'unfinished' ? uidOf(claim) : null };
   if (volume) await patchVolume(client, volume, { annotations }).catch(ignoring(isForbidden));
 }
 
@@ -141,7 +141,7 @@ export async function checkVolumeWritable(
   }
   // The volume has the mark of an interrupted restore, but another PVC has used it since. Its files
   // may be a partial copy or newer data.
-  if (volume?.metadata.annotations?.[UNFINISHED_COPY])
+  if (volume?.metadata.annotations?.[UNFINISHED_COPY_ANNOTATION])
     throw new VolumeNotEmptyError(
       claim,
       look,

@@ -16,7 +16,7 @@ import type { OperationContext } from '../../../../core/volume-copy/operation-co
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { byNamespace, claimUsers } from '../../objects/claim-users.ts';
 import { isClaim } from '../../objects/stored-objects.ts';
-import type { ClaimsRestore, VolumeUse } from './fill-claims.ts';
+import type { ClaimsRestore, ExistingVolumePolicy } from './fill-claims.ts';
 import { Blockers, type BlockerOptions } from '../blockers/blockers.ts';
 import { keptDataText } from './new-volumes.ts';
 import { restoreClaims } from './restore-claims.ts';
@@ -32,7 +32,7 @@ interface DataRestore extends BlockerOptions {
   readonly backup: ReadBackup;
   readonly all: readonly ObjectToRestore[];
   readonly ignorePlacement: boolean;
-  readonly volumeUse: VolumeUse;
+  readonly volumeUse: ExistingVolumePolicy;
   /**
    * The queue learns of each PVC that was not restored, and holds back the objects that need it.
    */

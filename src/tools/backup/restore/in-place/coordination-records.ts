@@ -50,7 +50,7 @@ export async function coordinationRecords(client: Client, sets: readonly AnySet[
  * Replaces the live coordination records with those from the backup, as a restore into an empty
  * cluster would create them. Returns the names of the deleted records.
  */
-export async function resetRecords(
+export async function resetCoordinationRecords(
   client: Client,
   { sets, stored }: { sets: readonly AnySet[]; stored: readonly KubernetesObject[] },
 ): Promise<string[]> {

@@ -59,7 +59,7 @@ interface Recreation {
 }
 
 /** Returns the new PVCs. */
-export async function recreateLost(
+export async function recreateLostClaims(
   cluster: OpenCluster,
   { backup, steps, blockers }: Recreation,
   work: OperationContext,

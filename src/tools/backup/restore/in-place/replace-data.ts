@@ -39,7 +39,7 @@ import {
   FILLED_FROM_ANNOTATION,
 } from '../../plan/restore-record.ts';
 import { mayHaveUnpackedFiles } from '../../plan/unfinished-restore.ts';
-import { unfinishedIn } from '../../unfinished/read-unfinished.ts';
+import { listBlockingRestores } from '../../unfinished/read-unfinished.ts';
 import { patchPod } from '../blockers/blocker.ts';
 import { assertOnlyHelpersUse, patchClaim } from '../claims/claim-identity.ts';
 import { keptDataText } from '../claims/new-volumes.ts';
@@ -54,7 +54,11 @@ import { holdMemberStopped } from './held-member.ts';
 import { Blockers, type BlockerOptions } from '../blockers/blockers.ts';
 import { assertNodeResponds, withLostNodeAdvice } from './lost-claims.ts';
 import type { PreviousData } from './previous-data.ts';
-import { recreateLost, assertNotFilledMeanwhile, type StoppedMember } from './recreate-lost.ts';
+import {
+  recreateLostClaims,
+  assertNotFilledMeanwhile,
+  type StoppedMember,
+} from './recreate-lost.ts';
 import { helperFor, VolumeRefill } from './refill-volumes.ts';
 import type { RestoredMember } from './restored-members.ts';
 
@@ -206,7 +210,7 @@ async function writeData(cluster: OpenCluster, run: Run, work: OperationContext)
   await run.note({ [FILLED_FROM_ANNOTATION]: backup.name });
   if (reason) await replaceAll(cluster, { backup, refills, reason }, work);
   await Promise.all(refills.map((refill) => refill.close()));
-  const recreated = await recreateLost(cluster, run, work);
+  const recreated = await recreateLostClaims(cluster, run, work);
   const kept = recreated.filter(hasKeptData);
   if (kept[0] && run.previous) {
     const message = `PVC ${keyOf(kept[0])} has got its own volume back, whose data has not been replaced yet`;
@@ -263,7 +267,7 @@ async function deleteSurplus(client: Client, { members }: Run, reason: LossReaso
 }
 
 async function wasUnpacking(client: Client, namespace: string, claims: readonly string[]) {
-  const pods = (await unfinishedIn(client, namespace)).flatMap((one) => one.pods);
+  const pods = (await listBlockingRestores(client, namespace)).flatMap((one) => one.pods);
   return pods.some(
     (pod) =>
       mayHaveUnpackedFiles(pod) && claimsOfBlocker(pod).some((claim) => claims.includes(claim)),

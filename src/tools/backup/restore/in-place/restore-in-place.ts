@@ -15,7 +15,7 @@ import { missingProbeCaveat } from '../await-working.ts';
 import { claimWorkloads } from '../blockers/claim-workloads.ts';
 import { assertClaimsStillExist } from '../claims/claim-identity.ts';
 import { bindOwnVolumes } from '../claims/new-volumes.ts';
-import { resetRecords } from './coordination-records.ts';
+import { resetCoordinationRecords } from './coordination-records.ts';
 import { planInPlace, storedSubject } from './in-place-plan.ts';
 import { awaitPodsOfDeletedNodes } from './lost-claims.ts';
 import { restoreDataRecords } from './operated-sets.ts';
@@ -112,7 +112,7 @@ async function planAndReplace(
   const beforeStart = async () => {
     before = await readOperatorManagedObjects(client, objects);
     for (const one of operated) await restoreDataRecords(client, one);
-    const names = await resetRecords(client, { sets, stored: backup.objects });
+    const names = await resetCoordinationRecords(client, { sets, stored: backup.objects });
     if (names.length > 0)
       work.warn(`the application's records in these ConfigMaps were reset: ${names.join(', ')}`);
   };

@@ -8,7 +8,7 @@ import type { OperationContext } from '../../../../core/volume-copy/operation-co
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { bindOwnVolumes } from '../claims/new-volumes.ts';
 import { checkMember } from '../operators/check-own-databases.ts';
-import { lackingMembers } from '../plan/claim-state.ts';
+import { membersWithMissingClaims } from '../plan/claim-state.ts';
 import { awaitPodsOfDeletedNodes } from './lost-claims.ts';
 import { restoreClaimRecords } from './operated-sets.ts';
 import { type ReplaceOptions, previousData } from './previous-data.ts';
@@ -118,7 +118,7 @@ export async function missingMembers(
     if (!set) continue;
     const application = { namespace: namespaceOf(set), workloads: [set], isWanted };
     const all = await restoredMembers(client, backup, application);
-    const lacking = lackingMembers(all, backup.name);
+    const lacking = membersWithMissingClaims(all, backup.name);
     if (lacking.length === 0) continue;
     members.push(
       ...lacking.map((one) => ({ ...one, volumes: one.volumes.filter(({ loss }) => loss) })),

@@ -10,7 +10,7 @@ import { shellWord } from '../../../../core/base/pure/shell-words.ts';
 import { isCustom, databaseKindOf } from '../../../catalog/plan/judge-recovery.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { withPodSpec } from '../../objects/claim-users.ts';
-import { isOperated } from '../../objects/operated-objects.ts';
+import { isDatabaseCustomResource } from '../../objects/operated-objects.ts';
 import type { SetName } from '../../objects/set-name.ts';
 import { isSet } from '../../objects/set-objects.ts';
 import { podSpecsOf, sharedVolumesOf, volumeText } from '../../objects/shared-volumes.ts';
@@ -41,7 +41,9 @@ function isolatedObjects(
   const objects = all.map(({ object }) => object);
   const claims = all.filter(({ volume }) => volume).map(({ object }) => nameOf(object));
   const isDatabase = (object: KubernetesObject) =>
-    object.kind === set?.custom?.kind || !!databaseKindOf(object) || isOperated(objects, object);
+    object.kind === set?.custom?.kind ||
+    !!databaseKindOf(object) ||
+    isDatabaseCustomResource(objects, object);
   const services = servicesByNamespace(backup.objects);
   const reachIfLifted = ({ object, original = object }: ObjectToRestore) =>
     waysToReachOriginal(withReadOnlyShares(object), {

@@ -3,7 +3,11 @@ import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api
 import { databaseKindOf } from '../../../catalog/plan/judge-recovery.ts';
 import { isClaimOfActiveMember, namedClaims, templateOf } from '../../objects/claim-users.ts';
 import { isClaim } from '../../objects/stored-objects.ts';
-import { holdsData, isOperated, operatedObjects } from '../../objects/operated-objects.ts';
+import {
+  holdsData,
+  isDatabaseCustomResource,
+  operatedObjects,
+} from '../../objects/operated-objects.ts';
 import { isSet, overrideVariantsOf } from '../../objects/set-objects.ts';
 
 /**
@@ -19,7 +23,7 @@ export function dependsOnMissing(
   if (object === missing || namespaceOf(object) !== namespaceOf(missing)) return false;
   if (databaseKindOf(object)?.after === missing.kind) return true;
   if (!holdsData(missing)) return false;
-  if (isOperated(all, object)) return operatedObjects(all, object).includes(missing);
+  if (isDatabaseCustomResource(all, object)) return operatedObjects(all, object).includes(missing);
   if (!isClaim(missing)) return false;
   if (isSet(object) && isClaimOfActiveMember(missing, object)) return true;
   const templates = isSet(object)

@@ -22,7 +22,7 @@ import {
   operatorRecoveryOf,
   databaseKindOf,
 } from '../../../catalog/plan/judge-recovery.ts';
-import { isOperated } from '../../objects/operated-objects.ts';
+import { isDatabaseCustomResource } from '../../objects/operated-objects.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
 import { collectionOf } from '../objects/create-objects.ts';
 import { operatorHealth, type Health } from '../plan/operator-health.ts';
@@ -145,6 +145,6 @@ function operatedAmong(objects: readonly KubernetesObject[]): KubernetesObject[]
   return objects.filter((one) =>
     operatorRecoveryOf(one)
       ? databaseKindOf(one)?.health
-      : isOperated(objects, one) && !isFinishedAction(one),
+      : isDatabaseCustomResource(objects, one) && !isFinishedAction(one),
   );
 }

@@ -107,7 +107,7 @@ const lossOf = ({ state }: ClassifiedClaim) => treatmentOf(state).loss;
  * Returns the members whose missing PVCs can be restored while the other members keep their data.
  * Empty if a PVC of the set is lost or incomplete, or if all existing data is on new volumes.
  */
-export function lackingMembers<Member extends ClassifiedMember>(
+export function membersWithMissingClaims<Member extends ClassifiedMember>(
   all: readonly Member[],
   backup: string,
 ): Member[] {

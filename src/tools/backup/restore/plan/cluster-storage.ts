@@ -19,7 +19,7 @@ export interface ClusterStorage {
 }
 
 /** The annotations that make a StorageClass, VolumeSnapshotClass or IngressClass the default. */
-export const defaultMarksOf = ({ metadata: { annotations = {} } }: KubernetesObject) =>
+export const defaultClassAnnotationsOf = ({ metadata: { annotations = {} } }: KubernetesObject) =>
   Object.keys(annotations).filter(
     (key) => key.endsWith('.kubernetes.io/is-default-class') && annotations[key] === 'true',
   );
@@ -28,7 +28,7 @@ export const defaultMarksOf = ({ metadata: { annotations = {} } }: KubernetesObj
 export function defaultAmong<T extends KubernetesObject>(classes: readonly T[]): T | undefined {
   const createdOf = ({ metadata }: T) => metadata.creationTimestamp ?? '';
   return classes
-    .filter((one) => defaultMarksOf(one).length > 0)
+    .filter((one) => defaultClassAnnotationsOf(one).length > 0)
     .toSorted((one, other) => createdOf(one).localeCompare(createdOf(other)))
     .at(-1);
 }

@@ -5,7 +5,7 @@ import {
   goneClaims,
   hasUnsavedData,
   type ClassifiedMember,
-  lackingMembers,
+  membersWithMissingClaims,
   type ClaimState,
   treatmentOf,
 } from './claim-state.ts';
@@ -104,7 +104,9 @@ test.for<[string, ClassifiedMember, number[]]>([
   'lackingMembers() picks the members to restore when one member lacks its PVC and the other member %s',
   ([, other, expected]) => {
     const all = [member('missing'), other];
-    expect(lackingMembers(all, 'nightly').map((one) => all.indexOf(one))).toEqual(expected);
+    expect(membersWithMissingClaims(all, 'nightly').map((one) => all.indexOf(one))).toEqual(
+      expected,
+    );
   },
 );
 

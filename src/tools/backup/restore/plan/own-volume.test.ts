@@ -1,5 +1,10 @@
 import { expect, test } from 'vitest';
-import { ownVolumeOf, withNamedVolume, UNFINISHED_COPY, namedVolumeOf } from './own-volume.ts';
+import {
+  ownVolumeOf,
+  withNamedVolume,
+  UNFINISHED_COPY_ANNOTATION,
+  namedVolumeOf,
+} from './own-volume.ts';
 
 const claim = (annotations = {}) => ({
   apiVersion: 'v1',
@@ -42,12 +47,12 @@ test.for([
   ['a reserved one before that', [volume('wiki'), volume('spare', {})], 'spare'],
   [
     'one with its unfinished copy',
-    [volume('spare', { uid: 'old' }, { [UNFINISHED_COPY]: 'old' })],
+    [volume('spare', { uid: 'old' }, { [UNFINISHED_COPY_ANNOTATION]: 'old' })],
     'spare',
   ],
   [
     'none that was used after such a copy',
-    [volume('spare', { uid: 'new' }, { [UNFINISHED_COPY]: 'old' })],
+    [volume('spare', { uid: 'new' }, { [UNFINISHED_COPY_ANNOTATION]: 'old' })],
     undefined,
   ],
   ['none that merely fits', [volume('media')], undefined],

@@ -8,12 +8,12 @@ import { volumeMismatchOf } from '../../../../core/api/storage/match-volume.ts';
 import { BOUND_BY_CONTROLLER } from '../../../../core/volume-guard/plan/reason.ts';
 
 /** On a PVC in a backup: the volume that its manifest has named. */
-export const NAMED_VOLUME = 'ordinal.dev/named-volume';
+export const NAMED_VOLUME_ANNOTATION = 'ordinal.dev/named-volume';
 /**
  * The annotation on a statically provisioned volume that a restore has found empty and is filling.
  * Its value is the UID of the PVC that the restore writes through.
  */
-export const UNFINISHED_COPY = 'ordinal.dev/unfinished-copy';
+export const UNFINISHED_COPY_ANNOTATION = 'ordinal.dev/unfinished-copy';
 
 /**
  * Copies a user-specified `volumeName` of a live PVC into an annotation. A backup drops the field
@@ -22,7 +22,7 @@ export const UNFINISHED_COPY = 'ordinal.dev/unfinished-copy';
 export function withNamedVolume(claim: PersistentVolumeClaim): PersistentVolumeClaim {
   const { metadata, spec } = claim;
   if (!spec?.volumeName || metadata.annotations?.[BOUND_BY_CONTROLLER]) return claim;
-  const annotations = { ...metadata.annotations, [NAMED_VOLUME]: spec.volumeName };
+  const annotations = { ...metadata.annotations, [NAMED_VOLUME_ANNOTATION]: spec.volumeName };
   return { ...claim, metadata: { ...metadata, annotations } };
 }
 
@@ -32,7 +32,7 @@ export function withNamedVolume(claim: PersistentVolumeClaim): PersistentVolumeC
  */
 export function namedVolumeOf({ metadata: { annotations = {} } }: PersistentVolumeClaim) {
   const applied = annotations['kubectl.kubernetes.io/last-applied-configuration'] ?? '';
-  const name = annotations[NAMED_VOLUME] ?? /"volumeName":"([^"]*)"/.exec(applied)?.[1];
+  const name = annotations[NAMED_VOLUME_ANNOTATION] ?? /"volumeName":"([^"]*)"/.exec(applied)?.[1];
   return name?.match(/^[a-z0-9][a-z0-9.-]*$/)?.[0];
 }
 
@@ -41,7 +41,7 @@ export function namedVolumeOf({ metadata: { annotations = {} } }: PersistentVolu
  * it since.
  */
 export const hasUnfinishedCopy = ({ metadata, spec }: PersistentVolume) =>
-  !!spec?.claimRef?.uid && metadata.annotations?.[UNFINISHED_COPY] === spec.claimRef.uid;
+  !!spec?.claimRef?.uid && metadata.annotations?.[UNFINISHED_COPY_ANNOTATION] === spec.claimRef.uid;
 
 /**
  * Finds the own volume of a PVC that does not exist yet. The volume's `claimRef` may still refer to

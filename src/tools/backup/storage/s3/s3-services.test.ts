@@ -4,7 +4,7 @@ import { formatSums, sha256 } from '../../format/backup-format.ts';
 import type { BackupLocation } from '../backup-place.ts';
 import { openLocation } from '../open-place.ts';
 import { listBackups, readBackup } from '../../format/read-backup.ts';
-import { removeOld } from '../../retention/remove-old.ts';
+import { removeExpiredBackups } from '../../retention/remove-old.ts';
 import { s3Client } from './s3-client.ts';
 import { s3Location } from './s3-place.ts';
 import { s3Settings } from './s3-settings.ts';
@@ -100,7 +100,7 @@ it('a deletion that the bucket refuses is reported, and the next backup succeeds
   await write(NEW, warn);
   const info = { format: 1, created: '', ordinal: '' };
   const retention = { name: NEW, info, here: { system: 'a' }, policy: { keep: 1 } };
-  await removeOld(place, retention, { warn, signal: new AbortController().signal });
+  await removeExpiredBackups(place, retention, { warn, signal: new AbortController().signal });
   expect(await place.list()).toEqual([OLD, NEW]);
   expect(warn.mock.calls.join('\n')).toMatch(/unfinished backup .*\n.*could not be deleted/);
 });

@@ -4,7 +4,7 @@ import { storedFiles } from '../data-files.ts';
 import { eventsOf, faultStepsOf, filesAt, type History } from '../history.ts';
 import { intersectIds, countOf } from '../id-ranges.ts';
 import { isReplicated, type DatabaseLayout } from '../layout.ts';
-import { NO_ACCESS } from '../log-evidence.ts';
+import { PERMISSION_ERROR_PATTERN } from '../log-evidence.ts';
 import type { Finding } from '../report.ts';
 import { dataLeftBehind } from '../rules/data-left-behind.ts';
 import { outsideFiles } from '../rules/data-outside-pvc.ts';
@@ -71,7 +71,7 @@ function misplacedData(history: History, database: DatabaseLayout): Advice | und
 function unwritableVolume(history: History, database: DatabaseLayout, outcome: WriteOutcome) {
   const denied = eventsOf(history, 'logged-errors').find(
     ({ group, lines }) =>
-      database.groups.includes(group) && lines.some((one) => NO_ACCESS.test(one)),
+      database.groups.includes(group) && lines.some((one) => PERMISSION_ERROR_PATTERN.test(one)),
   );
   const isEmpty = membersOf(history, database).every(
     (one) => one.files && storedFiles(one).length === 0,

@@ -2,7 +2,7 @@
 import { LOGGED_CAUSES } from '../../../catalog/plan/log-signs.ts';
 import type { RecommendedChange } from '../../../catalog/plan/wanted-change.ts';
 import { eventsOf, faultStepsOf, type History } from '../history.ts';
-import { NO_ACCESS } from '../log-evidence.ts';
+import { PERMISSION_ERROR_PATTERN } from '../log-evidence.ts';
 import type { Finding } from '../report.ts';
 import { buildAdvice, databaseIn, groupOfFinding, type Advice } from './advice.ts';
 
@@ -98,7 +98,7 @@ export function startAdvice(finding: Finding, history: History): Advice | undefi
 
 function anotherUser(history: History, text: string): Advice | undefined {
   const [change] = eventsOf(history, 'user');
-  if (!change || !NO_ACCESS.test(text)) return undefined;
+  if (!change || !PERMISSION_ERROR_PATTERN.test(text)) return undefined;
   const { group: object, from, to } = change;
   const nameOf = (user: number | undefined) =>
     user === undefined ? "the image's default user" : `user ${user}`;

@@ -35,7 +35,7 @@ const OUTAGES: readonly RunName[] = [
   'explore',
 ];
 
-export const downtime: Rule = (history) => {
+export const downtimeRule: Rule = (history) => {
   if (OUTAGES.includes(history.name)) return NOT_APPLIED;
   // A run that did not reach its final reads already has a more specific failure.
   const outcomes = writeOutcomes(history).filter(({ final }) => final);

@@ -4,14 +4,14 @@ import type { FailureReason, Finding } from '../report.ts';
 import { dataLeftBehind } from './data-left-behind.ts';
 import { dataOutsidePvc } from './data-outside-pvc.ts';
 import { databaseDamaged } from './database-damaged.ts';
-import { downtime } from './downtime.ts';
+import { downtimeRule } from './downtime.ts';
 import { filesLost } from './files-lost.ts';
 import { lostWrites } from './lost-writes.ts';
 import { membersDisagree } from './members-disagree.ts';
-import { notReady } from './not-ready.ts';
+import { notReadyRule } from './not-ready.ts';
 import { passwordRegenerated } from './password-regenerated.ts';
 import { readFails } from './read-fails.ts';
-import { refusals } from './refusals.ts';
+import { refusedOperationsRule } from './refusals.ts';
 import { mergeVerdicts, type Rule } from './rule.ts';
 import { separateServers } from './separate-servers.ts';
 import { sigtermIgnored } from './sigterm-ignored.ts';
@@ -25,13 +25,13 @@ const REPORTED_BY: Record<FailureReason, Rule> = {
   'data-outside-pvc': dataOutsidePvc,
   'sigterm-ignored': sigtermIgnored,
   'unclean-shutdown': uncleanShutdown,
-  'upgrade-rejected': refusals,
-  'eviction-blocked': refusals,
-  'cannot-expand': refusals,
-  'restore-failed': refusals,
+  'upgrade-rejected': refusedOperationsRule,
+  'eviction-blocked': refusedOperationsRule,
+  'cannot-expand': refusedOperationsRule,
+  'restore-failed': refusedOperationsRule,
   'password-regenerated': passwordRegenerated,
   'data-left-behind': dataLeftBehind,
-  'not-ready': notReady,
+  'not-ready': notReadyRule,
   'writes-fail': writesFail,
   'read-fails': readFails,
   'lost-writes': lostWrites,
@@ -39,7 +39,7 @@ const REPORTED_BY: Record<FailureReason, Rule> = {
   'members-disagree': membersDisagree,
   'files-lost': filesLost,
   'database-damaged': databaseDamaged,
-  downtime: downtime,
+  downtime: downtimeRule,
 };
 const RULES = [...new Set(Object.values(REPORTED_BY))];
 

@@ -3,7 +3,7 @@ import { humanDuration } from '../../../../core/api/meta/duration.ts';
 import { eventsOf } from '../history.ts';
 import type { Rule } from './rule.ts';
 
-export const notReady: Rule = (history) => {
+export const notReadyRule: Rule = (history) => {
   const recoveries = eventsOf(history, 'recovery');
   return {
     findings: recoveries

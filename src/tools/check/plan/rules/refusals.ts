@@ -2,7 +2,7 @@
 import { eventsOf } from '../history.ts';
 import { countOfFaults, type Rule } from './rule.ts';
 
-export const refusals: Rule = (history) => ({
+export const refusedOperationsRule: Rule = (history) => ({
   findings: eventsOf(history, 'refusal').map(({ reason, message, evidence }) => ({
     reason,
     message,

@@ -34,5 +34,5 @@ export const FAULT_TRAITS: Readonly<Record<FaultName, Traits>> = {
 };
 
 /** A saved history may have a fault that this version does not know. */
-export const destroyedBy = (fault: FaultName | undefined) =>
+export const dataDestroyedBy = (fault: FaultName | undefined) =>
   fault && Object.hasOwn(FAULT_TRAITS, fault) ? FAULT_TRAITS[fault].destroys : 'nothing';

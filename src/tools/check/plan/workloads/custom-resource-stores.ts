@@ -3,7 +3,7 @@
 import { isJsonObject, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { operatedStoreOf } from '../../../catalog/plan/operated-store.ts';
 import type { WorkloadName } from '../../../catalog/plan/workload-names.ts';
-import { labelOf } from '../subject.ts';
+import { kindAndNameOf } from '../subject.ts';
 
 export interface CustomResourceStore {
   readonly object: string;
@@ -34,7 +34,7 @@ export function customResourceStores(objects: readonly KubernetesObject[]): Cust
     const isStore =
       database || OF_MONITORING.test(type) || asksForStorage((object as { spec?: unknown }).spec);
     return isStore
-      ? [{ object: labelOf(object), workload: database?.protocol?.name ?? 'files' }]
+      ? [{ object: kindAndNameOf(object), workload: database?.protocol?.name ?? 'files' }]
       : [];
   });
 }

@@ -3,7 +3,7 @@ import type { ComponentType } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { Failure } from './marks.tsx';
 
-export function onDemand<Props extends object>(load: () => Promise<ComponentType<Props>>) {
+export function lazyComponent<Props extends object>(load: () => Promise<ComponentType<Props>>) {
   return function Loaded(props: Props) {
     const [{ Component, error }, set] = useState<{
       Component?: ComponentType<Props>;

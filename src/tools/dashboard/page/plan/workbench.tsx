@@ -5,12 +5,12 @@ import { runAfterDelay } from '../browser/browser-clock.ts';
 import { useTopic } from '../connection.ts';
 import { ActionButton } from '../parts/action-dialog.tsx';
 import { Failure, StatusBadge } from '../parts/marks.tsx';
-import { onDemand } from '../parts/on-demand.tsx';
+import { lazyComponent } from '../parts/on-demand.tsx';
 import { Steps } from '../parts/reasons.tsx';
 import { durationText, capitalize } from '../words.ts';
 import { PlannedBars } from './planned-bars.tsx';
 
-const Editor = onDemand(async () => (await import('./editor.tsx')).Editor);
+const Editor = lazyComponent(async () => (await import('./editor.tsx')).Editor);
 
 /** The debounce delay after the last keystroke. */
 const CHECK_AFTER_MS = 400;

@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import type { MemberView, Ref, WorkloadView } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
 import { Failure } from '../parts/marks.tsx';
-import { onDemand } from '../parts/on-demand.tsx';
+import { lazyComponent } from '../parts/on-demand.tsx';
 import { Reason } from '../parts/reasons.tsx';
 import { linkTo, refOf, routeOf } from '../place.ts';
 import { Events, RecentEvents } from './events.tsx';
@@ -14,8 +14,8 @@ import { MemberPanel } from './member-panel.tsx';
 import { SetButtons } from './set-buttons.tsx';
 import { YamlTab } from './yaml-tab.tsx';
 
-const Shell = onDemand(async () => (await import('./shell.tsx')).Shell);
-const Figures = onDemand(async () => (await import('./figures.tsx')).UsageCharts);
+const Shell = lazyComponent(async () => (await import('./shell.tsx')).Shell);
+const Figures = lazyComponent(async () => (await import('./figures.tsx')).UsageCharts);
 
 export function WorkloadPage({ target, tab }: { target: Ref; tab: string | undefined }) {
   const [from, setFrom] = useState<number>();

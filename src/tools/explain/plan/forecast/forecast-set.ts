@@ -27,7 +27,7 @@ import { terminatingClaimLosses, terminatingClaimWarnings } from '../volumes/del
 import { membersOf, snapshotOf } from '../sets/engine-view.ts';
 import { notesOnBudgets } from '../sets/explain-budgets.ts';
 import { isLeavingWait, notesOnLeaving, stepsForFailingLeave } from '../sets/explain-leaving.ts';
-import { createPlacement } from '../pods/explain-placement.ts';
+import { createSchedulingSimulator } from '../pods/explain-placement.ts';
 import { explainPod } from '../pods/explain-pod.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { simulateRollout, type ForecastStep } from './simulate-rollout.ts';
@@ -239,7 +239,7 @@ function rolloutOf(snapshot: Snapshot, known: readonly Pod[], facts: ClusterFact
   const seen = simulateRollout(snapshot, {
     timings,
     broken: new Set(broken.keys()),
-    placement: createPlacement(facts),
+    placement: createSchedulingSimulator(facts),
     canGrow: (claim) => canGrow(claim, facts),
   });
   const touched = new Set(seen.steps.map(({ pod }) => pod));

@@ -19,7 +19,7 @@ import {
  * Explains a CRD. `facts` must have either the Services and pods of its conversion webhook's
  * namespace, or no Services at all.
  */
-export function explainDefinition(
+export function explainCrd(
   definition: CustomResourceDefinition,
   facts: ClusterFacts,
 ): DerivedExplanation {

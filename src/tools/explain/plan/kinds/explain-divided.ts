@@ -32,7 +32,7 @@ import {
 } from '../reason.ts';
 import { notesOnClusters, notesOnElection } from './divided-notes.ts';
 
-export function explainDivided(
+export function explainMultiClusterSet(
   set: AnySet,
   facts: ClusterFacts,
 ): DerivedExplanation & { isSettled: boolean } {

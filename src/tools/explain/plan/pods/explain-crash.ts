@@ -251,12 +251,15 @@ function failedContainer({ status }: Pod): ContainerStatus | undefined {
 }
 
 /** Describes how the failed container of a terminated pod exited. */
-export function explainEndOf(pod: Pod, facts: ClusterFacts): string | undefined {
+export function explainPodFailure(pod: Pod, facts: ClusterFacts): string | undefined {
   const failed = failedContainer(pod);
   return failed && `container ${failed.name} ${howItEnded(pod, failed, facts)}`;
 }
 
-export function lastLinesOfEnd(pod: Pod, facts: ClusterFacts): Pick<Reason, 'lastLines'> {
+export function lastLinesOfFailedContainer(
+  pod: Pod,
+  facts: ClusterFacts,
+): Pick<Reason, 'lastLines'> {
   const failed = failedContainer(pod);
   return failed ? lastLinesOf(pod, failed, facts) : {};
 }

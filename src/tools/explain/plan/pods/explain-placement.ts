@@ -290,7 +290,7 @@ export interface SchedulingSimulator {
   remove(pod: Pod): void;
 }
 
-export function createPlacement(facts: ClusterFacts): SchedulingSimulator {
+export function createSchedulingSimulator(facts: ClusterFacts): SchedulingSimulator {
   const state = buildState(facts.nodes ?? [], facts.allPods ?? []);
   const isThere = (name: string) => facts.claims?.some((claim) => nameOf(claim) === name) === true;
   const place = (pod: Pod, nodeName?: string, on = state): Reason | undefined => {

@@ -11,7 +11,11 @@ import { isRunningReady, isTerminal } from '../../../../core/workload/plan/pod-s
 import { explainInjectedFaults } from './explain-breakage.ts';
 import { explainClaim } from '../volumes/explain-claim.ts';
 import { explainContainers } from './explain-containers.ts';
-import { explainCrashLoops, explainEndOf, lastLinesOfEnd } from './explain-crash.ts';
+import {
+  explainCrashLoops,
+  explainPodFailure,
+  lastLinesOfFailedContainer,
+} from './explain-crash.ts';
 import { explainFullClaims } from '../volumes/explain-full-volume.ts';
 import { explainEviction, explainLostNode, explainSilentNode } from './explain-node.ts';
 import { explainPlacement } from './explain-placement.ts';
@@ -123,11 +127,11 @@ function explainTermination(pod: Pod, facts: ClusterFacts): Reason {
 function explainEnd(pod: Pod, facts: ClusterFacts): Reason {
   const { reason: why = '', message, phase } = pod.status ?? {};
   const isFailed = phase === 'Failed';
-  const end = explainEndOf(pod, facts);
+  const end = explainPodFailure(pod, facts);
   const cause = message ? `: ${message}` : end && ` because ${end}`;
   return makeReason(why === 'Evicted' ? 'PodEvicted' : 'PodEnded', {
     message: `it has ${isFailed ? 'failed' : 'ended'}${why && ` (${why})`}${cause ?? ''}`,
-    ...lastLinesOfEnd(pod, facts),
+    ...lastLinesOfFailedContainer(pod, facts),
     ...successorOf(pod, isFailed),
   });
 }

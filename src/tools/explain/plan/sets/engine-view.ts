@@ -46,7 +46,7 @@ export function snapshotOf(set: AnySet, facts: ClusterFacts): Snapshot {
 }
 
 /** The set with the spec that its members have, which is an earlier one if it is stalled. */
-export function runningSet(
+export function setWithRunningSpec(
   set: AnySet,
   { revisions = [] }: Pick<ClusterFacts, 'revisions'>,
 ): AnySet {

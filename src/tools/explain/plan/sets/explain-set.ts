@@ -24,7 +24,7 @@ import { multipleLeadersProblem } from '../../../../statefulset/controller/plan/
 import { podWaitKey } from '../../../../statefulset/controller/plan/waits/waits.ts';
 import { kubectl } from '../command.ts';
 import { isClaimOfSet, notesOnReleasedVolumes } from '../volumes/deleted-claims.ts';
-import { membersOf, runningSet, snapshotOf } from './engine-view.ts';
+import { membersOf, setWithRunningSpec, snapshotOf } from './engine-view.ts';
 import { notesOnBudgets } from './explain-budgets.ts';
 import { explainCreation } from './explain-creation.ts';
 import { explainWait, blocksOnlyOwnPod } from './explain-gate.ts';
@@ -37,7 +37,7 @@ import { explainSetService } from '../network/explain-set-service.ts';
 import { explainSetWaits } from './explain-whole.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { withHelmRemedies } from '../helm-remedies.ts';
-import { explainDivided } from '../kinds/explain-divided.ts';
+import { explainMultiClusterSet } from '../kinds/explain-divided.ts';
 import { mergeMembers } from './merge-members.ts';
 import { explainOutdated } from './outdated-pods.ts';
 import {
@@ -85,7 +85,7 @@ function explainMembers(set: AnySet, facts: ClusterFacts): ExplainedSet {
   // A divided set explains a missing link better, together with its clusters.
   if (stall && (faults.length > 0 || !isMultiClusterSet(set)))
     return explainStalled(set, stall, facts);
-  if (isMultiClusterSet(set)) return explainDivided(set, facts);
+  if (isMultiClusterSet(set)) return explainMultiClusterSet(set, facts);
   const snapshot = snapshotOf(set, facts);
   const decided = plan(snapshot);
   const pods = new Map(snapshot.pods.map((pod) => [ordinalOf(pod), pod]));
@@ -187,7 +187,7 @@ function explainStalled(set: AnySet, stall: Stall, facts: ClusterFacts) {
     object: `${set.kind}/${nameOf(set)}`,
     namespace: namespaceOf(set),
     severity: severityOfSet([reason], reports),
-    summary: `${ready} of ${desiredOrdinals(runningSet(set, facts)).count} ready`,
+    summary: `${ready} of ${desiredOrdinals(setWithRunningSpec(set, facts)).count} ready`,
     waits: [reason],
     members: mergeMembers(reports.toSorted((a, b) => a.ordinals.first - b.ordinals.first)),
     isSettled: false,

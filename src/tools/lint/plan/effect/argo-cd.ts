@@ -4,7 +4,7 @@ import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.
 import {
   argoPhasesOf,
   isArgoHook,
-  listIn,
+  annotationItemsOf,
   SYNC_OPTIONS,
   syncOptionsOf,
 } from '../../../owners/plan/deployers.ts';
@@ -34,12 +34,12 @@ export const hasResourcesFinalizer = (application: KubernetesObject | undefined)
 export const deletesApplications = (set: KubernetesObject) =>
   !/^create-(only|update)$/.test(String(fieldOf(set, 'spec.syncPolicy.applicationsSync')));
 
-export function argoMethod(
+export function argoUpdateMethod(
   wanted: KubernetesObject,
   stored: KubernetesObject,
   application?: KubernetesObject,
 ): UpdateMethod {
-  const marks = [wanted, stored].flatMap((one) => listIn(one, SYNC_OPTIONS));
+  const marks = [wanted, stored].flatMap((one) => annotationItemsOf(one, SYNC_OPTIONS));
   if (!marks.includes('Force=true')) return APPLY;
   const options = [...marks, ...syncOptionsOf(application)];
   // Argo CD never replaces Namespaces and CRDs, because their content would be deleted with them.
@@ -61,8 +61,10 @@ const POLICIES_OF_HELM: Readonly<Record<string, string>> = {
 
 function policiesOf(hook: KubernetesObject): string[] {
   const policies = [
-    ...listIn(hook, 'argocd.argoproj.io/hook-delete-policy'),
-    ...listIn(hook, 'helm.sh/hook-delete-policy').flatMap((one) => POLICIES_OF_HELM[one] ?? []),
+    ...annotationItemsOf(hook, 'argocd.argoproj.io/hook-delete-policy'),
+    ...annotationItemsOf(hook, 'helm.sh/hook-delete-policy').flatMap(
+      (one) => POLICIES_OF_HELM[one] ?? [],
+    ),
   ];
   return policies.length > 0 ? policies : ['BeforeHookCreation'];
 }
@@ -101,7 +103,7 @@ export function argoSync(cluster: ClusterModel, sync: Sync): void {
       continue;
     const original = from.objects.get(identity);
     syncObject(cluster, { wanted, original }, (one, stored) =>
-      argoMethod(one, stored, application),
+      argoUpdateMethod(one, stored, application),
     );
   }
   const refusals = cluster.refusals.slice(earlierRefusals);

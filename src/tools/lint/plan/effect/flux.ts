@@ -35,7 +35,7 @@ export function deletesInventory(declaration: KubernetesObject): boolean {
   return policy === 'MirrorPrune' ? fluxPrunes(declaration) : policy !== 'Orphan';
 }
 
-export function fluxMethod(
+export function fluxUpdateMethod(
   wanted: KubernetesObject,
   stored: KubernetesObject,
   declaration?: KubernetesObject,

@@ -2,7 +2,7 @@
 // of an immutable field.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { Application } from '../application.ts';
-import { textsOf } from '../data-paths.ts';
+import { commandAndConfigTextsOf } from '../data-paths.ts';
 import { allContainers, podWorkloadOf } from '../workload.ts';
 import type { ClusterModel } from './cluster-model.ts';
 
@@ -25,7 +25,9 @@ export function runHookScript(
   if (!runsScript(hook)) return;
   const pods = podWorkloadOf(hook);
   for (const container of allContainers(pods)) {
-    const script = textsOf(container, pods, application).join('\n').replaceAll('\\\n', ' ');
+    const script = commandAndConfigTextsOf(container, pods, application)
+      .join('\n')
+      .replaceAll('\\\n', ' ');
     // The image may have kubectl as its entry point.
     if (!/kubectl/.test(`${container.image} ${script}`)) continue;
     const values = (container.env ?? []).map(({ value = '' }) => value);

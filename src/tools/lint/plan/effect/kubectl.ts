@@ -12,10 +12,10 @@ import {
   type DeletionOutcome,
 } from '../../../owners/plan/deployers.ts';
 import { isHook, type Application } from '../application.ts';
-import { argoMethod } from './argo-cd.ts';
+import { argoUpdateMethod } from './argo-cd.ts';
 import type { ClusterModel } from './cluster-model.ts';
 import type { Deployer, ApplicationVersion } from './deployer.ts';
-import { fluxMethod } from './flux.ts';
+import { fluxUpdateMethod } from './flux.ts';
 import { syncObject, type UpdateMethodOf } from './sync.ts';
 
 export const kubectlDeployer: Deployer = {
@@ -45,8 +45,8 @@ export function fateUnderAnyTool(object: KubernetesObject): DeletionOutcome {
 }
 
 const methodOfAnyTool: UpdateMethodOf = (wanted, stored) => {
-  const method = fluxMethod(wanted, stored);
-  return method.is === 'apply' ? argoMethod(wanted, stored) : method;
+  const method = fluxUpdateMethod(wanted, stored);
+  return method.is === 'apply' ? argoUpdateMethod(wanted, stored) : method;
 };
 
 export function applyWithAnyTool(cluster: ClusterModel, from: Application, to: Application): void {

@@ -34,7 +34,7 @@ function withOwnUnknowns(sources: Sources, others: Sources): Sources {
   return sources.filter(({ placeholders }) => placeholders.some((one) => !shared.has(one)));
 }
 
-export const unreadValues: SettingCheck = ({ old, next }) => {
+export const unreadValuesCheck: SettingCheck = ({ old, next }) => {
   // A release of a helmfile has no declaration.
   const object = next && (next.declaration ?? objectsWithData(next)[0]);
   if (!old || !next || !object) return undefined;

@@ -5,7 +5,7 @@ import { imageNameOf } from '../../../catalog/plan/image.ts';
 import { operatedStoreOf } from '../../../catalog/plan/operated-store.ts';
 import { applicationOf, objectsOfKind } from '../application.ts';
 import type { Finding } from '../finding.ts';
-import { identityOf, isBuiltIn, labelOf, listText } from '../object-names.ts';
+import { identityOf, isBuiltIn, kindAndNameOf, listText } from '../object-names.ts';
 import { successionsOf } from '../successors.ts';
 import { manifestsOf, type FindingContext } from './case.ts';
 import { asGenerated } from './generated-secrets.ts';
@@ -108,7 +108,7 @@ const providedSecret: Doubt = ({ finding: { rule, object }, deletion, change }) 
       namespaceOf(one) === namespaceOf(object) &&
       textOfObject(one).includes(`"${nameOf(object)}"`),
   );
-  return provider && `That is harmless if ${labelOf(provider)} provides the same values.`;
+  return provider && `That is harmless if ${kindAndNameOf(provider)} provides the same values.`;
 };
 
 /**
@@ -125,7 +125,7 @@ const unrelatedSuccessor: Doubt = ({ finding: { rule, object }, change, pair }) 
     applicationOf(pair.old?.objects ?? []).workloads.has(identityOf(old.object));
   return isRelated
     ? undefined
-    : `That matters only if it is the successor of ${labelOf(old.object)}.`;
+    : `That matters only if it is the successor of ${kindAndNameOf(old.object)}.`;
 };
 
 const inGap: Doubt = ({ finding, pair }) =>

@@ -3,10 +3,16 @@ import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { fluxAnnotationGroupOf, SYNC_OPTIONS } from '../../../owners/plan/deployers.ts';
 import { shortKindOf } from '../deletions.ts';
 import { RESOURCES_FINALIZER } from '../effect/argo-cd.ts';
-import { identityOf, labelOf, listText } from '../object-names.ts';
+import { identityOf, kindAndNameOf, listText } from '../object-names.ts';
 import { KINDS_WITH_DATA } from '../rules/upgrade-rejected.ts';
 import type { FindingContext } from './case.ts';
-import { causeOf, commonAnnotationOf, declarationLocation, documentOf, rootOf } from './places.ts';
+import {
+  causeLocationOf,
+  commonAnnotationOf,
+  declarationLocation,
+  documentOf,
+  rootRemovalOf,
+} from './places.ts';
 import type { Removal } from './removals.ts';
 import type { SourceLocation, RenderedApplication } from './rendered-application.ts';
 import { applyingToolOf, titleOf } from './tools.ts';
@@ -20,7 +26,7 @@ export interface Edit {
 /** `leavesData`: the same object has an open finding of data-left-behind. */
 export function editsOf(found: FindingContext, { leavesData = false } = {}): Edit[] {
   const { finding, deletion, removal, fields } = found;
-  const place = causeOf(found);
+  const place = causeLocationOf(found);
   if (finding.isUnchanged !== true && removal) return againstRemoval(found, removal);
   if (deletion?.cause?.is === 'forced') {
     const rest =
@@ -67,12 +73,12 @@ function marking(object: KubernetesObject, application: RenderedApplication, mar
   const common = object.metadata.annotations?.[key] && commonAnnotationOf(key, application);
   if (common) {
     const how = "in commonAnnotations, which overwrite the object's own and apply to all objects";
-    return { what: `${labelOf(object)} the annotation ${mark} (${how})`, place: common };
+    return { what: `${kindAndNameOf(object)} the annotation ${mark} (${how})`, place: common };
   }
   const place = documentOf(object, application);
   const through = place ? '' : ", through the chart's values or a patch";
   return {
-    what: `${labelOf(object)} the annotation ${mark}${through}`,
+    what: `${kindAndNameOf(object)} the annotation ${mark}${through}`,
     place: place ?? declarationLocation(application),
   };
 }
@@ -81,13 +87,13 @@ function againstRemoval(found: FindingContext, removal: Removal): Edit[] {
   const { object, pair, reason, newOwner } = removal;
   const old = pair.old ?? pair.application;
   const { what, place } = marking(object, old, keepAnnotationOf(old));
-  const cause = causeOf(found);
+  const cause = causeLocationOf(found);
   if (reason.is === 'remediated') {
     const how =
       'Set spec.upgrade.remediation.strategy to rollback, and keep the immutable fields as they are.';
     return [{ how, place: declarationLocation(pair.application) }];
   }
-  const whole = reason.is === 'ended' ? sparing(rootOf(removal).pair.old ?? old) : undefined;
+  const whole = reason.is === 'ended' ? sparing(rootRemovalOf(removal).pair.old ?? old) : undefined;
   const isTakenOver = newOwner !== undefined || found.change.after.objects.has(identityOf(object));
   const afterwards = isTakenOver
     ? `The ${shortKindOf(object)} is then taken over as it is.`
@@ -118,7 +124,7 @@ function againstRejection(found: FindingContext): Edit[] {
   const { finding, fields, pair, change } = found;
   const { object } = finding;
   const { application } = pair;
-  const place = causeOf(found);
+  const place = causeLocationOf(found);
   const keep = { how: `Keep ${listText(fields.map(({ field }) => field))} as before.`, place };
   if (KINDS_WITH_DATA.test(object.kind)) {
     const how =
@@ -146,7 +152,7 @@ function againstRejection(found: FindingContext): Edit[] {
     flux: `${fluxAnnotationGroupOf(application.declaration)}/force: enabled`,
   }[applyingToolOf(application) as string];
   if (mark === undefined) {
-    const how = `${start} merge this change, and have ${labelOf(object)} deleted in the cluster${claims && ' without its pods (--cascade=orphan)'}, because no setting makes the deployer do that. The next upgrade creates it again.${claims}`;
+    const how = `${start} merge this change, and have ${kindAndNameOf(object)} deleted in the cluster${claims && ' without its pods (--cascade=orphan)'}, because no setting makes the deployer do that. The next upgrade creates it again.${claims}`;
     return [keep, ...preparation, { how }];
   }
   const forcing = marking(object, application, mark);

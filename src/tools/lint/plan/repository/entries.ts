@@ -57,7 +57,7 @@ interface Run {
 }
 
 /** The entries that accept nothing, as far as this run can tell. */
-export function unusedInRepository(options: AcceptOptions, { findings, changed, isUpgrade }: Run) {
+export function unusedAcceptEntries(options: AcceptOptions, { findings, changed, isUpgrade }: Run) {
   const { accepted = [], acceptedUnexamined = [], isNarrowed = false } = options;
   const used = new Set(changed.map(({ entry }) => entry));
   const isFor = ({ application: name }: Entry, application: RenderedApplication) =>

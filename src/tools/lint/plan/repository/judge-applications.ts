@@ -15,13 +15,13 @@ import { downgradeIfUncertain } from './doubts.ts';
 import { editsOf, type Edit } from './edits.ts';
 import { deletedWithApplication } from './own-rules.ts';
 import {
-  groupsOf,
+  groupPairsByCluster,
   isChangedAndRendered,
   pairsOf,
   upgradedObjects,
   type RenderedApplicationPair,
 } from './pairs.ts';
-import { causeOf, declarationLocation } from './places.ts';
+import { causeLocationOf, declarationLocation } from './places.ts';
 import { Removals } from './removals.ts';
 import type {
   SourceLocation,
@@ -62,7 +62,7 @@ export function judgeApplications(
   // A parent in one cluster can delete an unchanged application of another.
   const isAffected = (pair: RenderedApplicationPair) =>
     isChangedAndRendered(pair) || removals.of(pair).length > 0;
-  const groups = groupsOf(pairs)
+  const groups = groupPairsByCluster(pairs)
     .filter((group) => group.some(isAffected))
     .map((group) => {
       const deployer = repositoryDeployer(group, removals);
@@ -164,7 +164,7 @@ function findingsOf(
     const leavesData = leavingData.has(identityOf(finding.object));
     return {
       ...reported(finding, found.pair, accepted),
-      place: causeOf(found),
+      place: causeLocationOf(found),
       edits: editsOf({ ...found, finding }, { leavesData }),
     };
   });

@@ -139,7 +139,9 @@ export const upgradedObjects = ({ old, next }: RenderedApplicationPair) =>
  * different manifests for the same PVC or workload, such as two overlays, cannot share a cluster
  * and go into separate groups.
  */
-export function groupsOf(pairs: readonly RenderedApplicationPair[]): RenderedApplicationPair[][] {
+export function groupPairsByCluster(
+  pairs: readonly RenderedApplicationPair[],
+): RenderedApplicationPair[][] {
   type Group = { pairs: RenderedApplicationPair[]; objects: Map<string, KubernetesObject> };
   const byCluster = new Map<string, Group[]>();
   for (const pair of pairs.toSorted(

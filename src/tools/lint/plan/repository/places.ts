@@ -196,9 +196,9 @@ export function lineWithValue(found: FindingContext, pair = found.pair): Changed
  * Follows a chain of deleted applications up to the removal of the outermost one, which causes this
  * removal.
  */
-export function rootOf(removal: Removal): Removal {
+export function rootRemovalOf(removal: Removal): Removal {
   const through = removal.reason.is === 'ended' ? removal.reason.through : undefined;
-  return through?.reason.is === 'ended' ? rootOf(through) : removal;
+  return through?.reason.is === 'ended' ? rootRemovalOf(through) : removal;
 }
 
 const firstOfParent = ({ parent }: RenderedApplicationPair) => parent && changesOf(parent)[0];
@@ -218,12 +218,12 @@ function endingPlace(
 }
 
 /** Where the change causes the finding, or else where its object is written. */
-export function causeOf(found: FindingContext): SourceLocation | undefined {
+export function causeLocationOf(found: FindingContext): SourceLocation | undefined {
   const { pair, finding, removal } = found;
   const { object, path } = finding;
   const ofField = path && fieldLocation({ object, path }, filesOf(pair.application));
   if (ofField) return ofField;
-  const ended = removal?.reason.is === 'ended' ? rootOf(removal).pair : undefined;
+  const ended = removal?.reason.is === 'ended' ? rootRemovalOf(removal).pair : undefined;
   const own = documentOf(finding.object, pair.application);
   const place = ended
     ? endingPlace(ended, own)

@@ -8,7 +8,7 @@ import { argoSync } from '../effect/argo-cd.ts';
 import type { ClusterModel } from '../effect/cluster-model.ts';
 import type { Deployer, ApplicationVersion } from '../effect/deployer.ts';
 import { fieldOf } from '../effect/fields.ts';
-import { fluxMethod, remediatesByUninstalling } from '../effect/flux.ts';
+import { fluxUpdateMethod, remediatesByUninstalling } from '../effect/flux.ts';
 import { helmDeployer } from '../effect/helm.ts';
 import { RECENT_HELM } from '../effect/helm-versions.ts';
 import { applyWithAnyTool } from '../effect/kubectl.ts';
@@ -143,7 +143,7 @@ function sync(cluster: ClusterModel, next: RenderedApplication, { from, own }: A
     for (const [identity, wanted] of to.objects) {
       const original = from.objects.get(identity);
       syncObject(cluster, { wanted, original }, (one, stored) =>
-        fluxMethod(one, stored, declaration),
+        fluxUpdateMethod(one, stored, declaration),
       );
     }
   } else applyWithAnyTool(cluster, from, to);

@@ -10,8 +10,8 @@ import { isDeletedAsHook, keepAnnotationObstacle } from '../deletions.ts';
 import type { Problem } from '../finding.ts';
 import { jobsMounting } from '../jobs.ts';
 import { movedPath, type MovedPath } from '../moved-path.ts';
-import { labelOf, listText } from '../object-names.ts';
-import { reassignment } from '../reassignment.ts';
+import { kindAndNameOf, listText } from '../object-names.ts';
+import { volumeReassignmentSteps } from '../reassignment.ts';
 import { mountPathsOf, replacementOf, successionsOf } from '../successors.ts';
 import type { PvcVolume, Workload } from '../workload.ts';
 import { backendChanged } from './backend-changed.ts';
@@ -117,7 +117,8 @@ function replaced(found: Case, replacement: PvcVolume): Problem {
   const { old, next, isGuess, disk, change } = found;
   const { object } = next;
   const [from, to] = [listText(disk.claims), listText(replacement.claims)];
-  const whose = labelOf(old.object) === labelOf(object) ? '' : ` of ${labelOf(old.object)}`;
+  const whose =
+    kindAndNameOf(old.object) === kindAndNameOf(object) ? '' : ` of ${kindAndNameOf(old.object)}`;
   const claim = objectInNamespaceOf<PersistentVolumeClaim>(change.after, next, [
     KIND,
     replacement.claims[0],
@@ -145,7 +146,7 @@ function replaced(found: Case, replacement: PvcVolume): Problem {
   const move = moveBetween(found, replacement);
   const obstacles = [
     isGuess &&
-      `First make sure that ${labelOf(object)} is the successor of ${labelOf(old.object)}.`,
+      `First make sure that ${kindAndNameOf(object)} is the successor of ${kindAndNameOf(old.object)}.`,
     ...(claim ? misfitsOf(claim, found) : []),
     claim &&
       isDeletedAsHook(claim) &&
@@ -157,7 +158,12 @@ function replaced(found: Case, replacement: PvcVolume): Problem {
     move && `${move.what}. ${pathAdvice(move)}`,
   ].filter((text) => typeof text === 'string');
   if (obstacles.length === 0) {
-    return { severity: 'error', object, message, ...reassignment({ ...found, replacement }) };
+    return {
+      severity: 'error',
+      object,
+      message,
+      ...volumeReassignmentSteps({ ...found, replacement }),
+    };
   }
   // No commands are given if there is an obstacle, because they would stop the application for an
   // upgrade that cannot work.
@@ -177,7 +183,7 @@ function replaced(found: Case, replacement: PvcVolume): Problem {
 function hookObstacle({ old, disk, change }: Case): string | undefined {
   const hooks = jobsMounting(change.after, old.namespace, disk.claims)
     .filter(({ object }) => hookEventsOf(object).some((event) => event.endsWith('-upgrade')))
-    .map(({ object }) => labelOf(object));
+    .map(({ object }) => kindAndNameOf(object));
   if (hooks.length === 0) return undefined;
   return `The hook ${listText(hooks)} mounts PVC ${listText(disk.claims)}, which ordinal reassign would remove, so the upgrade would fail with the application stopped. If the hook copies the data, accept this finding. Otherwise switch the hook off, or change it so that it does not mount that PVC.`;
 }

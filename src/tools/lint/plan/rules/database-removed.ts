@@ -7,11 +7,11 @@ import {
   type OperatedStore,
 } from '../../../catalog/plan/operated-store.ts';
 import { isDeleted, type Change, type Rule } from '../change.ts';
-import { hostFinder, remainingClients } from '../clients.ts';
+import { serviceNameFinder, remainingClients } from '../clients.ts';
 import { isConditional, preventionSteps, severityOf } from '../deletions.ts';
 import { isDeletedOrReplaced, type ObjectOutcome } from '../effect/outcome.ts';
 import type { Problem, Step } from '../finding.ts';
-import { identityOf, labelOf, listText } from '../object-names.ts';
+import { identityOf, kindAndNameOf, listText } from '../object-names.ts';
 import { successionsOf } from '../successors.ts';
 import { containersOn, type Workload } from '../workload.ts';
 import { successorOf } from './left-with-operator.ts';
@@ -32,7 +32,7 @@ export const databaseRemoved: Rule = (change) => {
   });
   if (workloads.length + resources.length === 0) return [];
   const clients = remainingClients(change);
-  const hostsOf = hostFinder(change.before);
+  const hostsOf = serviceNameFinder(change.before);
   // A Service that still selects a remaining workload with data still leads to that data, for
   // example when only the replicas are removed.
   const staying = [...change.before.workloads].flatMap(([identity, one]) =>
@@ -50,7 +50,7 @@ export const databaseRemoved: Rule = (change) => {
 };
 
 const usersText = (users: readonly Workload[]) =>
-  listText([...new Set(users.map(({ object }) => labelOf(object)))]);
+  listText([...new Set(users.map(({ object }) => kindAndNameOf(object)))]);
 
 function removedWorkload(
   old: Workload,
@@ -100,7 +100,7 @@ function removedResource(
     : 'Its operator then stops the database, and may delete its PVCs.';
   const sentences = [
     `The upgrade deletes this ${database.name}. ${fate}`,
-    successor && `${labelOf(successor)} is a new database, which does not get these PVCs.`,
+    successor && `${kindAndNameOf(successor)} is a new database, which does not get these PVCs.`,
     users.length > 0 && `It was used by ${usersText(users)}.`,
   ];
   const isMissed = !database.mayBeCache && (successor !== undefined || users.length > 0);

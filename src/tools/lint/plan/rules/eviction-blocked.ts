@@ -3,7 +3,7 @@ import { requiredReadyCount } from '../../../../core/api/policy/kept-ready.ts';
 import { budgetedWorkloads } from '../budgeted-workloads.ts';
 import type { Rule } from '../change.ts';
 import type { Problem } from '../finding.ts';
-import { labelOf, listText } from '../object-names.ts';
+import { kindAndNameOf, listText } from '../object-names.ts';
 
 export const evictionBlocked: Rule = ({ after }) =>
   budgetedWorkloads(after).flatMap(([object, covered]): Problem[] => {
@@ -11,7 +11,7 @@ export const evictionBlocked: Rule = ({ after }) =>
     if (covered.some((one) => one.object.kind === 'DaemonSet')) return [];
     const pods = covered.reduce((sum, { replicas }) => sum + replicas, 0);
     if (pods === 0 || requiredReadyCount(object, pods) < pods) return [];
-    const whose = listText(covered.map((one) => labelOf(one.object)));
+    const whose = listText(covered.map((one) => kindAndNameOf(one.object)));
     const message = `It allows no eviction of ${pods === 1 ? 'the only pod' : `the ${pods} pods`} of ${whose}, so a node drain never finishes.`;
     const how =
       'Allow one disruption with maxUnavailable: 1. A single replica needs no PodDisruptionBudget.';

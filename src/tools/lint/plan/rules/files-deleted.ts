@@ -4,12 +4,12 @@ import {
   dataPathsOf,
   isDataSetting,
   volumePathOf,
-  textsOf,
+  commandAndConfigTextsOf,
   variablesOf,
   type ContainerInVersion,
 } from '../data-paths.ts';
 import type { Problem } from '../finding.ts';
-import { containersWithFiles, containerPairsOf, keptVolumesOf } from '../kept-files.ts';
+import { containersWithFiles, containerPairsOf, dataVolumeNamesOf } from '../kept-files.ts';
 
 export const filesDeleted: Rule = (change) =>
   containerPairsOf(change).flatMap(([pair]): Problem[] => {
@@ -37,7 +37,7 @@ export const filesDeleted: Rule = (change) =>
 /** The commands of a pod that delete the whole of a volume with data, or a data directory on it. */
 function deletionsIn(pod: ContainerInVersion) {
   const containers = containersWithFiles(pod);
-  const volumes = keptVolumesOf(pod);
+  const volumes = dataVolumeNamesOf(pod);
   const placeOn = ({ container }: ContainerInVersion, path: string) => {
     const place = volumePathOf(container, path);
     return place && volumes.includes(place.volume)
@@ -68,7 +68,7 @@ const RECURSIVE_REMOVAL = /\brm((?:[ \t]+-[\w-]+)+)[ \t]+([^\n;&|]+)/g;
 const PATH_LENGTH_MAX = 4096;
 
 function removedPaths({ container, workload, application }: ContainerInVersion): string[] {
-  const script = textsOf(container, workload, application).join('\n');
+  const script = commandAndConfigTextsOf(container, workload, application).join('\n');
   const removals = [...script.matchAll(RECURSIVE_REMOVAL)].filter(([, flags = '']) =>
     /\s-\w*r|--recursive/i.test(flags),
   );

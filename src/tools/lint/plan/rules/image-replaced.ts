@@ -2,7 +2,7 @@
 import { databaseOf } from '../../../catalog/plan/catalog.ts';
 import type { Database, ImageFamily } from '../../../catalog/plan/database.ts';
 import {
-  directoryOf,
+  defaultDataDirectoryOf,
   imageFamilyOf,
   isAlpine,
   isDockerOfficial,
@@ -99,7 +99,8 @@ function placeOfFiles(
   const isDecisive = (name: string) =>
     variable ? name === variable : isDataSetting(name) && !/volume/i.test(name);
   const path =
-    settings.find(([name]) => isDecisive(name))?.[1] ?? directoryOf(container.image, database);
+    settings.find(([name]) => isDecisive(name))?.[1] ??
+    defaultDataDirectoryOf(container.image, database);
   if (path === undefined) return undefined;
   const place = volumePathOf(container, path);
   if (!place || !outlivesPod(locateVolume(place.volume, workload))) return 'outside the volume';

@@ -1,5 +1,5 @@
 // Finds databases that keep their files on a host path or on NFS, and will look for them elsewhere.
-import { directoryOf } from '../../../catalog/plan/families.ts';
+import { defaultDataDirectoryOf } from '../../../catalog/plan/families.ts';
 import type { Rule } from '../change.ts';
 import {
   backendOf,
@@ -44,7 +44,7 @@ function filesOf(server: DatabaseContainer) {
   const directory =
     backendOf(server, 'directory') ??
     comparablePathsOf(container, workload, application).get(DATA_DIRECTORY) ??
-    directoryOf(container.image, database);
+    defaultDataDirectoryOf(container.image, database);
   if (directory === undefined) return undefined;
   const { storage, volume, source, inner } = locateContainerPath(directory, server);
   const place = volume && source && `${source}${inner}`.replaceAll(/\/+/g, '/');

@@ -4,7 +4,7 @@ import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api
 import { operatedStoreOf } from '../../../catalog/plan/operated-store.ts';
 import type { Change, Rule } from '../change.ts';
 import type { Problem } from '../finding.ts';
-import { identityOf, labelOf } from '../object-names.ts';
+import { identityOf, kindAndNameOf } from '../object-names.ts';
 
 /** The fields with which operators fill a new database from another one, or from a backup. */
 const DATA_SOURCE = /"(recovery|import|pg_basebackup|dataSource|bootstrapFrom|clone|standby)":/;
@@ -25,7 +25,7 @@ export const dataLeftWithOperator: Rule = (change) =>
     return {
       severity: isFilled || database.mayBeCache ? 'warning' : 'error',
       object,
-      message: `This ${database.name} is a new database, which starts ${isFilled ? 'from the source that it names' : 'empty'}. The data is in ${labelOf(old)}${where}, which stays in the cluster.`,
+      message: `This ${database.name} is a new database, which starts ${isFilled ? 'from the source that it names' : 'empty'}. The data is in ${kindAndNameOf(old)}${where}, which stays in the cluster.`,
       steps: [{ how }],
     };
   });

@@ -1,17 +1,17 @@
 // Finds databases and applications whose new version cannot simply open the data of the old one.
-import { entryOf } from '../../../catalog/plan/catalog.ts';
+import { catalogEntryOf } from '../../../catalog/plan/catalog.ts';
 import type { Database } from '../../../catalog/plan/database.ts';
 import { imageNameOf } from '../../../catalog/plan/image.ts';
 import { adviceFor, isBefore, judgeImages, versionOf } from '../../../catalog/plan/versions.ts';
 import type { Change, Rule } from '../change.ts';
 import { variablesOf, type ContainerInVersion } from '../data-paths.ts';
 import type { Problem } from '../finding.ts';
-import { containerPairsOf, keptVolumesOf, type ContainerPair } from '../kept-files.ts';
-import { nextContainer } from '../successors.ts';
+import { containerPairsOf, dataVolumeNamesOf, type ContainerPair } from '../kept-files.ts';
+import { successorContainerOf } from '../successors.ts';
 import { allContainers, containersOn } from '../workload.ts';
-import { operatedVersions } from './operated-versions.ts';
+import { customResourceVersionRule } from './operated-versions.ts';
 
-export const majorVersion: Rule = (change) => {
+export const majorVersionRule: Rule = (change) => {
   // Only one problem per workload is reported, because a sidecar often has the database's image
   // too.
   const onDisks = containerPairsOf(change).flatMap((pairs) => pairs.flatMap(problemOf).slice(0, 1));
@@ -21,7 +21,7 @@ export const majorVersion: Rule = (change) => {
   const elsewhere = containersIn(change, migratesDatabase)
     .flatMap(problemOf)
     .filter(({ message }) => !said.has(message) && said.add(message));
-  const operated = operatedVersions(change);
+  const operated = customResourceVersionRule(change);
   // A workload that seems to gain a PVC gets only a warning. Its previous version may lack the PVC
   // merely because it was rendered with values that have since been renamed.
   const doubtful = containersIn(change, gainsDisk)
@@ -39,10 +39,10 @@ const IF_PERSISTENT =
   'With these values the previous version has no PVC, so this applies only if the installed one has.';
 
 const migratesDatabase = ({ old }: ContainerPair) =>
-  entryOf(old.container)?.application === 'with-database';
+  catalogEntryOf(old.container)?.application === 'with-database';
 
 const gainsDisk = (pair: ContainerPair) =>
-  keptVolumesOf(pair.old).length === 0 &&
+  dataVolumeNamesOf(pair.old).length === 0 &&
   containersOn(pair.next.workload, pair.next.workload.disks).includes(pair.next.container) &&
   !migratesDatabase(pair);
 
@@ -54,7 +54,7 @@ function containersIn(
   const pairs = [...before.workloads].flatMap(([identity, workload]) => {
     const next = after.workloads.get(identity);
     return (workload.pod.containers ?? []).flatMap((container) => {
-      const successor = next && nextContainer(container, next);
+      const successor = next && successorContainerOf(container, next);
       if (!next || !successor) return [];
       return {
         old: { container, workload, application: before },
@@ -66,7 +66,7 @@ function containersIn(
 }
 
 function problemOf({ old, next }: ContainerPair): Problem[] {
-  const [source, target] = [entryOf(old.container), entryOf(next.container)];
+  const [source, target] = [catalogEntryOf(old.container), catalogEntryOf(next.container)];
   if (!source || !target) return [];
   const found = judgeImages(
     { database: source, image: old.container.image },

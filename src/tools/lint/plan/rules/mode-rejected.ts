@@ -4,7 +4,12 @@ import type { Rule } from '../change.ts';
 import { hasPvc } from '../data-directories.ts';
 import type { ContainerInVersion } from '../data-paths.ts';
 import type { Problem } from '../finding.ts';
-import { databaseIn, containerPairsOf, scriptsOnFiles, type ContainerPair } from '../kept-files.ts';
+import {
+  databaseIn,
+  containerPairsOf,
+  scriptsOfDataContainers,
+  type ContainerPair,
+} from '../kept-files.ts';
 
 export const modeRejected: Rule = (change) =>
   containerPairsOf(change).flatMap((pairs) =>
@@ -12,7 +17,7 @@ export const modeRejected: Rule = (change) =>
   );
 
 const correctsMode = (running: ContainerInVersion) =>
-  /\bchmod\s+(-\w+\s+)*(0*7[05]0|g[o]?-r?w|og-r?w)/.test(scriptsOnFiles(running));
+  /\bchmod\s+(-\w+\s+)*(0*7[05]0|g[o]?-r?w|og-r?w)/.test(scriptsOfDataContainers(running));
 
 function problemOf({ old, next }: ContainerPair): Problem | undefined {
   const { fsGroup, fsGroupChangePolicy } = next.workload.pod.securityContext ?? {};

@@ -14,7 +14,7 @@ import {
 import { runsScript } from '../effect/hook-script.ts';
 import type { ObjectOutcome } from '../effect/outcome.ts';
 import type { Problem } from '../finding.ts';
-import { identityOf, isBuiltIn, labelOf } from '../object-names.ts';
+import { identityOf, isBuiltIn, kindAndNameOf } from '../object-names.ts';
 import { referencesOf } from '../references.ts';
 import { allContainers, podWorkloadOf, type Workload } from '../workload.ts';
 import { deletedSecrets } from './secret-regenerated.ts';
@@ -81,7 +81,7 @@ function problemOf(
   const { object, action, cause } = outcome;
   const severity = mayBeMade || isConditional(outcome, change) ? 'warning' : 'error';
   const unless = mayBeMade ? ', unless an operator or a Job creates it' : '';
-  const effect = `New pods of ${labelOf(user.object)} cannot start without it${unless}.`;
+  const effect = `New pods of ${kindAndNameOf(user.object)} cannot start without it${unless}.`;
   if (action === 'delete') {
     const message = `${deletionText(outcome, change)}. ${effect}`;
     return { severity, object, message, ...preventionSteps(outcome, change) };
@@ -111,7 +111,7 @@ const missingKeys: Rule = ({ before, after }) => {
       problems.set(`${identityOf(object)} ${key}`, {
         severity: 'warning',
         object,
-        message: `The new version of this Secret does not have the key ${key}. New pods of ${labelOf(workload.object)} cannot start without it.`,
+        message: `The new version of this Secret does not have the key ${key}. New pods of ${kindAndNameOf(workload.object)} cannot start without it.`,
         steps: [{ how: 'Keep the key, or change the workload in the same upgrade.' }],
       });
     }

@@ -21,7 +21,7 @@ import type { Change, Rule } from '../change.ts';
 import type { Problem } from '../finding.ts';
 import { operatedChanges, type OperatedChange } from '../operated-changes.ts';
 
-export const operatedVersions: Rule = (change) =>
+export const customResourceVersionRule: Rule = (change) =>
   operatedChanges(change).flatMap((pair) => problemOf(pair, change) ?? []);
 
 function problemOf(pair: OperatedChange, change: Change): Problem | undefined {

@@ -2,5 +2,5 @@
 import type { Rule } from '../change.ts';
 import { fieldProblems } from '../operated-changes.ts';
 
-export const operatorStorage: Rule = (change) =>
+export const operatorStorageRule: Rule = (change) =>
   fieldProblems(change, ['shrinks', 'changes', 'is-removed']);

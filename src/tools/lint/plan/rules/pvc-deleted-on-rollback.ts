@@ -5,7 +5,7 @@ import type { Change, Rule } from '../change.ts';
 import { keepAnnotationCommands } from '../commands.ts';
 import { isDeletedOrReplaced } from '../effect/outcome.ts';
 import type { Problem } from '../finding.ts';
-import { identityOf, labelOf, listText } from '../object-names.ts';
+import { identityOf, kindAndNameOf, listText } from '../object-names.ts';
 
 export const pvcDeletedOnRollback: Rule = (change) => {
   const { effect, deployer, renders } = change;
@@ -21,7 +21,7 @@ export const pvcDeletedOnRollback: Rule = (change) => {
     const outcome = change.rollback().outcomeOf(object);
     const cause = outcome && isDeletedOrReplaced(outcome) ? outcome.cause : undefined;
     if (!cause || (cause.is === 'removed' && adopted.has(survivor))) return [];
-    const why = 'of' in cause ? `because of ${labelOf(cause.of)}` : 'as a hook';
+    const why = 'of' in cause ? `because of ${kindAndNameOf(cause.of)}` : 'as a hook';
     const message = `This PVC survives the upgrade, but ${deployer.name} deletes it in a rollback, ${cause.is === 'removed' ? 'because the previous version does not have it' : why}.`;
     const step =
       cause.is === 'removed'

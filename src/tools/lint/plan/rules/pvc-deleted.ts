@@ -13,7 +13,7 @@ import {
 } from '../deletions.ts';
 import type { ObjectOutcome } from '../effect/outcome.ts';
 import type { Problem } from '../finding.ts';
-import { identityOf, isBuiltIn, labelOf, listText } from '../object-names.ts';
+import { identityOf, isBuiltIn, kindAndNameOf, listText } from '../object-names.ts';
 import type { Workload } from '../workload.ts';
 
 const KIND = 'PersistentVolumeClaim';
@@ -82,7 +82,7 @@ function deletedClaim(outcome: ObjectOutcome, change: Change): Problem {
   );
   const remedy = preventionSteps(outcome, change);
   if (!owner) return { severity, object, message, ...remedy };
-  const how = `First set persistentVolumeClaimRetentionPolicy.whenDeleted of ${labelOf(owner.object)} to Retain. Otherwise a rollback deletes the PVC with that set.`;
+  const how = `First set persistentVolumeClaimRetentionPolicy.whenDeleted of ${kindAndNameOf(owner.object)} to Retain. Otherwise a rollback deletes the PVC with that set.`;
   return { severity, object, message, steps: [{ how }, ...remedy.steps] };
 }
 

@@ -11,7 +11,7 @@ import { kubectlInNamespaceOf } from '../commands.ts';
 import { credentialsOf } from '../credentials.ts';
 import { isConditional, preventionSteps } from '../deletions.ts';
 import type { Problem } from '../finding.ts';
-import { identityOf, labelOf } from '../object-names.ts';
+import { identityOf, kindAndNameOf } from '../object-names.ts';
 import { referencesOf } from '../references.ts';
 
 const OWN_VALUE =
@@ -41,7 +41,7 @@ function problemOf(changing: readonly ChangingCredential[], change: Change): Pro
   if (!first) return undefined;
   const { holder: object, store } = first;
   const what = valuesText(changing);
-  const effect = `the stored data of ${labelOf(store.object)} ${certain.length > 0 ? 'depends' : 'may depend'} on the old one`;
+  const effect = `the stored data of ${kindAndNameOf(store.object)} ${certain.length > 0 ? 'depends' : 'may depend'} on the old one`;
   if (previous && certain.length > 0 && refusal === undefined) {
     const message = `This upgrade changes ${what}, but ${effect}.`;
     return { severity: 'error', object, message, ...pinning(changing, change) };
@@ -73,7 +73,7 @@ function pinning(changing: readonly ChangingCredential[], { renders }: Change) {
     return false;
   });
   const save = (format: string, outputFile: string) => [
-    { ...kubectlInNamespaceOf(secret, 'get', labelOf(secret), '-o', format), outputFile },
+    { ...kubectlInNamespaceOf(secret, 'get', kindAndNameOf(secret), '-o', format), outputFile },
   ];
   if (open.some(({ matters }) => matters !== 'perhaps') || tree.size === 0) {
     const where =
@@ -112,7 +112,7 @@ export function deletedSecrets(change: Change): Problem[] {
     const outcome = change.effect.outcomeOf(object);
     if (!next || object.kind !== 'Secret' || outcome?.action !== 'delete') continue;
     if (!referencesOf(next).some(({ identity }) => identity === identityOf(object))) continue;
-    const message = `This upgrade deletes the Secret, but ${labelOf(next.object)} still needs it for its stored data.`;
+    const message = `This upgrade deletes the Secret, but ${kindAndNameOf(next.object)} still needs it for its stored data.`;
     const severity = isConditional(outcome, change) ? 'warning' : 'error';
     const remedy = preventionSteps(outcome, change);
     problems.set(identityOf(object), { severity, object, message, ...remedy });

@@ -24,7 +24,7 @@ import {
 } from '../effect/merged-update.ts';
 import type { ObjectOutcome, ObjectRefusal } from '../effect/outcome.ts';
 import type { Problem, Step } from '../finding.ts';
-import { identityOf, labelOf, listText } from '../object-names.ts';
+import { identityOf, kindAndNameOf, listText } from '../object-names.ts';
 import { fieldsText, rejectedFields } from '../rejected-fields.ts';
 import type { Workload } from '../workload.ts';
 import { losesDirectory } from './data-not-on-pvc.ts';
@@ -97,7 +97,7 @@ function replacedByScript(wanted: KubernetesObject, outcome: ObjectOutcome, { ru
   return {
     severity: 'warning',
     object: wanted,
-    message: `The upgrade changes what is immutable: ${fields}. It works only if the hook ${labelOf(cause.of)} deletes the ${wanted.kind} first, as its script suggests.`,
+    message: `The upgrade changes what is immutable: ${fields}. It works only if the hook ${kindAndNameOf(cause.of)} deletes the ${wanted.kind} first, as its script suggests.`,
     steps: [{ how: 'Do not upgrade with --no-hooks. A rollback needs the same deletion.' }],
   } satisfies Problem;
 }
@@ -119,7 +119,7 @@ function leftoverStrategy(object: KubernetesObject, { updated }: Update, { after
   const asEdit = `Set spec.${field}.rollingUpdate to null, or keep the strategy.`;
   const patch = JSON.stringify({ spec: { [field]: { type, rollingUpdate: null } } });
   const commands = [
-    kubectlInNamespaceOf(object, 'patch', labelOf(object), '--type=merge', '-p', patch),
+    kubectlInNamespaceOf(object, 'patch', kindAndNameOf(object), '--type=merge', '-p', patch),
   ];
   return {
     severity: 'warning',
@@ -137,7 +137,7 @@ function namedClass(object: KubernetesObject, { stored }: Update, { live }: Chan
   if (object.kind !== 'PersistentVolumeClaim' || live.has(identityOf(object))) return undefined;
   const classOf = (claim: PersistentVolumeClaim) => claim.spec?.storageClassName;
   if (classOf(stored) !== undefined || classOf(object) === undefined) return undefined;
-  const commands = [kubectlInNamespaceOf(object, 'get', labelOf(object))];
+  const commands = [kubectlInNamespaceOf(object, 'get', kindAndNameOf(object))];
   const asEdit = 'Name the storage class that the PVC has in the cluster.';
   return {
     severity: 'warning',
@@ -149,7 +149,7 @@ function namedClass(object: KubernetesObject, { stored }: Update, { live }: Chan
 
 function namedVolume(object: PersistentVolumeClaim, { stored }: Update) {
   if (!namesBoundVolume(stored, object)) return undefined;
-  const commands = [kubectlInNamespaceOf(object, 'get', labelOf(object))];
+  const commands = [kubectlInNamespaceOf(object, 'get', kindAndNameOf(object))];
   const asEdit = 'Name the volume that the PVC has in the cluster.';
   return {
     severity: 'warning',
@@ -170,7 +170,7 @@ function wayThrough(
     return { steps: [{ how }] };
   }
   const [old, next] = [before, after].map(({ workloads }) => workloads.get(identityOf(object)));
-  const back = `Delete ${labelOf(object)} again, because its immutable fields change back:`;
+  const back = `Delete ${kindAndNameOf(object)} again, because its immutable fields change back:`;
   // The finding about this loss comes later in the report than the deletion that causes it.
   const emptied = old && next && emptyDirWarning(old.object, next.object);
   const dump = old && next && !emptied && losesDirectory(old, next, before) ? [DUMP_NOW] : [];

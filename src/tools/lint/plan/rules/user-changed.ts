@@ -3,14 +3,14 @@ import { databaseOf } from '../../../catalog/plan/catalog.ts';
 import { ownerOfFiles } from '../../../catalog/plan/families.ts';
 import type { Rule } from '../change.ts';
 import { hasPvc } from '../data-directories.ts';
-import { textsOf, type ContainerInVersion } from '../data-paths.ts';
+import { commandAndConfigTextsOf, type ContainerInVersion } from '../data-paths.ts';
 import type { Problem } from '../finding.ts';
 import {
   containersWithFiles,
   databaseIn,
   containerPairsOf,
   keptMountsOf,
-  scriptsOnFiles,
+  scriptsOfDataContainers,
   type ContainerPair,
 } from '../kept-files.ts';
 
@@ -39,7 +39,8 @@ function problemOf({ old, next }: ContainerPair): Problem | undefined {
   // fsGroup does not apply to a host path or to NFS.
   const hasGroup = hasPvc(next) && next.workload.pod.securityContext?.fsGroup !== undefined;
   const mustOwn = database?.files?.mustOwn === true;
-  const [, named] = /\bchown\s+(?:-\S+\s+)*["']?([^\s:"']+)/.exec(scriptsOnFiles(old)) ?? [];
+  const [, named] =
+    /\bchown\s+(?:-\S+\s+)*["']?([^\s:"']+)/.exec(scriptsOfDataContainers(old)) ?? [];
   // A chart that newly sets `runAsUser` usually sets the user that its image has always had.
   const isLikelySame =
     named === undefined ? hasGroup || settingOf(old, 'runAsNonRoot') : named === String(user);
@@ -94,6 +95,6 @@ const writesFiles = (running: ContainerInVersion) =>
  */
 const changesOwner = (running: ContainerInVersion) =>
   !settingOf(running, 'runAsUser') &&
-  textsOf(running.container, running.workload, running.application).some((text) =>
+  commandAndConfigTextsOf(running.container, running.workload, running.application).some((text) =>
     /\bchown\b/.test(text),
   );

@@ -1,7 +1,7 @@
 // Finds the repository, and the commit with which its working tree is compared.
 import { errorMessage } from '../../../../core/base/errors.ts';
 import { inputError, type ProcessContext } from '../../render/application-source.ts';
-import { askGit, commitOf, runGit, type Git } from './run-git.ts';
+import { tryGitOutput, commitOf, runGit, type Git } from './run-git.ts';
 
 export interface BaseCommit {
   readonly commit: string;
@@ -36,13 +36,13 @@ export async function findBase(
     throw inputError(`--since ${since} is no commit of this repository`, `check it, or ${FETCH}`);
   }
   const format = '--format=%(refname) %(symref)';
-  const listed = await askGit(['for-each-ref', format, 'refs/heads', 'refs/remotes'], git);
+  const listed = await tryGitOutput(['for-each-ref', format, 'refs/heads', 'refs/remotes'], git);
   if (listed === undefined && (await commitOf('HEAD', git)) === undefined) return undefined;
   const branch = defaultBranch(listed?.split('\n') ?? [], git.environment);
   const action = `${FETCH}, or name the base with --since`;
   if (branch === undefined) throw inputError('cannot find the default branch', action);
   const name = branch.replace(/^refs\/(heads|remotes)\//, '');
-  const commit = await askGit(['merge-base', 'HEAD', branch], git);
+  const commit = await tryGitOutput(['merge-base', 'HEAD', branch], git);
   if (commit === undefined) throw inputError(`HEAD has no merge base with ${name}`, action);
   return { commit, name: `the merge base with ${name}` };
 }

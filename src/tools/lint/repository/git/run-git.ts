@@ -37,10 +37,13 @@ export async function runGit(args: readonly string[], git: Git): Promise<string>
 }
 
 /** Undefined if git fails or prints nothing. */
-export async function askGit(args: readonly string[], git: Git): Promise<string | undefined> {
+export async function tryGitOutput(args: readonly string[], git: Git): Promise<string | undefined> {
   const { exitCode, stdout } = await run(args, git);
   return (exitCode === 0 && stdout.trim()) || undefined;
 }
 
 export const commitOf = (revision: string, git: Git) =>
-  askGit(['rev-parse', '--verify', '--quiet', '--end-of-options', `${revision}^{commit}`], git);
+  tryGitOutput(
+    ['rev-parse', '--verify', '--quiet', '--end-of-options', `${revision}^{commit}`],
+    git,
+  );

@@ -4,7 +4,7 @@ import { join, posix } from 'node:path';
 import type { JsonObject } from '../../../../core/api/meta/object.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import { buildError, inputError } from '../../render/application-source.ts';
-import { inArchive } from '../../render/chart-files.ts';
+import { filesInArchive } from '../../render/chart-files.ts';
 import { readYamlMapping } from '../../../../core/user-files/user-file.ts';
 import { valuesFile } from '../../render/values-files.ts';
 import { jsonText, mappingsAt, textAt } from '../fields.ts';
@@ -188,7 +188,7 @@ function unpacked(archive: Buffer, name: string, depth: number): ChartFiles {
   if (depth > DEPTH_MAX) throw inputError(`the subcharts of ${name} are nested too deeply`);
   let files: ChartFiles;
   try {
-    files = inArchive(archive);
+    files = filesInArchive(archive);
   } catch (error) {
     throw inputError(`cannot read the chart ${name}: ${errorMessage(error)}`);
   }

@@ -1,7 +1,7 @@
 // Renders an entry of a kustomization's `helmCharts`. kustomize would download the chart each time,
 // into the folder that it builds.
 import type { JsonObject } from '../../../../core/api/meta/object.ts';
-import { at, jsonText, mappingAt, merged, textAt, textsAt } from '../fields.ts';
+import { jsonValueAt, jsonText, mappingAt, mergeHelmValues, textAt, textsAt } from '../fields.ts';
 import { pathFrom } from '../git/file-tree.ts';
 import type { Revision } from '../revision.ts';
 import { assembleChart, readMapping } from './assemble-chart.ts';
@@ -34,7 +34,7 @@ export async function inflateChart(
   const mode = textAt(entry, 'valuesMerge');
   const own =
     mode === 'merge'
-      ? [jsonText(merged(inline, readMapping(file ?? name, ofFile)))]
+      ? [jsonText(mergeHelmValues(inline, readMapping(file ?? name, ofFile)))]
       : [...(mode === 'replace' || file === undefined ? [] : [ofFile]), jsonText(inline)];
   const source = chartSourceOf(
     chart,
@@ -47,10 +47,10 @@ export async function inflateChart(
     },
     workspace,
   );
-  const hasCrds = at(entry, 'includeCRDs') === true;
+  const hasCrds = jsonValueAt(entry, 'includeCRDs') === true;
   return await helmTemplate(
     source,
-    { hasCrds, hasHooks: at(entry, 'skipHooks') !== true },
+    { hasCrds, hasHooks: jsonValueAt(entry, 'skipHooks') !== true },
     revision,
   );
 }

@@ -2,7 +2,7 @@
 import { isJsonObject, type Json } from '../../../../core/api/meta/object.ts';
 import { parseYaml } from '../../../../core/api/meta/parse-yaml.ts';
 import { inputError } from '../../render/application-source.ts';
-import { at, jsonText, listAt, mappingAt } from '../fields.ts';
+import { jsonValueAt, jsonText, listAt, mappingAt } from '../fields.ts';
 import { matchesGlob } from '../globs.ts';
 
 /** Undefined for a variable that is not set. `hasDefault` says that the text has a fallback. */
@@ -126,7 +126,7 @@ const NOT_PLAIN = /^([,[\]{}#&*!|>'"%@` ]|[-?:] |---|\.\.\.)|: | #|[: ]$/;
  */
 const READERS = {
   key: (yaml: string) => Object.keys(mappingAt(parseYaml(`${yaml}: 0`).value))[0],
-  value: (yaml: string) => at(parseYaml(`key: ${yaml}`).value, 'key'),
+  value: (yaml: string) => jsonValueAt(parseYaml(`key: ${yaml}`).value, 'key'),
   item: (yaml: string) => listAt(parseYaml(`- ${yaml}`).value)[0],
 };
 

@@ -11,7 +11,7 @@ import {
 import { mappingAt, mappingsAt } from '../fields.ts';
 import { argoApplicationOf } from './argo-application.ts';
 import { generatedApplication, mergedTemplate } from './argo-generated-application.ts';
-import { generate, nameOfGenerator, type GeneratorContext } from './argo-generators.ts';
+import { runGenerator, nameOfGenerator, type GeneratorContext } from './argo-generators.ts';
 import { templateFillerOf } from './argo-templates.ts';
 
 export const argoApplicationSet: DeclaredSource = {
@@ -39,7 +39,7 @@ async function applications(set: KubernetesObject, scope: RenderScope): Promise<
     onAssumedCluster: () => (assumesCluster = true),
   };
   for (const generator of mappingsAt(spec, 'generators')) {
-    const generated = await generate(generator, context);
+    const generated = await runGenerator(generator, context);
     const own = mappingAt(generator, nameOfGenerator(generator), 'template');
     const template = {
       template: mergedTemplate(own, mappingAt(spec, 'template')),

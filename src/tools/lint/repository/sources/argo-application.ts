@@ -10,7 +10,7 @@ import {
   type DeclaredSource,
   type RenderScope,
 } from '../application.ts';
-import { at, mappingAt, mappingsAt, textAt } from '../fields.ts';
+import { jsonValueAt, mappingAt, mappingsAt, textAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
 import { repositoryName } from '../git/remote-tree.ts';
 import { kustomizationFileIn } from '../render/kustomization-file.ts';
@@ -42,7 +42,7 @@ const OWN_CLUSTER = /^(in-cluster|https:\/\/kubernetes\.default\.svc.*)$/;
 
 export function argoApplicationOf(declaration: KubernetesObject, scope: RenderScope): Application {
   const spec = mappingAt(declaration, 'spec');
-  const single = at(spec, 'source') ?? at(spec, 'sourceHydrator', 'drySource');
+  const single = jsonValueAt(spec, 'source') ?? jsonValueAt(spec, 'sourceHydrator', 'drySource');
   const several = mappingsAt(spec, 'sources');
   const all = several.length > 0 ? several : [withoutEmptyOptions(mappingAt(single))];
   const namespace = textAt(spec, 'destination', 'namespace') ?? 'default';

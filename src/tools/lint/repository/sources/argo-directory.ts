@@ -1,7 +1,7 @@
 // A source of Argo CD that is a folder of manifests.
 import { posix } from 'node:path';
 import { inputError } from '../../render/application-source.ts';
-import { at, textAt } from '../fields.ts';
+import { jsonValueAt, textAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
 import { matchesGlob } from '../globs.ts';
 import { isManifestName } from '../manifest-index.ts';
@@ -30,7 +30,7 @@ const isSubmodule = (path: string, tree: FileTree) => tree.entries.get(path)?.ty
  */
 function filesOf({ fields }: ArgoSource, tree: FileTree): string[] {
   const { path } = gitLocationOf(fields);
-  const isRecursive = at(fields, 'directory', 'recurse') === true;
+  const isRecursive = jsonValueAt(fields, 'directory', 'recurse') === true;
   // Argo CD follows links to files, but not those to folders.
   const filesIn = (folder: string): string[] =>
     tree.list(folder).flatMap((one) => {

@@ -9,14 +9,14 @@ import {
 import { applyMergePatch } from '../../../../core/api/meta/patch/merge-patch.ts';
 import { RESOURCES_FINALIZER } from '../../plan/effect/argo-cd.ts';
 import { buildError } from '../../render/application-source.ts';
-import { at, mappingAt, merged, textAt, textsAt } from '../fields.ts';
+import { jsonValueAt, mappingAt, mergeHelmValues, textAt, textsAt } from '../fields.ts';
 import { documentsIn } from '../manifest-index.ts';
 import { isZero } from './argo-tool-options.ts';
 
 /** The template of a generator, whose absent and empty fields come from that of the set. */
 export function mergedTemplate(own: JsonObject, ofSet: JsonObject): JsonObject {
   const members = Object.entries(own).map(([name, value]): [string, Json] => {
-    const other = at(ofSet, name);
+    const other = jsonValueAt(ofSet, name);
     if (name === 'valuesObject' || other === undefined) return [name, value];
     if (isJsonObject(value) && isJsonObject(other)) return [name, mergedTemplate(value, other)];
     return [name, isZero(value) ? other : value];
@@ -29,10 +29,10 @@ export function generatedApplication(filled: Json, set: KubernetesObject): Kuber
   // Argo CD drops each null when it fills a template, also in Helm values.
   const template = mappingAt(applyMergePatch({}, mappingAt(filled, 'template')));
   const own = textsAt(template, 'metadata', 'finalizers');
-  const preserves = at(set, 'spec', 'syncPolicy', 'preserveResourcesOnDeletion') === true;
+  const preserves = jsonValueAt(set, 'spec', 'syncPolicy', 'preserveResourcesOnDeletion') === true;
   const finalizers = own.length > 0 || preserves ? own : [RESOURCES_FINALIZER];
   const { metadata, spec } = patched(
-    merged(template, { metadata: { finalizers } }),
+    mergeHelmValues(template, { metadata: { finalizers } }),
     mappingAt(documentsIn(textAt(filled, 'patch') ?? '', 'its templatePatch').find(Boolean)),
   );
   const name = textAt(metadata, 'name') ?? '';
@@ -50,7 +50,7 @@ export function generatedApplication(filled: Json, set: KubernetesObject): Kuber
 function patched(application: JsonObject, patch: JsonObject): JsonObject {
   const valuesOf = (one: JsonObject) => mappingAt(one, 'spec', 'source', 'helm', 'valuesObject');
   const nested = Object.keys(valuesOf(patch)).find((name) =>
-    [application, patch].map((one) => at(valuesOf(one), name)).every(isCollection),
+    [application, patch].map((one) => jsonValueAt(valuesOf(one), name)).every(isCollection),
   );
   if (nested !== undefined) {
     throw buildError(
@@ -59,10 +59,10 @@ function patched(application: JsonObject, patch: JsonObject): JsonObject {
   }
   const result = mappingAt(applyMergePatch(application, patch));
   const finalizers = [patch, application].flatMap((one) => textsAt(one, 'metadata', 'finalizers'));
-  const project = at(application, 'spec', 'project');
-  return merged(
+  const project = jsonValueAt(application, 'spec', 'project');
+  return mergeHelmValues(
     result,
-    at(result, 'metadata', 'finalizers')
+    jsonValueAt(result, 'metadata', 'finalizers')
       ? { metadata: { finalizers: [...new Set(finalizers)] } }
       : {},
     project === undefined ? {} : { spec: { project } },

@@ -3,7 +3,16 @@ import { posix } from 'node:path';
 import { isJsonObject, type Json, type JsonObject } from '../../../../core/api/meta/object.ts';
 import { buildError, inputError } from '../../render/application-source.ts';
 import type { RenderScope } from '../application.ts';
-import { at, jsonText, listAt, mappingAt, mappingsAt, merged, textAt, textsAt } from '../fields.ts';
+import {
+  jsonValueAt,
+  jsonText,
+  listAt,
+  mappingAt,
+  mappingsAt,
+  mergeHelmValues,
+  textAt,
+  textsAt,
+} from '../fields.ts';
 import { isWithin, pathFrom, type FileTree } from '../git/file-tree.ts';
 import { matchesGlob } from '../globs.ts';
 import { documentsIn } from '../manifest-index.ts';
@@ -42,7 +51,7 @@ const GENERATORS: Readonly<Record<string, Generator>> = { list, git, matrix, mer
 export const nameOfGenerator = (generator: JsonObject) =>
   Object.keys(generator).find((one) => one !== 'selector') ?? '';
 
-export async function generate(generator: JsonObject, context: GeneratorContext) {
+export async function runGenerator(generator: JsonObject, context: GeneratorContext) {
   const name = nameOfGenerator(generator);
   const run = Object.hasOwn(GENERATORS, name) ? GENERATORS[name] : undefined;
   if (!run) throw inputError(`only Argo CD knows what its generator ${name} generates`);
@@ -54,7 +63,7 @@ export async function generate(generator: JsonObject, context: GeneratorContext)
     Object.keys(mappingAt(fields, 'values')).length > 0 &&
     (await context.fill(
       { values: mappingAt(fields, 'values') },
-      generated.map((one) => merged(one.parameters, context.outer ?? {})),
+      generated.map((one) => mergeHelmValues(one.parameters, context.outer ?? {})),
     ));
   return generated
     .map((one, index) => {
@@ -70,12 +79,12 @@ export async function generate(generator: JsonObject, context: GeneratorContext)
  */
 function selects(selector: Json | undefined, labels: Record<string, string>): boolean {
   const isMet = (expression: JsonObject) => {
-    const value = at(labels, textAt(expression, 'key') ?? '');
+    const value = jsonValueAt(labels, textAt(expression, 'key') ?? '');
     const isListed = listAt(expression, 'values').some((one) => (textAt(one) ?? '') === value);
     const exists = value !== undefined;
     const results = { In: isListed, NotIn: !isListed, Exists: exists, DoesNotExist: !exists };
     const operator = textAt(expression, 'operator') ?? '';
-    const result = at(results, operator);
+    const result = jsonValueAt(results, operator);
     if (result === undefined)
       throw buildError(`its selector has the unknown operator "${operator}"`);
     return result;
@@ -224,7 +233,7 @@ async function matrix(fields: JsonObject, context: GeneratorContext) {
     throw buildError('its matrix must have exactly two generators');
   }
   const combined: GeneratedParameters[] = [];
-  const outer = await generate(first, context);
+  const outer = await runGenerator(first, context);
   // The second generator may use the parameters of the first. Its `values` are filled with its own
   // parameters.
   const name = nameOfGenerator(second);
@@ -234,7 +243,7 @@ async function matrix(fields: JsonObject, context: GeneratorContext) {
     outer.map((one) => one.parameters),
   );
   for (const [index, left] of outer.entries()) {
-    const inner = await generate(
+    const inner = await runGenerator(
       { ...second, [name]: { ...mappingAt(filled[index]), values } },
       { ...context, outer: left.parameters },
     );
@@ -246,7 +255,7 @@ async function matrix(fields: JsonObject, context: GeneratorContext) {
       );
       if (conflict)
         refuse(`the generators of its matrix have different values for ${conflict}`, context);
-      const both = merged(right.parameters, left.parameters);
+      const both = mergeHelmValues(right.parameters, left.parameters);
       combined.push({
         parameters: asParameters(both, context),
         files: [...left.files, ...right.files],
@@ -266,8 +275,8 @@ async function merge(fields: JsonObject, context: GeneratorContext) {
   // With `goTemplate` the parameters are nested, so a merge key such as `path.basename` matches
   // nothing.
   const keyOf = ({ parameters }: GeneratedParameters) =>
-    jsonText(keys.map((key) => at(parameters, key)));
-  const lists = await Promise.all(generators.map((one) => generate(one, context)));
+    jsonText(keys.map((key) => jsonValueAt(parameters, key)));
+  const lists = await Promise.all(generators.map((one) => runGenerator(one, context)));
   if (lists.some((all) => new Set(all.map(keyOf)).size < all.length)) {
     refuse(`its mergeKeys ${keys.join(', ')} have the same values in several elements`, context);
   }
@@ -275,7 +284,7 @@ async function merge(fields: JsonObject, context: GeneratorContext) {
   return base.map((one) => {
     const all = [one, ...others.flat().filter((other) => keyOf(other) === keyOf(one))];
     return {
-      parameters: merged(...all.map(({ parameters }) => parameters)),
+      parameters: mergeHelmValues(...all.map(({ parameters }) => parameters)),
       files: all.flatMap(({ files }) => files),
     };
   });
@@ -292,7 +301,9 @@ function clusters(fields: JsonObject, context: GeneratorContext) {
       const { name = '', server = '' } = Object.fromEntries(dataOf(one));
       return { name, server, metadata: mappingAt(one, 'metadata'), files: [file] };
     })
-    .filter(({ metadata }) => selects(fields['selector'], flattened(at(metadata, 'labels') ?? {})));
+    .filter(({ metadata }) =>
+      selects(fields['selector'], flattened(jsonValueAt(metadata, 'labels') ?? {})),
+    );
   if (listed.length === 0) context.onAssumedCluster();
   const own = {
     name: 'in-cluster',

@@ -1,7 +1,7 @@
 // A source of Argo CD that is a chart. It runs `helm template`, so `lookup` finds nothing.
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { inputError } from '../../render/application-source.ts';
-import { at, jsonText, mappingsAt, textAt, textsAt } from '../fields.ts';
+import { jsonValueAt, jsonText, mappingsAt, textAt, textsAt } from '../fields.ts';
 import type { FileTree } from '../git/file-tree.ts';
 import { assembleChart, chartInputs, type ChartLocation } from '../render/assemble-chart.ts';
 import { chartSourceOf, helmTemplate, valuesPath } from '../render/helm-release.ts';
@@ -29,7 +29,8 @@ export const argoHelm: SourceTool<FileTree | undefined> = {
     const place = tree ? { tree, path: gitLocationOf(fields).path } : packagedChart(source);
     const unchecked = await assembleChart(place, workspace, { checksValues: false });
     const files = await readValueFiles(source, tree ?? unchecked);
-    const inline = at(fields, 'helm', 'valuesObject') ?? at(fields, 'helm', 'values') ?? '';
+    const inline =
+      jsonValueAt(fields, 'helm', 'valuesObject') ?? jsonValueAt(fields, 'helm', 'values') ?? '';
     const setFile = mappingsAt(fields, 'helm', 'fileParameters').map(async (one) => {
       const text = await readFileParameter(textAt(one, 'path') ?? '', source, tree ?? unchecked);
       return `${settingName(one)}=${valuesPath(text, workspace)}`;
@@ -45,10 +46,11 @@ export const argoHelm: SourceTool<FileTree | undefined> = {
       apiVersions: textsAt(fields, 'helm', 'apiVersions'),
     };
     const checksValues =
-      at(fields, 'helm', 'skipSchemaValidation') !== true && !hasPlaceholder(jsonText(settings));
+      jsonValueAt(fields, 'helm', 'skipSchemaValidation') !== true &&
+      !hasPlaceholder(jsonText(settings));
     const chart =
       checksValues && unchecked.hasSchemas ? await assembleChart(place, workspace) : unchecked;
-    const hasCrds = at(fields, 'helm', 'skipCrds') !== true;
+    const hasCrds = jsonValueAt(fields, 'helm', 'skipCrds') !== true;
     const text = await helmTemplate(chartSourceOf(chart, settings, workspace), { hasCrds }, scope);
     return manifestsIn(text, `the output of the chart ${chart.name}`);
   },

@@ -7,7 +7,7 @@ import {
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
 import type { RenderScope } from '../application.ts';
-import { at, cached, mapTexts, orElse, textAt, textsAt } from '../fields.ts';
+import { jsonValueAt, cached, mapTexts, orElse, textAt, textsAt } from '../fields.ts';
 import { documentsIn, type ManifestIndex } from '../manifest-index.ts';
 import { placeholderFor } from '../unknown-values.ts';
 import type { Workspace } from '../workspace.ts';
@@ -62,7 +62,8 @@ function definitionsIn(value: Json, outerName: string | undefined): Definition[]
   if (Array.isArray(value)) return value.flatMap((item) => definitionsIn(item, undefined));
   if (!isJsonObject(value)) return [];
   const name = textAt(value, 'name') ?? outerName;
-  if (name !== undefined && at(value, 'generate', 'command')) return [{ name, spec: value }];
+  if (name !== undefined && jsonValueAt(value, 'generate', 'command'))
+    return [{ name, spec: value }];
   return Object.entries(value).flatMap(([key, member]) =>
     definitionsIn(member, key === 'spec' ? textAt(value, 'metadata', 'name') : key),
   );

@@ -1,7 +1,7 @@
 // Fills the templates of an ApplicationSet, with or without `goTemplate`.
 import type { Json, JsonObject } from '../../../../core/api/meta/object.ts';
 import { buildError } from '../../render/application-source.ts';
-import { at, mapTexts, textsAt } from '../fields.ts';
+import { jsonValueAt, mapTexts, textsAt } from '../fields.ts';
 import { evaluateTemplates, mapActions, mapCode } from '../render/go-templates.ts';
 import type { Workspace } from '../workspace.ts';
 
@@ -29,7 +29,7 @@ export function templateFillerOf(
 const fillPlain = (template: Json, parameters: JsonObject) =>
   mapTexts(template, (text) =>
     text.replaceAll(/\{\{([^{}]*)\}\}/g, (all, name: string) => {
-      const value = at(parameters, name.trim());
+      const value = jsonValueAt(parameters, name.trim());
       return typeof value === 'string' ? value : all;
     }),
   );
@@ -46,7 +46,7 @@ async function fillGo(
   mapTexts(template, (text) => (text.includes('{{') && texts.add(text), text));
   const simple = (text: string, parameters: JsonObject) =>
     text.replaceAll(FIELD, (action, path: string) => {
-      const value = at(parameters, ...path.split('.').slice(1));
+      const value = jsonValueAt(parameters, ...path.split('.').slice(1));
       return typeof value === 'string' ? value : action;
     });
   const complex = [...texts].filter((text) => all.some((one) => simple(text, one).includes('{{')));

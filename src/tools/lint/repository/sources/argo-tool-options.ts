@@ -7,7 +7,7 @@ import {
 } from '../../../../core/api/meta/object.ts';
 import { applyMergePatch } from '../../../../core/api/meta/patch/merge-patch.ts';
 import { buildError } from '../../render/application-source.ts';
-import { at, mappingAt } from '../fields.ts';
+import { jsonValueAt, mappingAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
 import { readMapping } from '../render/assemble-chart.ts';
 import { gitLocationOf, type ArgoSource } from './argo-source.ts';
@@ -30,7 +30,7 @@ export const isZero = (value: Json): boolean =>
  */
 export function withoutEmptyOptions(fields: JsonObject): JsonObject {
   const isEmpty = (tool: string) =>
-    !at(fields, tool, 'valuesObject') &&
+    !jsonValueAt(fields, tool, 'valuesObject') &&
     Object.entries(mappingAt(fields, tool)).every(
       ([name, value]) => MODIFIERS.test(name) || isZero(value),
     );

@@ -1,7 +1,7 @@
 // The files that a Helm source of Argo CD names in `valueFiles` and `fileParameters`.
 import { posix } from 'node:path';
 import { buildError, inputError } from '../../render/application-source.ts';
-import { at, mappingsAt, textAt, textsAt } from '../fields.ts';
+import { jsonValueAt, mappingsAt, textAt, textsAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
 import { matchesGlob } from '../globs.ts';
 import type { AssembledChart } from '../render/assemble-chart.ts';
@@ -91,7 +91,7 @@ export const readFileParameter = async (file: string, source: ArgoSource, own: O
  * or else where a glob first matches it.
  */
 export async function readValueFiles(source: ArgoSource, own: Own): Promise<string[]> {
-  const isOptional = at(source.fields, 'helm', 'ignoreMissingValueFiles') === true;
+  const isOptional = jsonValueAt(source.fields, 'helm', 'ignoreMissingValueFiles') === true;
   const named = await Promise.all(
     textsAt(source.fields, 'helm', 'valueFiles').map((file) => locate(file, source, own)),
   );

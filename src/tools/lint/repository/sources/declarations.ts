@@ -1,7 +1,7 @@
 // The kinds of objects that declare applications.
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { DeclaredSource } from '../application.ts';
-import { at } from '../fields.ts';
+import { jsonValueAt } from '../fields.ts';
 import { groupOf } from '../manifest-index.ts';
 import type { Revision } from '../revision.ts';
 import type { DeclaringKind } from '../unread-declarations.ts';
@@ -23,7 +23,7 @@ export const sourceOf = (object: KubernetesObject) =>
   DECLARED_SOURCES.find(({ kind, group }) => kind === object.kind && group === groupOf(object));
 
 export const isDeclaration = (object: KubernetesObject) =>
-  sourceOf(object)?.fields.some((field) => at(object, 'spec', field)) === true;
+  sourceOf(object)?.fields.some((field) => jsonValueAt(object, 'spec', field)) === true;
 
 /** The sources of the declarations that a file seems to have. It is not parsed. */
 export function sourcesIn(file: string, { index }: Revision): DeclaredSource[] {

@@ -4,7 +4,7 @@ import type { Json, KubernetesObject } from '../../../../core/api/meta/object.ts
 import type { VersionedChart } from '../../plan/repository/rendered-application.ts';
 import { buildError, inputError } from '../../render/application-source.ts';
 import type { Release, RenderScope } from '../application.ts';
-import { at, digestOf, jsonText, textAt, textsAt } from '../fields.ts';
+import { jsonValueAt, digestOf, jsonText, textAt, textsAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
 import {
   chartInputs,
@@ -15,7 +15,7 @@ import {
 import type { RemoteChart } from '../render/download.ts';
 import { rootedPath } from '../revision.ts';
 import { locateInRegistry } from './flux-registry.ts';
-import { notFound, referenceOf, resolveSource } from './flux-source.ts';
+import { sourceNotFoundError, referenceOf, resolveSource } from './flux-source.ts';
 
 interface FluxChart {
   /** Changes if another chart is meant. */
@@ -34,10 +34,11 @@ const valuesFilesOf = (spec: Json | undefined) =>
 
 /** The files of a chart in this repository. */
 export function localInputs(release: KubernetesObject, scope: RenderScope): string[] {
-  const reference = referenceOf(at(release, 'spec', 'chartRef'), release);
+  const reference = referenceOf(jsonValueAt(release, 'spec', 'chartRef'), release);
   const owner = reference.kind === 'HelmChart' ? (scope.known(reference) ?? release) : release;
-  const spec = owner === release ? at(release, 'spec', 'chart', 'spec') : at(owner, 'spec');
-  const source = referenceOf(at(spec, 'sourceRef'), owner);
+  const spec =
+    owner === release ? jsonValueAt(release, 'spec', 'chart', 'spec') : jsonValueAt(owner, 'spec');
+  const source = referenceOf(jsonValueAt(spec, 'sourceRef'), owner);
   const path = rootedPath(textAt(spec, 'chart'));
   if (source.kind !== 'GitRepository' || !resolveSource(source, path, scope).isHere) return [];
   return [...chartInputs(scope.tree, path), ...valuesFilesOf(spec)];
@@ -45,7 +46,7 @@ export function localInputs(release: KubernetesObject, scope: RenderScope): stri
 
 /** The last part of its path or URL, which is usually the name in Chart.yaml. */
 export function namedChart(release: KubernetesObject, scope: RenderScope): string {
-  const source = scope.known(referenceOf(at(release, 'spec', 'chartRef'), release));
+  const source = scope.known(referenceOf(jsonValueAt(release, 'spec', 'chartRef'), release));
   const path =
     textAt(release, 'spec', 'chart', 'spec', 'chart') ??
     textAt(source, 'spec', 'chart') ??
@@ -54,23 +55,26 @@ export function namedChart(release: KubernetesObject, scope: RenderScope): strin
 }
 
 export async function chartOf(release: KubernetesObject, scope: RenderScope): Promise<FluxChart> {
-  const chartRef = at(release, 'spec', 'chartRef');
-  if (!chartRef) return await chartOfSpec(at(release, 'spec', 'chart', 'spec'), release, scope);
+  const chartRef = jsonValueAt(release, 'spec', 'chartRef');
+  if (!chartRef)
+    return await chartOfSpec(jsonValueAt(release, 'spec', 'chart', 'spec'), release, scope);
   const reference = referenceOf(chartRef, release);
   const source = await scope.find(reference);
-  if (!source) throw notFound(reference);
-  if (source.kind === 'HelmChart') return await chartOfSpec(at(source, 'spec'), source, scope);
+  if (!source) throw sourceNotFoundError(reference);
+  if (source.kind === 'HelmChart')
+    return await chartOfSpec(jsonValueAt(source, 'spec'), source, scope);
   if (source.kind !== 'OCIRepository')
     throw inputError(`a chart in a ${source.kind} cannot be read`);
   const locate = () => locateInRegistry(source, scope.workspace);
-  return { identity: ['url', 'ref'].map((field) => at(source, 'spec', field)), locate };
+  return { identity: ['url', 'ref'].map((field) => jsonValueAt(source, 'spec', field)), locate };
 }
 
 function remoteChart(place: RemoteChart, spec: Json | undefined): FluxChart {
   const defaults = (chart: AssembledChart) =>
     valuesFilesOf(spec).flatMap((file) => {
       const text = chart.text(file);
-      if (text !== undefined || at(spec, 'ignoreMissingValuesFiles') === true) return text ?? [];
+      if (text !== undefined || jsonValueAt(spec, 'ignoreMissingValuesFiles') === true)
+        return text ?? [];
       throw buildError(`the chart ${place.name} has no file ${file}`);
     });
   return {
@@ -93,10 +97,10 @@ function versionedChart(tree: FileTree, path: string, spec: Json | undefined) {
 async function chartOfSpec(spec: Json | undefined, owner: KubernetesObject, scope: RenderScope) {
   const name = textAt(spec, 'chart');
   if (name === undefined) throw buildError('it names no chart');
-  const reference = referenceOf(at(spec, 'sourceRef'), owner);
+  const reference = referenceOf(jsonValueAt(spec, 'sourceRef'), owner);
   if (reference.kind === 'HelmRepository') {
     const repository = textAt(await scope.find(reference), 'spec', 'url');
-    if (repository === undefined) throw notFound(reference);
+    if (repository === undefined) throw sourceNotFoundError(reference);
     return remoteChart({ repository, name, version: textAt(spec, 'version') }, spec);
   }
   const path = rootedPath(name);
@@ -104,7 +108,7 @@ async function chartOfSpec(spec: Json | undefined, owner: KubernetesObject, scop
   const locate = async () => {
     const tree = await source.tree();
     const isNeeded = (file: string) =>
-      at(spec, 'ignoreMissingValuesFiles') !== true || tree.isFile(file);
+      jsonValueAt(spec, 'ignoreMissingValuesFiles') !== true || tree.isFile(file);
     const defaults = () =>
       valuesFilesOf(spec)
         .filter(isNeeded)

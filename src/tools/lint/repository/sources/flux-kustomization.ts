@@ -9,7 +9,7 @@ import {
   type DeclaredSource,
   type RenderScope,
 } from '../application.ts';
-import { at, cached, listAt, mappingAt, once, textAt, textsAt } from '../fields.ts';
+import { jsonValueAt, cached, listAt, mappingAt, once, textAt, textsAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
 import { isIgnored } from '../globs.ts';
 import { isManifestName } from '../manifest-index.ts';
@@ -120,7 +120,9 @@ function withSpec(kustomization: Kustomization, spec: Json): Kustomization {
     if (remoteOf(one) || one.startsWith('/')) {
       throw buildError(`Flux refuses the component ${one}, because it is no relative path`);
     }
-    return at(spec, 'ignoreMissingComponents') !== true || tree.isFolder(pathFrom(folder, one));
+    return (
+      jsonValueAt(spec, 'ignoreMissingComponents') !== true || tree.isFolder(pathFrom(folder, one))
+    );
   });
   const { patches, images } = kustomizeFields(spec);
   const own = images.length > 0 && { images: mergedImages(listAt(content, 'images'), images) };

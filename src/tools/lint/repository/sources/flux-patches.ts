@@ -1,6 +1,14 @@
 // The changes that Kustomizations and the post-renderers of HelmReleases make to objects.
 import type { Json, JsonObject, KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { at, jsonText, listAt, mappingAt, mappingsAt, merged, textAt } from '../fields.ts';
+import {
+  jsonValueAt,
+  jsonText,
+  listAt,
+  mappingAt,
+  mappingsAt,
+  mergeHelmValues,
+  textAt,
+} from '../fields.ts';
 
 /** As fields of a kustomization. Older versions of Flux's API have two more kinds of patches. */
 export function kustomizeFields(spec: Json | undefined): { patches: JsonObject[]; images: Json[] } {
@@ -13,7 +21,7 @@ export function kustomizeFields(spec: Json | undefined): { patches: JsonObject[]
       ...mappingsAt(spec, 'patches').map((one) => targeted(one, textAt(one, 'patch'))),
       ...mappingsAt(spec, 'patchesStrategicMerge').map((one) => ({ patch: jsonText(one) })),
       ...mappingsAt(spec, 'patchesJson6902').map((one) =>
-        targeted(one, jsonText(at(one, 'patch'))),
+        targeted(one, jsonText(jsonValueAt(one, 'patch'))),
       ),
     ],
     images: listAt(spec, 'images'),
@@ -39,5 +47,8 @@ export function mergedImages(own: readonly Json[], added: readonly Json[]): Json
 export function withCommonMetadata(objects: readonly KubernetesObject[], spec: Json) {
   const metadata = mappingAt(spec, 'commonMetadata');
   if (Object.keys(metadata).length === 0) return objects;
-  return objects.map((one) => ({ ...one, metadata: merged(mappingAt(one, 'metadata'), metadata) }));
+  return objects.map((one) => ({
+    ...one,
+    metadata: mergeHelmValues(mappingAt(one, 'metadata'), metadata),
+  }));
 }

@@ -10,11 +10,11 @@ import { identityOf } from '../../plan/object-names.ts';
 import { inputError } from '../../render/application-source.ts';
 import { withNamespaces } from '../../render/render-source.ts';
 import { declaredFields, type DeclaredSource, type RenderScope } from '../application.ts';
-import { at, digestOf, jsonText, mappingAt, mappingsAt, once, textAt } from '../fields.ts';
+import { jsonValueAt, digestOf, jsonText, mappingAt, mappingsAt, once, textAt } from '../fields.ts';
 import { objectsIn } from '../manifest-index.ts';
 import { evaluateTemplates, mapCode } from '../render/go-templates.ts';
 import { withCommonMetadata } from './flux-patches.ts';
-import { notFound, referenceOf } from './flux-source.ts';
+import { sourceNotFoundError, referenceOf } from './flux-source.ts';
 
 const PROVIDER = 'ResourceSetInputProvider';
 
@@ -58,7 +58,7 @@ async function inputsOf(declaration: KubernetesObject, scope: RenderScope): Prom
 
 async function providersOf(entry: JsonObject, set: KubernetesObject, scope: RenderScope) {
   const labels = Object.entries(mappingAt(entry, 'selector', 'matchLabels'));
-  if (at(entry, 'selector', 'matchExpressions'))
+  if (jsonValueAt(entry, 'selector', 'matchExpressions'))
     throw inputError('matchExpressions are not supported');
   const inFiles = scope.index.objectsOfKind(PROVIDER).map(([, one]) => one);
   const names = entry['selector']
@@ -70,7 +70,7 @@ async function providersOf(entry: JsonObject, set: KubernetesObject, scope: Rend
   return await Promise.all(
     [...new Set(names)].map(async (name) => {
       const reference = referenceOf({ kind: PROVIDER, name }, set);
-      return (await scope.find(reference)) ?? Promise.reject(notFound(reference));
+      return (await scope.find(reference)) ?? Promise.reject(sourceNotFoundError(reference));
     }),
   );
 }

@@ -1,7 +1,7 @@
 // Rules that were observed with the real controllers of Flux.
 import { expect, test, type TestContext } from 'vitest';
 import { nameOf } from '../../../../core/api/meta/object.ts';
-import { at } from '../fields.ts';
+import { jsonValueAt } from '../fields.ts';
 import {
   chartAt,
   fluxFolder,
@@ -119,7 +119,7 @@ test('a targetPath is read like --set, and later values replace it', async (cont
       { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'given', namespace: 'shop' }, data },
     ],
   });
-  expect(at(find('db')?.objects[0], 'spec')).toEqual({
+  expect(jsonValueAt(find('db')?.objects[0], 'spec')).toEqual({
     size: '5Gi',
     auth: { first: 'set', second: 'inline' },
     top: 'inline',
@@ -146,7 +146,7 @@ test('a post-renderer also patches hooks, and fails if a patch matches no object
     ],
   });
   const size = (name: string) =>
-    at(
+    jsonValueAt(
       find(name)?.objects.find((one) => nameOf(one) === 'hook'),
       ...'spec.resources.requests.storage'.split('.'),
     );

@@ -19,7 +19,7 @@ export const kubeConfigOf = (spec: unknown) =>
   textAt(spec, 'kubeConfig', 'secretRef', 'name') ??
   textAt(spec, 'kubeConfig', 'configMapRef', 'name');
 
-export const notFound = ({ kind, namespace, name }: Reference) =>
+export const sourceNotFoundError = ({ kind, namespace, name }: Reference) =>
   inputError(`the ${kind} ${namespace}/${name} is not in the repository`);
 
 /**
@@ -92,7 +92,7 @@ export function resolveSource(
   const isInstalled = reference.name === 'flux-system';
   const hasPath = path !== '.' && scope.tree.realPath(path) !== undefined;
   if (!source && !isInstalled && !hasPath && reference.kind !== 'GitRepository') {
-    return failing(notFound(reference));
+    return failing(sourceNotFoundError(reference));
   }
   const isGit = reference.kind === 'GitRepository';
   // An artifact is assumed to be built from this repository if its path exists here.

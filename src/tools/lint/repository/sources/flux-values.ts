@@ -7,7 +7,7 @@ import {
 import type { UnknownValue, ValuesSource } from '../../plan/repository/rendered-application.ts';
 import { buildError } from '../../render/application-source.ts';
 import type { RenderScope } from '../application.ts';
-import { at, mappingAt, mappingsAt, merged, textAt } from '../fields.ts';
+import { jsonValueAt, mappingAt, mappingsAt, mergeHelmValues, textAt } from '../fields.ts';
 import { readMapping } from '../render/assemble-chart.ts';
 import {
   dataOf,
@@ -37,7 +37,7 @@ export async function valuesOf(declaration: KubernetesObject, scope: RenderScope
     const where = `${reference.kind.toLowerCase()}/${reference.name}`;
     const source = await scope.find(reference);
     const text = source && dataOf(source).get(key);
-    const isOptional = at(entry, 'optional') === true;
+    const isOptional = jsonValueAt(entry, 'optional') === true;
     if (text === undefined && isOptional && (source || reference.kind === 'ConfigMap')) continue;
     if (source && text === undefined) throw buildError(`${where} has no key ${key}`);
     if (path !== undefined) {
@@ -45,7 +45,7 @@ export async function valuesOf(declaration: KubernetesObject, scope: RenderScope
         text ?? placeholderFor(`${key} in ${where}`, `${where} ${key}`, scope.workspace);
       // As in Flux, the merge shares the mappings that only `inline` has, instead of copying them.
       // Only inside those can a `targetPath` setting override inline values.
-      values = merged(values, inline);
+      values = mergeHelmValues(values, inline);
       const isKeptIn = mark(values, path, `the value of targetPath ${settings.length}`);
       settings.push({ ...settingOf(path, value, entry['literal'] === true), isKeptIn });
       sources.push({ ...valuesSourceOf(where, [path, value]), isExternal: !source });
@@ -55,12 +55,12 @@ export async function valuesOf(declaration: KubernetesObject, scope: RenderScope
     } else {
       const layer = readMapping(`${key} of ${where}`, text);
       const plain = isEncrypted(layer) ? withoutCiphertext(layer, where, scope.workspace) : layer;
-      values = merged(values, plain);
+      values = mergeHelmValues(values, plain);
       sources.push(valuesSourceOf(where, plain));
     }
   }
   sources.push(valuesSourceOf('spec.values', given));
-  values = merged(values, inline);
+  values = mergeHelmValues(values, inline);
   const kept = settings.filter(({ isKeptIn }) => isKeptIn(values));
   const texts = (isString: boolean) =>
     kept.filter((one) => one.isString === isString).map(({ text }) => text);
@@ -88,7 +88,7 @@ function mark(values: JsonObject, path: string, marker: string): Setting['isKept
   const names = path.split(/(?<!\\)\./).map((name) => name.replaceAll('\\', ''));
   let parent = values;
   for (const name of names.slice(0, -1)) {
-    const inner = at(parent, name) ?? {};
+    const inner = jsonValueAt(parent, name) ?? {};
     // The setting is passed on to Helm, which rejects a path through a non-mapping just as Flux
     // does.
     if (!isJsonObject(inner)) return () => true;
@@ -96,5 +96,5 @@ function mark(values: JsonObject, path: string, marker: string): Setting['isKept
     parent = inner;
   }
   Object.assign(parent, { [names.at(-1) ?? '']: marker });
-  return (final) => at(final, ...names) === marker;
+  return (final) => jsonValueAt(final, ...names) === marker;
 }

@@ -3,7 +3,7 @@ import { nameOf, type Json, type KubernetesObject } from '../../../../core/api/m
 import { errorMessage } from '../../../../core/base/errors.ts';
 import { buildError } from '../../render/application-source.ts';
 import type { RenderScope } from '../application.ts';
-import { at, jsonText, mappingAt, mappingsAt, textAt } from '../fields.ts';
+import { jsonValueAt, jsonText, mappingAt, mappingsAt, textAt } from '../fields.ts';
 import { isManifestName } from '../manifest-index.ts';
 import { substituteValue, type Variables } from '../render/substitute.ts';
 import { dataOf, placeholderFor } from '../unknown-values.ts';
@@ -79,7 +79,7 @@ export async function substitutionOf(
   declaration: KubernetesObject,
   scope: RenderScope,
 ): Promise<Substitution> {
-  const postBuild = at(declaration, 'spec', 'postBuild');
+  const postBuild = jsonValueAt(declaration, 'spec', 'postBuild');
   const values = new Map<string, string>();
   let hasExternal = false;
   for (const entry of mappingsAt(postBuild, 'substituteFrom')) {
@@ -111,7 +111,7 @@ export async function substitutionOf(
     return undefined;
   };
   const isActive =
-    values.size > 0 || hasExternal || at(postBuild, 'substituteStrategy') === 'Always';
+    values.size > 0 || hasExternal || jsonValueAt(postBuild, 'substituteStrategy') === 'Always';
   return {
     names: [...values.keys()],
     usedBy(files) {

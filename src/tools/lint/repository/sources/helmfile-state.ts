@@ -2,7 +2,16 @@
 import { posix } from 'node:path';
 import { isJsonObject, type Json, type JsonObject } from '../../../../core/api/meta/object.ts';
 import { inputError } from '../../render/application-source.ts';
-import { at, listAt, mappingAt, mappingsAt, mapTexts, merged, textAt, textsAt } from '../fields.ts';
+import {
+  jsonValueAt,
+  listAt,
+  mappingAt,
+  mappingsAt,
+  mapTexts,
+  mergeHelmValues,
+  textAt,
+  textsAt,
+} from '../fields.ts';
 import { pathFrom } from '../git/file-tree.ts';
 import { matchesGlob } from '../globs.ts';
 import { readMapping } from '../render/assemble-chart.ts';
@@ -64,7 +73,7 @@ export async function readStates(
       context: contextOf(state.values, reading),
     });
     const files = filesAt(textAt(entry, 'path') ?? textAt(entry) ?? '', state, reading);
-    const next = { overrides: merged(...given), depth: depth + 1 };
+    const next = { overrides: mergeHelmValues(...given), depth: depth + 1 };
     return (await Promise.all(files.map((one) => readStates(one, reading, next)))).flat();
   });
   return [state, ...(await Promise.all(inner)).flat()];
@@ -114,7 +123,10 @@ async function withPart(
     name,
     [...listAt(state.content, name), ...listAt(part, name)],
   ]);
-  const content = { ...merged(state.content, part), ...Object.fromEntries(lists) } as JsonObject;
+  const content = {
+    ...mergeHelmValues(state.content, part),
+    ...Object.fromEntries(lists),
+  } as JsonObject;
   for (const name of Object.keys(mappingAt(part, 'environments'))) layering.environments.add(name);
   const own = mappingAt(part, 'environments', layering.environment);
   const entries = [...listAt(part, 'values'), ...listAt(own, 'values'), ...listAt(own, 'secrets')];
@@ -123,7 +135,7 @@ async function withPart(
   const layers = await readValues(entries, { state, reading: layering, context, isOptional });
   // The top-level `values` are defaults, which an environment of an earlier part overrides.
   const count = Object.keys(own).length === 0 ? layers.length : 0;
-  const values = merged(
+  const values = mergeHelmValues(
     ...layers.slice(0, count),
     state.values,
     ...layers.slice(count),
@@ -204,9 +216,9 @@ export function releasesOf({ content }: HelmfileState): JsonObject[] {
     });
     const all = [...inherited, release];
     const lists = ['values', 'valuesTemplate', 'secrets', 'set', 'setTemplate']
-      .filter((name) => all.some((one) => at(one, name)))
+      .filter((name) => all.some((one) => jsonValueAt(one, name)))
       .map((name) => [name, all.flatMap((one) => listAt(one, name))]);
-    return { ...merged(...all), ...Object.fromEntries(lists) } as JsonObject;
+    return { ...mergeHelmValues(...all), ...Object.fromEntries(lists) } as JsonObject;
   };
   return mappingsAt(content, 'releases').map((release) => complete(release, 0));
 }

@@ -9,7 +9,7 @@ import {
   type InstallationVariant,
 } from '../application.ts';
 import {
-  at,
+  jsonValueAt,
   jsonText,
   listAt,
   mappingAt,
@@ -105,7 +105,7 @@ async function variantOf(file: string, reading: HelmfileReadContext): Promise<In
 
 function isEnabled(release: JsonObject, { values }: HelmfileState): boolean {
   const condition = textAt(release, 'condition');
-  return condition === undefined || at(values, ...condition.split('.')) === true;
+  return condition === undefined || jsonValueAt(values, ...condition.split('.')) === true;
 }
 
 const releaseContext = (
@@ -212,7 +212,7 @@ function applicationOf(release: JsonObject, surroundings: ReleaseContext): Appli
     async render() {
       if (!isInstalled) return { objects: [] };
       const unsupported = UNSUPPORTED.find(
-        (field) => release[field] ?? at(state.content, 'helmDefaults', field),
+        (field) => release[field] ?? jsonValueAt(state.content, 'helmDefaults', field),
       );
       if (unsupported) throw inputError(`it has ${unsupported}, which is not applied`);
       const settings = {
@@ -249,7 +249,7 @@ function chartPlaceOf(
     (one) => one['name'] === first,
   );
   const url = textAt(own, 'url') ?? `@${first}`;
-  const isRegistry = at(own, 'oci') === true && !url.includes('://');
+  const isRegistry = jsonValueAt(own, 'oci') === true && !url.includes('://');
   return { repository: isRegistry ? `oci://${url}` : url, name: rest, version };
 }
 

@@ -9,7 +9,7 @@ import {
 } from '../../../../../core/api/meta/object.ts';
 import { OPERATED_KINDS } from '../../../../catalog/plan/operated-volumes.ts';
 import { fieldOf, listAt } from '../../../../lint/plan/effect/fields.ts';
-import { labelOf } from '../../../../lint/plan/object-names.ts';
+import { kindAndNameOf } from '../../../../lint/plan/object-names.ts';
 import { conditionOf, listOf, objectsOf, timeOf } from '../../inventory.ts';
 import { lastRunOf } from '../cron-jobs.ts';
 import { intervalOf } from '../interval.ts';
@@ -52,8 +52,11 @@ function runOf(backup: KubernetesObject): BackupCopy | DoubtfulBackup {
     return { atMs, intervalMs: intervalOf(fieldOf(backup, 'spec.schedule.cron')) };
   }
   return reason === 'JobRunning' && atMs !== undefined
-    ? { atMs, unconfirmed: `${labelOf(backup)} is running, and does not show its earlier results.` }
-    : { doubt: `The last run of ${labelOf(backup)} has not succeeded.` };
+    ? {
+        atMs,
+        unconfirmed: `${kindAndNameOf(backup)} is running, and does not show its earlier results.`,
+      }
+    : { doubt: `The last run of ${kindAndNameOf(backup)} has not succeeded.` };
 }
 
 function storageOf(backup: KubernetesObject): Omit<DatabaseBackup, 'atMs'> {
@@ -70,6 +73,6 @@ function storageOf(backup: KubernetesObject): Omit<DatabaseBackup, 'atMs'> {
   return {
     claim,
     isSnapshot: storage('volumeSnapshot') !== undefined,
-    ...(limit && { unconfirmed: `${labelOf(backup)} ${limit}.` }),
+    ...(limit && { unconfirmed: `${kindAndNameOf(backup)} ${limit}.` }),
   };
 }

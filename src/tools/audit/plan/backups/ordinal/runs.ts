@@ -1,7 +1,7 @@
 // What the successful runs of a CronJob have backed up.
 import type { CronJob, Job } from '../../../../../core/api/generated/types.ts';
 import { namespaceOf } from '../../../../../core/api/meta/object.ts';
-import { labelOf } from '../../../../lint/plan/object-names.ts';
+import { kindAndNameOf } from '../../../../lint/plan/object-names.ts';
 import { timeOf } from '../../inventory.ts';
 import { isUnchangedSince } from '../edits.ts';
 import type { DoubtfulBackup } from '../source.ts';
@@ -42,7 +42,7 @@ export function runsOf(cronJob: CronJob, jobs: readonly Job[]): ScheduledBackupR
   const planned = callsOfCronJob(cronJob).flatMap((call): ScheduledBackupRun[] => {
     const runWith = (outcome: Outcome) => ({ ...call, cronJob, outcome });
     const suspension = cronJob.spec?.suspend
-      ? [{ doubt: `${labelOf(cronJob)} is suspended.` }]
+      ? [{ doubt: `${kindAndNameOf(cronJob)} is suspended.` }]
       : [];
     if (call.isRecorded) return [recordedRun(cronJob, call), ...suspension.map(runWith)];
     const outcomes = hasLastJob ? doubtsOfNewCall(cronJob, call, past) : [outcomeInStatus(cronJob)];
@@ -53,7 +53,7 @@ export function runsOf(cronJob: CronJob, jobs: readonly Job[]): ScheduledBackupR
 
 function recordedRun(cronJob: CronJob, call: BackupCall): ScheduledBackupRun {
   const stored = storedClaimsOf(cronJob);
-  const outcome = { doubt: `No run of ${labelOf(cronJob)} has stored it.`, untried: cronJob };
+  const outcome = { doubt: `No run of ${kindAndNameOf(cronJob)} has stored it.`, untried: cronJob };
   const outcomeOf = (uid: string): Outcome => {
     const seconds = stored.get(shortClaimKey(uid));
     return seconds === undefined ? outcome : { atMs: seconds * 1000, startMs: seconds * 1000 };
@@ -70,7 +70,7 @@ const doubtsOfNewCall = (
     ? []
     : [
         {
-          doubt: `${labelOf(cronJob)} has not succeeded since it was changed to back this up.`,
+          doubt: `${kindAndNameOf(cronJob)} has not succeeded since it was changed to back this up.`,
           untried: cronJob,
         },
       ];
@@ -78,11 +78,11 @@ const doubtsOfNewCall = (
 function outcomeInStatus(cronJob: CronJob): ScheduledBackupRun['outcome'] {
   const atMs = timeOf(cronJob.status?.lastSuccessfulTime);
   if (atMs === undefined)
-    return { doubt: `${labelOf(cronJob)} has never succeeded.`, untried: cronJob };
+    return { doubt: `${kindAndNameOf(cronJob)} has never succeeded.`, untried: cronJob };
   const startMs = Math.min(timeOf(cronJob.status?.lastScheduleTime) ?? atMs, atMs);
   if (isUnchangedSince(cronJob, 'spec.jobTemplate', startMs)) return { atMs, startMs };
   return {
-    doubt: `${labelOf(cronJob)} may have been changed since its last success, and no Job shows what that run backed up.`,
+    doubt: `${kindAndNameOf(cronJob)} may have been changed since its last success, and no Job shows what that run backed up.`,
     proof: 'absent',
     untried: cronJob,
   };

@@ -6,7 +6,7 @@ import { LOCAL_PROVISIONER } from '../../../../../core/api/storage/volume-disk.t
 import { append } from '../../../../../core/base/pure/lists.ts';
 import { databaseOf } from '../../../../catalog/plan/catalog.ts';
 import { fieldOf } from '../../../../lint/plan/effect/fields.ts';
-import { labelOf } from '../../../../lint/plan/object-names.ts';
+import { kindAndNameOf } from '../../../../lint/plan/object-names.ts';
 import { isAnyUnread, listOf, objectsOf, type Inventory } from '../../inventory.ts';
 import { claimNamesOf, type Volume } from '../../volume.ts';
 import { intervalOf } from '../interval.ts';
@@ -65,10 +65,10 @@ export const ordinalSchedules: BackupSource = {
       const { cronJob } = run;
       if (isExcluded(volume.claim))
         return {
-          doubt: `Its annotation ${EXCLUDE_ANNOTATION} keeps it out of ${labelOf(cronJob)}.`,
+          doubt: `Its annotation ${EXCLUDE_ANNOTATION} keeps it out of ${kindAndNameOf(cronJob)}.`,
         };
       if (run.excludedNamespaces.includes(namespaceOf(volume.claim)))
-        return { doubt: `${labelOf(cronJob)} excludes its namespace.` };
+        return { doubt: `${kindAndNameOf(cronJob)} excludes its namespace.` };
       const outcome = run.outcomeOf?.(uidOf(volume.claim)) ?? run.outcome;
       const ofAccess = doubtOfAccess(run, namespaceOf(volume.claim));
       // Do not suggest running the CronJob if it cannot read the volume anyway.
@@ -141,7 +141,7 @@ function accessChecker(inventory: Inventory) {
     { cronJob, pod, hasKubeconfig }: ScheduledBackupRun,
     namespace: string,
   ): DoubtfulBackup | undefined => {
-    const label = labelOf(cronJob);
+    const label = kindAndNameOf(cronJob);
     if (hasKubeconfig) {
       return {
         doubt: `${label} has a kubeconfig, and may back up another cluster.`,

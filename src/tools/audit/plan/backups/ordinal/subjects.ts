@@ -10,7 +10,7 @@ import {
 } from '../../../../../core/api/meta/object.ts';
 import { append } from '../../../../../core/base/pure/lists.ts';
 import { fieldOf, listAt } from '../../../../lint/plan/effect/fields.ts';
-import { labelOf } from '../../../../lint/plan/object-names.ts';
+import { kindAndNameOf } from '../../../../lint/plan/object-names.ts';
 import { createdMsOf, isAnyUnread, objectsOf, type Inventory } from '../../inventory.ts';
 import type { Volume } from '../../volume.ts';
 import { isUnchangedSince } from '../edits.ts';
@@ -28,7 +28,7 @@ export interface BackupSubject {
 
 export function backupSubjectsOf({ claim, workloads, set }: Volume): BackupSubject[] {
   const ofWorkloads = workloads.flatMap((workload) =>
-    [labelOf(workload), ...operatorOf(workload), ...releasesOf(workload)].map((name) =>
+    [kindAndNameOf(workload), ...operatorOf(workload), ...releasesOf(workload)].map((name) =>
       workload === set ? { name } : { name, through: workload },
     ),
   );
@@ -79,7 +79,7 @@ export function earlierMountChecker(inventory: Inventory) {
     );
     if (isMounted) return undefined;
     return {
-      doubt: `${labelOf(workload)} was changed after its backup, and may not have had this PVC then.`,
+      doubt: `${kindAndNameOf(workload)} was changed after its backup, and may not have had this PVC then.`,
       proof: isAnyUnread(inventory, REVISION_RESOURCES) ? 'unread' : 'absent',
     };
   };

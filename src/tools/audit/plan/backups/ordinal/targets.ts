@@ -1,7 +1,7 @@
 // Where a schedule writes its backups, and whether they would outlive the volume that they copy.
 import type { Volume as PodVolume } from '../../../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../../core/api/meta/object.ts';
-import { labelOf, listText } from '../../../../lint/plan/object-names.ts';
+import { kindAndNameOf, listText } from '../../../../lint/plan/object-names.ts';
 import { nodeOf } from '../../../../owners/plan/deleters.ts';
 import { podSpecOf } from '../../content.ts';
 import { isAnyUnread, type Inventory } from '../../inventory.ts';
@@ -38,7 +38,7 @@ export function whyTargetIsUnsafe(
   volumes: ReadonlyMap<string, Volume>,
 ): DoubtfulBackup | undefined {
   if (isBucket(run.target)) return undefined;
-  const writes = `${labelOf(run.cronJob)} writes to`;
+  const writes = `${kindAndNameOf(run.cronJob)} writes to`;
   const source = targetVolumeOf(run);
   if (!source && run.target.includes('$(')) {
     return { doubt: `${writes} ${run.target}, whose value is unknown.`, proof: 'absent' };
@@ -120,7 +120,9 @@ export function evidenceOfTargetVolume(volume: Volume, inventory: Inventory): Ba
   const workloads = volume.set ? [volume.set] : writers(volume.workloads);
   const others = workloads.length > 0 ? workloads : writers(volume.pods);
   if (others.length > 0) {
-    return { doubt: `It holds backups, but also the data of ${listText(others.map(labelOf))}.` };
+    return {
+      doubt: `It holds backups, but also the data of ${listText(others.map(kindAndNameOf))}.`,
+    };
   }
   return isAnyUnread(inventory, CLAIM_USER_RESOURCES)
     ? { doubt: 'It holds backups, and it is unknown what else writes to it.', proof: 'unread' }

@@ -1,5 +1,5 @@
 // Runs the checks of deployment settings whose effects do not show in the rendered objects.
-import { unreadValues } from '../changed-values.ts';
+import { unreadValuesCheck } from '../changed-values.ts';
 import { isChangedAndRendered, type RenderedApplicationPair } from '../pairs.ts';
 import { declaredTwice, shadowedDeclaration } from './declared-twice.ts';
 import { movedClusterCheck } from './moved-cluster.ts';
@@ -18,7 +18,7 @@ export function checkSettings(pairs: readonly RenderedApplicationPair[]) {
     movedRootCheck,
     undeployedChart,
     unappliedProtectionCheck,
-    unreadValues,
+    unreadValuesCheck,
     unsetVariables,
     pruningSwitchedOn,
   ];

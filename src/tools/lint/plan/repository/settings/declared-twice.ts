@@ -2,7 +2,7 @@
 import { jsonEqual } from '../../../../../core/api/meta/json-equal.ts';
 import { nameOf } from '../../../../../core/api/meta/object.ts';
 import { applicationOf } from '../../application.ts';
-import { identityOf, labelOf, listText } from '../../object-names.ts';
+import { identityOf, kindAndNameOf, listText } from '../../object-names.ts';
 import { isDeployerResource } from '../case.ts';
 import type { RenderedApplicationPair } from '../pairs.ts';
 import { changesOf, declarationLocation } from '../places.ts';
@@ -40,7 +40,7 @@ export function declaredTwice(pairs: readonly RenderedApplicationPair[]): Settin
       ...finding,
       rule: 'pvc-deleted',
       severity: 'error',
-      message: `${message}, so ${toolNameOf(next)} prunes ${listText(lost.map(labelOf))}.`,
+      message: `${message}, so ${toolNameOf(next)} prunes ${listText(lost.map(kindAndNameOf))}.`,
     };
   };
 }

@@ -1,5 +1,5 @@
 // Finds applications with data that go to another cluster.
-import { labelOf, listText } from '../../object-names.ts';
+import { kindAndNameOf, listText } from '../../object-names.ts';
 import type { RenderedApplicationPair } from '../pairs.ts';
 import { changesOf } from '../places.ts';
 import type { RenderedApplication } from '../rendered-application.ts';
@@ -20,7 +20,7 @@ export function movedClusterCheck(pairs: readonly RenderedApplicationPair[]): Se
     const [left, [object]] = [objectsWithData(old), objectsWithData(next)];
     if (left.length === 0 || !object) return undefined;
     const isCertain = !mayBeSame(old, next);
-    const outcome = `the data of ${listText(left.map(labelOf))} stays behind, and the application starts without it`;
+    const outcome = `the data of ${listText(left.map(kindAndNameOf))} stays behind, and the application starts without it`;
     const line = changesOf({ ...pair, old }).find(({ text }) =>
       [next, old].some(({ destination }) => destination && text.includes(destination)),
     );

@@ -3,7 +3,7 @@
 import type { KubernetesObject } from '../../../../../core/api/meta/object.ts';
 import { fluxFate } from '../../../../owners/plan/deployers.ts';
 import { applicationOf } from '../../application.ts';
-import { identityOf, labelOf, listText } from '../../object-names.ts';
+import { identityOf, kindAndNameOf, listText } from '../../object-names.ts';
 import type { RenderedApplication } from '../rendered-application.ts';
 import { applyingToolOf, fateOnUninstall } from '../tools.ts';
 import { objectsWithData } from './setting-check.ts';
@@ -32,4 +32,4 @@ export function newlyProtectedObjects(
 }
 
 export const unprotectedText = (objects: readonly KubernetesObject[]) =>
-  `The setting that keeps the data of ${listText(objects.map(labelOf))} does not reach the cluster, so a later removal would still delete it.`;
+  `The setting that keeps the data of ${listText(objects.map(kindAndNameOf))} does not reach the cluster, so a later removal would still delete it.`;

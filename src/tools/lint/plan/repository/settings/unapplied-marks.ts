@@ -3,7 +3,7 @@ import { jsonEqual } from '../../../../../core/api/meta/json-equal.ts';
 import type { KubernetesObject } from '../../../../../core/api/meta/object.ts';
 import { fieldOf } from '../../effect/fields.ts';
 import { isNeverUpdated, isSuspended } from '../../effect/flux.ts';
-import { labelOf, listText } from '../../object-names.ts';
+import { kindAndNameOf, listText } from '../../object-names.ts';
 import type { RenderedApplicationPair } from '../pairs.ts';
 import { declarationLocation, documentOf } from '../places.ts';
 import { applyingToolOf, titleOf } from '../tools.ts';
@@ -33,7 +33,7 @@ export const unappliedProtectionCheck: SettingCheck = (pair) => {
     ...finding,
     object,
     message: `Flux does not update an object with the mark ssa: IfNotPresent, ssa: Ignore or reconcile: disabled. ${unprotectedText(skipped)}`,
-    how: `Make the same edit to ${listText(skipped.map(labelOf))} in the cluster with kubectl, and accept this finding.`,
+    how: `Make the same edit to ${listText(skipped.map(kindAndNameOf))} in the cluster with kubectl, and accept this finding.`,
     place: documentOf(object, next),
   };
 };
