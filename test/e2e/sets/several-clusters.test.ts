@@ -73,8 +73,8 @@ describeWithPods('a set over two clusters', () => {
     await two.untilField(SET, '{.status.conditions[1].reason}', { is: 'HomeLost', seconds: 60 });
     expect(await podsIn(two)).toBe('web-2');
     const told = await ordinal(['why', 'oset/web', '-n', 'shop'], { env: two.environment });
-    const patch = /--type=json -p '(.*)'/.exec(told.stdout)?.[1] ?? told.stdout;
-    await two.kubectl('patch', ...SET.split(' '), '--type=json', '-p', patch);
+    const fence = /kubectl (annotate .*)/.exec(told.stdout)?.[1] ?? told.stdout;
+    await two.kubectl(...fence.split(' '));
     await two.untilField(SET, '{.status.clusters[1].ready}', { is: '0-2', seconds: 90 });
     await one.start();
     await one.untilField(SET, '{.status.division.home}', { is: 'two', seconds: 90 });
