@@ -219,9 +219,9 @@ export async function breakObject(
   object: string,
   { namespace = 'default', ...how }: Breaking,
 ): Promise<void> {
-  const { injectFaults, targetsOf } = await import('./cluster/faults/inject-faults.ts');
+  const { injectFaults, parseFaultTargets } = await import('./cluster/faults/inject-faults.ts');
   const wanted = selectedBreakages(how);
-  await injectFaults(client, targetsOf([object], namespace), wanted);
+  await injectFaults(client, parseFaultTargets([object], namespace), wanted);
 }
 
 /** Removes the injected faults of one object, or all of them, as `ordinal heal` does. */
@@ -230,12 +230,12 @@ export async function heal(
   object?: string,
   { namespace = 'default' }: Pick<Breaking, 'namespace'> = {},
 ): Promise<void> {
-  const { findObjectsWithFaults, healTarget, targetsOf } =
+  const { findObjectsWithFaults, healTarget, parseFaultTargets } =
     await import('./cluster/faults/inject-faults.ts');
   const targets =
     object === undefined
       ? (await findObjectsWithFaults(client)).map(({ target }) => target)
-      : targetsOf([object], namespace);
+      : parseFaultTargets([object], namespace);
   for (const target of targets) await healTarget(client, target);
 }
 

@@ -138,7 +138,7 @@ describe('a database', () => {
         { name: 'scale-database', atMs: 40_000, strength: 2 },
       ),
     ],
-  ])('%s', async (_name, scenario) => {
+  ])('violates no invariant in this scenario: %s', async (_name, scenario) => {
     const { violation } = await run(scenario);
     expect(violation?.message).toBeUndefined();
   });
@@ -241,7 +241,7 @@ describe('the simulation finds a planted bug', () => {
     ['ignores-freshness', 'decidesOnFreshCaches', 1],
     ['forgets-syncs', 'durable', 1],
     ['loses-events', 'cachesAreStates', 2],
-  ])('%s', async (bug, invariant, seed) => {
+  ])('the bug %s violates the expected invariant', async (bug, invariant, seed) => {
     const { violation } = await run({ ...quiet, seed, steps: busy }, { bug });
     expect(violation?.invariant).toBe(invariant);
   });

@@ -150,9 +150,9 @@ async function unpackImages(
   { directory, staging, warn }: Target & Pick<LoadOptions, 'warn'>,
 ): Promise<void> {
   if (!images) return;
-  const { importImages, storeKindOf } = await import('./saved-images.ts');
+  const { importImages, describeImageStore } = await import('./saved-images.ts');
   const files = await staging.files();
-  if (images.storeKind === storeKindOf(files.abilities)) {
+  if (images.storeKind === describeImageStore(files.abilities)) {
     return await importImages(directory, images, (folder) => files.unpack(path, images, folder));
   }
   warn(`the images were saved on ${images.storeKind} and do not fit here, so pods will pull them`);

@@ -9,7 +9,7 @@ export interface Clock {
    * Wall-clock milliseconds since the epoch. They jump when the clock is set or the machine wakes.
    */
   now(): number;
-  /** Monotonic milliseconds; see steadyMs(). Absent if now() never jumps. */
+  /** Monotonic milliseconds; see monotonicMs(). Absent if now() never jumps. */
   steadyNow?(): number;
   /** Calls back soon after now() has jumped, until the returned function is called. */
   onJump?(listener: () => void): () => void;

@@ -101,18 +101,15 @@ test.each([
   [EBS, true, FOUND],
   [EBS, false, GAP],
   [CEPH, true, GAP],
-])(
-  'a VolumeSnapshot of the driver %s with readyToUse %s gets the expected backup verdict',
-  (driver, readyToUse, expected) => {
-    const snapshot = objectAt('shop/s', 'snapshot.storage.k8s.io/v1 VolumeSnapshot', {
-      spec: { source: { persistentVolumeClaimName: 'data-web-0' } },
-      status: { readyToUse, creationTime: hoursAgo(3) },
-    });
-    expect(verdict('data-web-0', [server('shop/web', 'web', { driver }), snapshot])).toMatch(
-      expected,
-    );
-  },
-);
+])('judges a VolumeSnapshot of %s with readyToUse %s', (driver, readyToUse, expected) => {
+  const snapshot = objectAt('shop/s', 'snapshot.storage.k8s.io/v1 VolumeSnapshot', {
+    spec: { source: { persistentVolumeClaimName: 'data-web-0' } },
+    status: { readyToUse, creationTime: hoursAgo(3) },
+  });
+  expect(verdict('data-web-0', [server('shop/web', 'web', { driver }), snapshot])).toMatch(
+    expected,
+  );
+});
 
 describe('a server that stores backups', () => {
   const paths = [{ backend: { service: { name: 'minio' } } }];

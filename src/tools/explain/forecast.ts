@@ -27,7 +27,7 @@ import {
 } from '../../statefulset/controller/plan/acceptance/judge-edit.ts';
 import { membersOf, setWithRunningSpec } from './plan/sets/engine-view.ts';
 import { forecastSet, type SetForecast } from './plan/forecast/forecast-set.ts';
-import { notesOnMultiClusterSet, notesOnElection } from './plan/kinds/divided-notes.ts';
+import { notesOnDividedSet, notesOnElection } from './plan/kinds/divided-notes.ts';
 import type { Step } from './plan/reason.ts';
 import { immutableChanges } from './plan/forecast/workarounds.ts';
 import { KindFinder, type ServedKind } from '../../core/client/kind-finder.ts';
@@ -218,10 +218,7 @@ async function forecastOne(
   if (emptied) return { ...known, change: 'refused', refusal: emptied };
   if (spansClusters) {
     const roles = [...manifests, ...(await readRoles(client, { namespace }))];
-    const notes = [
-      ...notesOnMultiClusterSet(live, wantedSet),
-      ...notesOnElection(wantedSet, roles),
-    ];
+    const notes = [...notesOnDividedSet(live, wantedSet), ...notesOnElection(wantedSet, roles)];
     return { ...known, notes };
   }
   const stall =

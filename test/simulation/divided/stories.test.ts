@@ -19,7 +19,7 @@ import {
 import { withDefaults } from '../../../src/core/api/ordinal/ordinalset-defaults.ts';
 import { explainSet } from '../../../src/tools/explain/plan/sets/explain-set.ts';
 import { buildFacts } from '../../../src/tools/explain/plan/facts.fixture.ts';
-import { notesOnMultiClusterSet } from '../../../src/tools/explain/plan/kinds/divided-notes.ts';
+import { notesOnDividedSet } from '../../../src/tools/explain/plan/kinds/divided-notes.ts';
 import { rolloutState } from '../../../src/statefulset/rollout/plan/rollout-state.ts';
 import { SET } from './site.ts';
 import { reasonOf, Sites, type SitesOptions, templateOf } from './sites.ts';
@@ -272,7 +272,7 @@ test('OS-702, OS-710: a set is spread over two clusters and moved back to one wi
   expect(reasonsIn('a')).toContain('MemberMoves');
   const live = readIn('a');
   const back = { ...(live.spec as AnySetSpec), clusters: [{ context: 'a', ordinals: '0-2' }] };
-  expect(notesOnMultiClusterSet(live, { ...live, spec: back })).toContain(
+  expect(notesOnDividedSet(live, { ...live, spec: back })).toContain(
     'db-2: from b to a, without the data; the old PVCs are retained.',
   );
   await sites.edit('a', () => ({ clusters: undefined }));
@@ -358,7 +358,7 @@ test('OS-704: a fence by annotation survives an apply, and why names the old vol
   const advice = /db-2 would return to earlier PVCs in b.*delete pvc data-db-2 -n \S+ --context b/;
   expect(whyIn('a').notes?.join()).toMatch(advice);
   const lifted = { ...readIn('a'), metadata: SET };
-  expect(notesOnMultiClusterSet(readIn('a'), lifted).join()).toMatch(advice);
+  expect(notesOnDividedSet(readIn('a'), lifted).join()).toMatch(advice);
   await sites.annotate('a', { [FENCED]: null });
   await untilRunning(AS_ASKED);
   await untilSaid('b', 'Ready', 'Ready');

@@ -102,7 +102,7 @@ test.each(
       [30, 'scale-to-three'],
     ),
   }),
-)('%s', async (_title, scenario) => {
+)('the scripted simulation violates no invariant: %s', async (_title, scenario) => {
   expect((await run(scenario)).violation).toBeUndefined();
 });
 
@@ -111,6 +111,6 @@ test.each([
   ['OS-335: a crashing member is taken offline, and is then needed for the quorum', 1022],
   ['OS-312: the extra member of an update is taken offline, and is still a voter', 5032],
   ['SS-801: a fenced pod is removed while the watch of pods lags', 20261395],
-])('%s', async (_title, seed) => {
+])('the seed that once found this bug violates no invariant: %s', async (_title, seed) => {
   expect((await run(quorumScenario(seed))).violation).toBeUndefined();
 });

@@ -27,7 +27,7 @@ export interface VolumeBackend {
   create(volume: PersistentVolume, origin?: VolumeDataSource): Promise<ProvisionedVolume>;
   /**
    * Expands a local volume to `storage` (SS-874). Returns false if its file system can grow only
-   * once no pod uses it. Throws GrowthRefusedError, which leaves the volume unchanged, or another
+   * once no pod uses it. Throws ExpansionRefusedError, which leaves the volume as it is, or another
    * Error.
    */
   grow(volume: PersistentVolume, storage: string): Promise<boolean>;

@@ -19,8 +19,8 @@ export interface ContextOptions {
  * `--kubeconfig` file. Call this before anything is started.
  */
 export async function assertContextCanBeAdded(path: string, name: string): Promise<void> {
-  const { assertMayAdd } = await import('../kubeconfig/user-kubeconfig.ts');
-  assertMayAdd(path, name);
+  const { assertKubeconfigAcceptsContext } = await import('../kubeconfig/user-kubeconfig.ts');
+  assertKubeconfigAcceptsContext(path, name);
 }
 
 /** True if there is a file that gets the context. */

@@ -15,8 +15,8 @@ export interface Member {
   /** Undefined if the pod has to be created. */
   readonly pod: Pod | undefined;
   /**
-   * The pod's revision (see `effectiveRevisionOf`). For a missing pod, it is the revision that a new pod
-   * would get under the partition.
+   * The pod's revision (see `effectiveRevisionOf`). For a missing pod, it is the revision that a
+   * new pod would get under the partition.
    */
   readonly revisionName: string;
   readonly unavailable: boolean;

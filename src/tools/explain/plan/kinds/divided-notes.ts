@@ -28,7 +28,7 @@ import { truncatedListText } from '../reason.ts';
  * The notes that `ordinal plan` prints for a multi-cluster set. It cannot forecast such a set,
  * because it cannot see the pods of other clusters.
  */
-export function notesOnMultiClusterSet(live: AnySet | undefined, wanted: AnySet): string[] {
+export function notesOnDividedSet(live: AnySet | undefined, wanted: AnySet): string[] {
   const { division, cluster } = live?.status ?? {};
   const notes = ['The set spans several clusters, so its steps and times cannot be forecast.'];
   if (!live) return notes;
