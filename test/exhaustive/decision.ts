@@ -3,6 +3,7 @@
 import type { Pod } from '../../src/core/api/generated/types.ts';
 import { nameOf } from '../../src/core/api/meta/object.ts';
 import { ordinalOf, revisionOf } from '../../src/statefulset/controller/plan/identity.ts';
+import { listedOrdinals } from '../../src/statefulset/controller/plan/ordinals.ts';
 import {
   currentRevisionOf,
   decideUpdateRevision,
@@ -17,7 +18,7 @@ import type {
 import { finishStatus } from '../../src/statefulset/controller/plan/status.ts';
 import { countsCurrent, type Configuration, type Wish } from './configuration.ts';
 import { NOW_MS, claimStateOf, createObjects } from './objects.ts';
-import { KIND, kindOf, type Stored } from './world.ts';
+import { KIND, kindOf, updatedBit, type Stored } from './world.ts';
 
 /** The planner under test: the real one, or one that was broken on purpose. */
 export type Planner = (snapshot: Snapshot) => Plan;
@@ -45,6 +46,8 @@ export interface Task {
 
 export interface Decision {
   readonly tasks: readonly Task[];
+  /** The record of the rollout, which is stored before any task begins. */
+  readonly updated: number;
   /** What is to be stored, by number of update deletions; undefined: the API refuses it. */
   readonly outcomes: readonly (Stored | undefined)[];
 }
@@ -78,7 +81,7 @@ export function createDecider(
       const { wish, stored, pods, claims } = view;
       const { replicas, start, revision } = wish;
       const parts = [replicas, start, revision, stored.current, stored.currentReplicas + 1];
-      const key = String.fromCharCode(...parts, ...pods, ...claims);
+      const key = String.fromCharCode(...parts, stored.updated, ...pods, ...claims);
       const known = views.get(key);
       if (known !== undefined) return known;
       const decision = ask(view);
@@ -123,15 +126,24 @@ function createAsker(configuration: Configuration, planner: Planner): (view: Vie
     const tasks = tasksOf(plan, names);
     const deletions = tasks.filter(({ step }) => step === 'update').length;
     const { options } = configuration;
+    const updatedIn = ({ rollout }: Plan['status']) =>
+      [...listedOrdinals(rollout?.updated)].reduce(
+        (bits, ordinal) => bits | updatedBit(ordinal, view.wish.revision),
+        0,
+      );
     const outcomes = Array.from({ length: deletions + 1 }, (_, updateDeletions) => {
       const status = finishStatus(set, plan.status, { ...plan, updateDeletions, options });
       const { currentReplicas = 0, currentRevision = '' } = status;
       // SS-556: the server refuses negative counts.
       if (currentReplicas < 0) return undefined;
       const counted = countsCurrent(configuration) ? currentReplicas : 0;
-      return { current: names.indexOf(currentRevision) + 1, currentReplicas: counted };
+      return {
+        current: names.indexOf(currentRevision) + 1,
+        currentReplicas: counted,
+        updated: updatedIn(status),
+      };
     });
-    return { tasks, outcomes };
+    return { tasks, updated: updatedIn(plan.status), outcomes };
   };
 }
 

@@ -11,8 +11,16 @@ import { groupVersion } from '../../src/core/api/resource-definition.ts';
 import { ownerReferenceToSet } from '../../src/statefulset/controller/plan/identity.ts';
 import { buildPod } from '../../src/statefulset/controller/plan/new-pod.ts';
 import { buildRevision } from '../../src/statefulset/controller/plan/revisions.ts';
-import { isExtra, type Configuration, type Wish } from './configuration.ts';
-import { CLAIM, KIND, instanceOf, kindOf, revisionOfPod, type Stored } from './world.ts';
+import { isExtra, ordinalCount, type Configuration, type Wish } from './configuration.ts';
+import {
+  CLAIM,
+  KIND,
+  instanceOf,
+  kindOf,
+  revisionOfPod,
+  updatedBit,
+  type Stored,
+} from './world.ts';
 
 /** The one instant of all syncs: time passes as steps of pods, not on a clock. */
 export const NOW_MS = Date.UTC(2026, 0, 1, 12);
@@ -44,10 +52,23 @@ export function createObjects(configuration: Configuration): Objects {
   const pods = new Map<number, Pod>();
   return {
     revisions,
-    set(wish, { current, currentReplicas }) {
+    set(wish, { current, currentReplicas, updated }) {
       const set = buildSet(configuration, wish);
       const name = revisions[current - 1]?.metadata.name;
-      const status = { replicas: 0, currentReplicas, collisionCount: 0 };
+      const members = Array.from(
+        { length: ordinalCount(configuration) },
+        (_, ordinal) => ordinal,
+      ).filter((ordinal) => updated & updatedBit(ordinal, wish.revision));
+      const rollout = {
+        revision: revisions[wish.revision]?.metadata.name,
+        updated: members.join(','),
+      };
+      const status = {
+        replicas: 0,
+        currentReplicas,
+        collisionCount: 0,
+        ...(members.length > 0 && { rollout }),
+      };
       set.status = name === undefined ? status : { ...status, currentRevision: name };
       return set;
     },

@@ -9,7 +9,7 @@ import {
   type Wish,
 } from './configuration.ts';
 import type { Decision, Effect, View } from './decision.ts';
-import { CLAIM, KIND, kindOf, revisionOfPod, type World } from './world.ts';
+import { CLAIM, KIND, kindOf, revisionOfPod, updatedBit, type World } from './world.ts';
 
 interface Case {
   readonly configuration: Configuration;
@@ -24,6 +24,10 @@ type Creation = Extract<Effect, { type: 'create-pod' }>;
 
 const podAt = ({ view }: Case, ordinal: number) => view.pods[ordinal] ?? 0;
 const isReady = (pod: number) => kindOf(pod) === KIND.ready;
+
+/** True if `status.rollout` records the member as updated (OS-334). */
+const isRecorded = ({ view: { stored, wish } }: Case, ordinal: number) =>
+  (stored.updated & updatedBit(ordinal, wish.revision)) !== 0;
 
 function slots({ replicas, start }: Wish): number[] {
   return Array.from({ length: replicas }, (_, slot) => start + slot);
@@ -84,7 +88,16 @@ function brokenByCreation(facts: Case, { ordinal, revision }: Creation): string 
   if (!inRange(wish, ordinal) && !isWanted) return 'SS-301: a pod outside of the range is created';
   if (kindOf(podAt(facts, ordinal)) !== KIND.absent) return 'SS-402: a pod is created twice';
   const lower = slots(wish).filter((slot) => slot < ordinal);
-  const ordered = lower.every((slot) => isReady(podAt(facts, slot)));
+  // OS-335: a member that the rollout has taken down does not wait for a pod of another revision,
+  // nor for a running pod while no member is ready.
+  const isRunning = (pod: number) => kindOf(pod) !== KIND.pending && kindOf(pod) !== KIND.failed;
+  const isPassed = (pod: number) =>
+    isRecorded(facts, ordinal) &&
+    kindOf(pod) !== KIND.absent &&
+    (revisionOfPod(pod) !== revision || (isRunning(pod) && !pods.some(isReady)));
+  const ordered = lower
+    .map((slot) => podAt(facts, slot))
+    .every((pod) => isReady(pod) || isPassed(pod));
   if (configuration.policy === 'OrderedReady' && !ordered) {
     return 'SS-320: a pod is created before all lower ones are available';
   }
@@ -97,13 +110,34 @@ function brokenByCreation(facts: Case, { ordinal, revision }: Creation): string 
 }
 
 /** SS-421 … SS-424: below the partition the current revision, else that of the update. */
-function wantedRevision({ configuration, view }: Case, ordinal: number): number {
+function wantedRevision(facts: Case, ordinal: number): number {
+  const { configuration, view } = facts;
   const { strategy } = configuration;
   const { wish, stored } = view;
   if (strategy.type !== 'RollingUpdate') return wish.revision;
   const atCurrent = strategy.rollingUpdate?.partition ?? stored.currentReplicas;
   const current = stored.current === 0 ? wish.revision : stored.current - 1;
-  return ordinal - wish.start < atCurrent ? current : wish.revision;
+  const slot = ordinal - wish.start;
+  const isNew = !isRecorded(facts, ordinal);
+  const isHeldBack = isNew && repairs(configuration, slot) && hasFailedUpdate(facts);
+  return slot < atCurrent || isHeldBack ? current : wish.revision;
+}
+
+/**
+ * OS-334: a new member gets the current revision while an updated one has failed. In this model,
+ * each missing member that is not recorded as updated is new, and no pod is unready only briefly.
+ */
+function hasFailedUpdate(facts: Case): boolean {
+  const { configuration, view } = facts;
+  return view.pods.some((pod, ordinal) => {
+    const kind = kindOf(pod);
+    if (kind === KIND.absent || kind === KIND.young || kind === KIND.ready) return false;
+    const isDeleted = kind === KIND.terminating;
+    const isSurge = isExtra(configuration, view.wish, ordinal) && !isDeleted;
+    const isUpdated =
+      revisionOfPod(pod) === view.wish.revision || (isDeleted && isRecorded(facts, ordinal));
+    return isUpdated && (inRange(view.wish, ordinal) || isSurge);
+  });
 }
 
 function brokenByDeletion(facts: Case, { ordinal, why }: Deletion): string | undefined {

@@ -161,7 +161,9 @@ function syncSteps(world: World, context: SyncStepContext): void {
     const sync = startOfSync(world, context);
     if (sync) {
       const label = `a sync decides on ${describeView(world)}`;
-      steps.push({ kind: 'fair', label, next: { ...world, sync } });
+      const { tasks, updated } = decider.decision(sync.decision);
+      const stored = tasks.length > 0 ? { ...world.stored, updated } : world.stored;
+      steps.push({ kind: 'fair', label, next: { ...world, stored, sync } });
     }
     return;
   }
@@ -202,7 +204,11 @@ function startOfSync(world: World, { configuration, decider }: SyncStepContext):
 }
 
 function isStored({ stored }: World, outcome: World['stored']): boolean {
-  return stored.current === outcome.current && stored.currentReplicas === outcome.currentReplicas;
+  return (
+    stored.current === outcome.current &&
+    stored.currentReplicas === outcome.currentReplicas &&
+    stored.updated === outcome.updated
+  );
 }
 
 /** SS-801: a sync waits until its caches have what it wrote last. */

@@ -41,7 +41,12 @@ export interface Stored {
   readonly current: number;
   /** Kept at 0 where nothing depends on it. */
   readonly currentReplicas: number;
+  /** `status.rollout.updated` (OS-334). Only this part of the record is modelled; see `updatedBit`. */
+  readonly updated: number;
 }
+
+/** The bit of `Stored.updated` that says that a member has been updated to a template. */
+export const updatedBit = (ordinal: number, revision: number) => 1 << (ordinal * 2 + revision);
 
 /** An event that the cache has not seen yet. */
 export interface News {
@@ -100,7 +105,7 @@ function encodeNews(news: readonly News[], codes: number[]): void {
 /** The canonical text of a world: equal worlds, equal texts. */
 export function encode(world: World): string {
   const { wish, seenWish, stored, seenPods, seenClaims, podNews, claimNews, sync } = world;
-  const codes = [wish, seenWish, stored.current, stored.currentReplicas + 1];
+  const codes = [wish, seenWish, stored.current, stored.currentReplicas + 1, stored.updated];
   codes.push(...seenPods, ...seenClaims);
   encodeNews(podNews, codes);
   encodeNews(claimNews, codes);
@@ -118,7 +123,7 @@ function applied(seen: readonly number[], news: readonly News[]): readonly numbe
 export function decode(text: string, configuration: Configuration): World {
   const pods = ordinalCount(configuration);
   const claims = configuration.retention ? pods : 0;
-  let position = 4;
+  let position = 5;
   const numbers = (count: number) => Array.from({ length: count }, () => at(text, position++));
   const news = (): News[] =>
     Array.from({ length: at(text, position++) }, () => {
@@ -137,7 +142,7 @@ export function decode(text: string, configuration: Configuration): World {
   return {
     wish: at(text, 0),
     seenWish: at(text, 1),
-    stored: { current: at(text, 2), currentReplicas: at(text, 3) - 1 },
+    stored: { current: at(text, 2), currentReplicas: at(text, 3) - 1, updated: at(text, 4) },
     pods: applied(seenPods, podNews),
     seenPods,
     podNews,
@@ -159,7 +164,7 @@ export function beginning(configuration: Configuration): World {
   const pods = ordinals.map((n) => (exists(n) ? podCode(KIND.ready, revision, 0) : 0));
   const owner = retention?.whenDeleted === 'Delete' ? CLAIM.ofSet : CLAIM.free;
   const claims = retention ? ordinals.map((n) => (exists(n) ? owner : CLAIM.absent)) : [];
-  const stored = { current: settled ? revision + 1 : 0, currentReplicas: 0 };
+  const stored = { current: settled ? revision + 1 : 0, currentReplicas: 0, updated: 0 };
   return {
     wish: 0,
     seenWish: 0,
