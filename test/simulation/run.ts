@@ -7,7 +7,7 @@ import { unfinishedDatabase } from './database-liveness.ts';
 import { databaseWorkloads, replaceDamaged, tidyUp } from './database-workloads.ts';
 import { faults } from './faults.ts';
 import { unfinished } from './liveness.ts';
-import { applyCorrectManifest, settle, worseThan } from './mistakes/ending.ts';
+import { applyCorrectManifest, settle, twinOf, worseThan } from './mistakes/ending.ts';
 import { protectTwin } from './mistakes/story.ts';
 import { adopt, userEdits } from './mistakes/story.ts';
 import { Operator } from './operator.ts';
@@ -198,7 +198,7 @@ async function comeRightAfterMistakes(cluster: Cluster): Promise<void> {
   const { world, scenario } = cluster;
   await settle(cluster);
   if (world.violation) return;
-  const { cluster: twin } = await runFaults(withStatefulSet(scenario));
+  const { cluster: twin } = await runFaults(twinOf(scenario));
   await settle(twin);
   const { violation } = twin.world;
   const worse = worseThan(twin, cluster);

@@ -2,9 +2,10 @@
 // and then the user applies a correct manifest.
 import { pods } from '../../../src/core/api/resources.ts';
 import type { Cluster } from '../cluster.ts';
-import { describeState, waitsInOrder } from '../quorum/ending.ts';
+import { describeState, waitsInOrder, withStatefulSet } from '../quorum/ending.ts';
 import { isReadyAndComplete } from '../quorum/outcomes.ts';
 import { changeSpec } from '../quorum/story.ts';
+import type { Scenario } from '../scenario.ts';
 import { formatOf, secretOf } from './manifests.ts';
 import { release, releaseOf } from './story.ts';
 
@@ -13,6 +14,12 @@ const UNAIDED_MS = 480_000;
 const CORRECTED_MS = 900_000;
 
 export const settle = ({ world }: Cluster) => world.run(world.elapsedMs + UNAIDED_MS);
+
+/** The twin of an adopted set has exactly the same history, and is then not adopted. */
+export function twinOf(scenario: Scenario): Scenario {
+  if (scenario.sets.some(({ kind }) => kind === 'OrdinalSet')) return withStatefulSet(scenario);
+  return { ...scenario, steps: scenario.steps.filter(({ name }) => name !== 'adopt') };
+}
 
 /** Why the OrdinalSet's members are worse off than those of its twin, if they are. */
 export function worseThan(twin: Cluster, cluster: Cluster): string | undefined {
@@ -24,7 +31,10 @@ export function worseThan(twin: Cluster, cluster: Cluster): string | undefined {
   );
   if (downgraded.length > 0) return `${downgraded.join()} met data of a later version`;
   if (ours.serving.length >= theirs.serving.length) return undefined;
-  return `${describeState(cluster)}; in a StatefulSet ${describeState(twin)}`;
+  const price = theirs.quorumGivenUp
+    ? `; that set gave up its quorum: ${theirs.quorumGivenUp}`
+    : '';
+  return `${describeState(cluster)}; in a StatefulSet ${describeState(twin)}${price}`;
 }
 
 export async function applyCorrectManifest(cluster: Cluster): Promise<void> {

@@ -75,9 +75,7 @@ const RELEASES = ['new-image', 'one-way-upgrade', 'larger-volumes'];
 export const WITH_HOLDS = [...RELEASES, 'mistake', 'pause', 'canary-is-promoted'];
 export const WITH_PRUNING = [...RELEASES, 'rotate-and-prune', 'rotate-and-prune'];
 
-/** The twin stays a StatefulSet. */
-export const adopt: Workload = async ({ scenario, users, quorum }) => {
-  if (scenario.kind !== 'OrdinalSet') return;
+export const adopt: Workload = async ({ users, quorum }) => {
   const { client, clock } = users;
   const name = nameOf(quorum!.set);
   await adoptSet({ client, clock, namespace: NAMESPACE, name, from: 'StatefulSet' });

@@ -70,7 +70,10 @@ export function outcomeJudge({ world, history }: Cluster, database: Voters) {
   });
   const checks = { noHarm, crashesDoNotSpread: crashesDoNotSpread() };
   return (snapshot: Snapshot, plan: Plan): void => {
-    if (snapshot.set.kind !== 'OrdinalSet') return;
+    if (snapshot.set.kind !== 'OrdinalSet') {
+      database.quorumGivenUp ??= noHarm(database, snapshot, plan);
+      return;
+    }
     for (const [invariant, check] of Object.entries(checks)) {
       const message = check(database, snapshot, plan);
       if (message !== undefined) world.fail(invariant, message);

@@ -43,6 +43,8 @@ function largestGroup(servers: readonly Server[]): Server[] {
 
 export class Voters {
   readonly containers: Containers;
+  /** The first decision for a StatefulSet that took away the quorum, which an OrdinalSet must not. */
+  quorumGivenUp: string | undefined;
   readonly #cluster: Cluster;
   readonly #data = new Map<string, Data>();
   /** UIDs of the pods in which `hooks.leave` has removed the voter. */
