@@ -3,7 +3,7 @@
 import type { CustomResourceDefinition } from '../generated/types.ts';
 import type { ResourceDefinition } from '../resource-definition.ts';
 import {
-  definitionOf,
+  buildSnapshotCrd,
   list,
   object,
   text,
@@ -181,7 +181,7 @@ const HOSTNAMES = ['Hostnames', 'string', '.spec.hostnames'] as const;
 const alsoServed = ['v1beta1'];
 
 function released(resource: ResourceDefinition, parts: Omit<DefinitionParts, 'approval'>) {
-  const { metadata, spec, ...rest } = definitionOf(resource, { ...parts, approval });
+  const { metadata, spec, ...rest } = buildSnapshotCrd(resource, { ...parts, approval });
   return {
     ...rest,
     metadata: { ...metadata, annotations: { ...metadata.annotations, ...RELEASE } },

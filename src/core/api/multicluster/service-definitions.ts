@@ -8,7 +8,7 @@ import {
   withDefault,
 } from '../gateway/schema-parts.ts';
 import type { CustomResourceDefinition } from '../generated/types.ts';
-import { definitionOf, list, object, text, textMap } from '../snapshot/definition-parts.ts';
+import { buildSnapshotCrd, list, object, text, textMap } from '../snapshot/definition-parts.ts';
 import { serviceExports, serviceImports } from './service-resources.ts';
 
 const statusOf = (type: string) =>
@@ -30,14 +30,14 @@ const importSpec = object(
 );
 
 export const multiClusterDefinitions = (): CustomResourceDefinition[] => [
-  definitionOf(serviceExports, {
+  buildSnapshotCrd(serviceExports, {
     schema: object({
       spec: object({ exportedLabels: textMap, exportedAnnotations: textMap }),
       status: object({ conditions }),
     }),
     columns: [statusOf('Valid'), statusOf('Conflict')],
   }),
-  definitionOf(serviceImports, {
+  buildSnapshotCrd(serviceImports, {
     schema: object({
       spec: importSpec,
       status: object({

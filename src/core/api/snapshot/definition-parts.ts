@@ -25,7 +25,7 @@ export const list = (items: Schema): Schema => ({ type: 'array', items });
 export const textMap: Schema = { type: 'object', additionalProperties: text };
 
 export const snapshotErrorSchema = object({ time, message: text });
-export const reference = object({
+export const objectReferenceSchema = object({
   apiVersion: text,
   kind: text,
   namespace: text,
@@ -71,7 +71,7 @@ export interface DefinitionParts {
 
 const AGE: Column = ['Age', 'date', '.metadata.creationTimestamp'];
 
-export function definitionOf(
+export function buildSnapshotCrd(
   resource: ResourceDefinition,
   { schema: openAPIV3Schema, columns, approval, alsoServed = [] }: DefinitionParts,
 ): CustomResourceDefinition {

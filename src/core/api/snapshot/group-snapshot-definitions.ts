@@ -2,14 +2,14 @@
 import type { CustomResourceDefinition } from '../generated/types.ts';
 import {
   withCelRule,
-  definitionOf,
+  buildSnapshotCrd,
   snapshotErrorSchema,
   flag,
   int64,
   list,
   object,
   deletionPolicySchema,
-  reference,
+  objectReferenceSchema,
   exactlyOneSourceSchema,
   text,
   textMap,
@@ -63,7 +63,7 @@ const snapshotClass = object(
 );
 
 const groupReference: Schema = {
-  ...reference,
+  ...objectReferenceSchema,
   'x-kubernetes-validations': [
     {
       rule: 'has(self.name) && has(self.__namespace__)',
@@ -129,7 +129,7 @@ const common = {
 };
 
 export const groupSnapshotDefinitions: readonly CustomResourceDefinition[] = [
-  definitionOf(volumeGroupSnapshots, {
+  buildSnapshotCrd(volumeGroupSnapshots, {
     ...common,
     schema: snapshot,
     columns: [
@@ -139,7 +139,7 @@ export const groupSnapshotDefinitions: readonly CustomResourceDefinition[] = [
       ['CreationTime', 'date', '.status.creationTime'],
     ],
   }),
-  definitionOf(volumeGroupSnapshotClasses, {
+  buildSnapshotCrd(volumeGroupSnapshotClasses, {
     ...common,
     schema: snapshotClass,
     columns: [
@@ -147,7 +147,7 @@ export const groupSnapshotDefinitions: readonly CustomResourceDefinition[] = [
       ['DeletionPolicy', 'string', '.deletionPolicy'],
     ],
   }),
-  definitionOf(volumeGroupSnapshotContents, {
+  buildSnapshotCrd(volumeGroupSnapshotContents, {
     ...common,
     schema: content,
     columns: [

@@ -1,13 +1,13 @@
 // The CRDs of the snapshot kinds.
 import type { CustomResourceDefinition } from '../generated/types.ts';
 import {
-  definitionOf,
+  buildSnapshotCrd,
   snapshotErrorSchema,
   flag,
   int64,
   object,
   deletionPolicySchema,
-  reference,
+  objectReferenceSchema,
   exactlyOneSourceSchema,
   text,
   textMap,
@@ -69,7 +69,7 @@ const content = object(
         source: exactlyOneSourceSchema({ volumeHandle: text, snapshotHandle: text }),
         sourceVolumeMode: text,
         volumeSnapshotClassName: text,
-        volumeSnapshotRef: reference,
+        volumeSnapshotRef: objectReferenceSchema,
       },
       'deletionPolicy',
       'driver',
@@ -91,7 +91,7 @@ const content = object(
 const approval = 'https://github.com/kubernetes-csi/external-snapshotter/pull/419';
 
 export const snapshotDefinitions: readonly CustomResourceDefinition[] = [
-  definitionOf(volumeSnapshots, {
+  buildSnapshotCrd(volumeSnapshots, {
     approval,
     schema: snapshot,
     columns: [
@@ -104,7 +104,7 @@ export const snapshotDefinitions: readonly CustomResourceDefinition[] = [
       ['CreationTime', 'date', '.status.creationTime'],
     ],
   }),
-  definitionOf(volumeSnapshotClasses, {
+  buildSnapshotCrd(volumeSnapshotClasses, {
     approval,
     schema: snapshotClass,
     columns: [
@@ -112,7 +112,7 @@ export const snapshotDefinitions: readonly CustomResourceDefinition[] = [
       ['DeletionPolicy', 'string', '.deletionPolicy'],
     ],
   }),
-  definitionOf(volumeSnapshotContents, {
+  buildSnapshotCrd(volumeSnapshotContents, {
     approval,
     schema: content,
     columns: [

@@ -315,7 +315,7 @@ describe('metrics', () => {
     expect(series(gated, 'unavailable')).toEqual([]);
   });
 
-  it('SS-840: without the feature gate they are absent, but skipped syncs are counted', async () => {
+  it('SS-840: without the maxUnavailable feature gate, its gauges are absent, but skipped syncs are counted', async () => {
     kit.refuse(/^POST pods\/web-1/, () => statusError('InternalError', 'boom'));
     kit.api.beforeReply = ({ method, path }) => {
       if (method === 'POST' && path.endsWith('/pods')) kit.api.pauseWatches();

@@ -5,7 +5,7 @@ import { isMultiClusterSet, type AnySet } from '../../../core/api/ordinal/any-se
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import type { DividedSet, OmittedItem } from '../format/backup-format.ts';
-import { isClaimOfActiveMember, namedClaims, templateOf } from '../objects/claim-users.ts';
+import { isClaimOfActiveMember, namedClaims, namedPodTemplatesOf } from '../objects/claim-users.ts';
 import { homeNamespaceOf } from '../objects/home-namespace.ts';
 import {
   groupKindOf,
@@ -149,7 +149,7 @@ function storable(objects: readonly KubernetesObject[]): KubernetesObject[] {
   const isMounted = (claim: KubernetesObject) =>
     kept
       .filter((one) => namespaceOf(one) === namespaceOf(claim))
-      .flatMap(templateOf)
+      .flatMap(namedPodTemplatesOf)
       .some(([, template]) => namedClaims(template).has(nameOf(claim)));
   const isStillUsed = (object: KubernetesObject) =>
     isTerminating(object) &&

@@ -11,7 +11,7 @@ import { isMultiClusterSet, type AnySet } from '../../../core/api/ordinal/any-se
 import { dataOriginOf } from '../../../core/api/ordinal/data-origin.ts';
 import { scopeName, sha256 } from '../format/backup-format.ts';
 import type { VolumeMeasure, VolumeRecord } from '../format/volume-record.ts';
-import { activeOrdinalsOf, namedClaims, templateOf } from '../objects/claim-users.ts';
+import { activeOrdinalsOf, namedClaims, namedPodTemplatesOf } from '../objects/claim-users.ts';
 import { releaseOf } from '../objects/helm-release.ts';
 import { coveredScopes } from '../objects/named-objects.ts';
 import { setKeyOf } from '../objects/set-name.ts';
@@ -87,7 +87,7 @@ function claimNamesOf(set: AnySet): string[] {
 function placesIn(namespace: string, near: readonly KubernetesObject[]) {
   const sets = near.filter(isSet).map((set) => ({ set, active: activeOrdinalsOf(set) }));
   const workloads = near.flatMap((object) =>
-    templateOf(object).map(([, template]) => ({ object, names: namedClaims(template) })),
+    namedPodTemplatesOf(object).map(([, template]) => ({ object, names: namedClaims(template) })),
   );
   const scopeOfKind = (kind: string, name: string) =>
     scopeName(setKeyOf({ kind, namespace, name }));

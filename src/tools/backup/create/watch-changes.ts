@@ -2,7 +2,7 @@
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { findPruneExpression } from '../../../core/volume-copy/archive-scripts.ts';
 import { mountPathOf, outputOf, type Shell } from '../../../core/volume-copy/helper-job.ts';
-import { dataKindOf } from '../objects/claim-users.ts';
+import { archiveFormatOf } from '../objects/claim-users.ts';
 import { excludedPaths } from '../objects/exclusions.ts';
 
 /**
@@ -11,7 +11,7 @@ import { excludedPaths } from '../objects/exclusions.ts';
  * counts as changed.
  */
 export async function watchFileChanges(shell: Shell, claims: readonly PersistentVolumeClaim[]) {
-  if (claims.some((claim) => dataKindOf(claim) === 'raw')) return () => Promise.resolve(true);
+  if (claims.some((claim) => archiveFormatOf(claim) === 'raw')) return () => Promise.resolve(true);
   // After the flush, the next write through `mmap` changes the times of its file.
   const flush = `sync -f ${claims.map((_, index) => mountPathOf(index)).join(' ')}`;
   const since = Number(await outputOf(shell, `sleep 1; date +%s && ${flush} && sleep 1`));

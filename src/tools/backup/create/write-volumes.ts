@@ -5,7 +5,7 @@ import { LOCAL_PROVISIONER } from '../../../core/api/storage/volume-disk.ts';
 import { mountPathOf, type Shell } from '../../../core/volume-copy/helper-job.ts';
 import { checkTools, readArchive } from '../../../core/volume-copy/volume-archive.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
-import { dataKindOf } from '../objects/claim-users.ts';
+import { archiveFormatOf } from '../objects/claim-users.ts';
 import { OmittedFileNeeded } from './omitted-files.ts';
 import { PartWriter, type BackupOutput, type PartWriterOptions } from './part-writer.ts';
 import { driverOf } from './snapshot-classes.ts';
@@ -23,7 +23,7 @@ import { excludedPaths } from '../objects/exclusions.ts';
 
 export const archiveWriter = (output: PartWriterOptions): VolumeWriter => ({
   helper: {},
-  check: async (shell, claims) => void (await checkTools(shell, claims.map(dataKindOf))),
+  check: async (shell, claims) => void (await checkTools(shell, claims.map(archiveFormatOf))),
   write: (shell, mounted, work) => writeVolumes(shell, { ...mounted, output }, work),
   discard: (claims) => discardArchives(output, claims),
   complete: async () => ({}),
@@ -42,7 +42,7 @@ export async function writeVolumes(
   const places = claims.map((claim, index) => {
     const excluded = wanted.ignoresExclusions ? [] : excludedPaths(claim);
     return {
-      kind: dataKindOf(claim),
+      kind: archiveFormatOf(claim),
       path: mountPathOf(index),
       claim: keyOf(claim),
       excluded,
@@ -50,10 +50,10 @@ export async function writeVolumes(
   });
   const listing = places[0]?.kind === 'tar' ? listVolume(shell, places[0], work) : undefined;
   listing?.catch(() => {});
-  const { compression, canSelect } = await checkTools(shell, claims.map(dataKindOf));
+  const { compression, canSelect } = await checkTools(shell, claims.map(archiveFormatOf));
   output.onVolume?.();
   for (const [index, claim] of claims.entries()) {
-    const packing = { kind: dataKindOf(claim), compression } as const;
+    const packing = { kind: archiveFormatOf(claim), compression } as const;
     const volume = { ...packing, namespace: namespaceOf(claim), claim: nameOf(claim) };
     const fingerprint = fingerprinter(uidOf(claim), {
       compression,

@@ -57,7 +57,7 @@ export function claimUsers(
       users.push({ member, claims: own, set, isActive: active.includes(ordinal) });
     }
   }
-  for (const [name, template] of near.flatMap(templateOf)) {
+  for (const [name, template] of near.flatMap(namedPodTemplatesOf)) {
     const own = take((claim) => namedClaims(template).has(nameOf(claim)));
     const [pod] = podsUsing(own, pods);
     users.push({ member: { name, template, pod }, claims: own, isActive: false });
@@ -94,7 +94,9 @@ interface Workload {
   };
 }
 
-export function templateOf(object: KubernetesObject): [name: string, template: PodTemplateSpec][] {
+export function namedPodTemplatesOf(
+  object: KubernetesObject,
+): [name: string, template: PodTemplateSpec][] {
   const kind = groupKindOf(object);
   if (kind === '/Pod') return [[nameOf(object), object as Pod]];
   if (!/^(apps|batch)\//.test(kind)) return [];
@@ -107,7 +109,7 @@ export function templateOf(object: KubernetesObject): [name: string, template: P
 export const mountsOf = (claims: readonly PersistentVolumeClaim[]) =>
   claims.map((claim) => ({ claim: nameOf(claim), isRaw: isBlock(claim) }));
 
-export const dataKindOf = (claim: PersistentVolumeClaim) => (isBlock(claim) ? 'raw' : 'tar');
+export const archiveFormatOf = (claim: PersistentVolumeClaim) => (isBlock(claim) ? 'raw' : 'tar');
 
 export function byNamespace(claims: readonly PersistentVolumeClaim[]): PersistentVolumeClaim[][] {
   const namespaces = new Set(claims.map(namespaceOf));
@@ -120,9 +122,9 @@ export function isClaimOfActiveMember(claim: PersistentVolumeClaim, set: AnySet)
   return activeOrdinalsOf(set).includes(Number(parts.ordinal));
 }
 
-/** Like `templateOf`, but also for an OrdinalSet. */
+/** Like `namedPodTemplatesOf`, but also for an OrdinalSet. */
 export const podTemplateOf = (object: KubernetesObject): PodTemplateSpec | undefined =>
-  isSet(object) ? object.spec?.template : templateOf(object)[0]?.[1];
+  isSet(object) ? object.spec?.template : namedPodTemplatesOf(object)[0]?.[1];
 
 /** Changes the pod spec of a pod or of a workload's template. Other objects stay as they are. */
 export function withPodSpec<T extends KubernetesObject>(

@@ -6,7 +6,7 @@ import {
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
 import { scopeName } from '../format/backup-format.ts';
-import { templateOf } from './claim-users.ts';
+import { namedPodTemplatesOf } from './claim-users.ts';
 import { isHelmRecordOf, isRenderedBy } from './helm-release.ts';
 import { groupKindOf, isClaim } from './stored-objects.ts';
 import {
@@ -49,7 +49,7 @@ export function subjectObjects(
 function withBelongings(near: readonly KubernetesObject[], object: KubernetesObject) {
   const name = { kind: object.kind, namespace: namespaceOf(object), name: nameOf(object) };
   if (isSet(object)) return setObjects(near, name);
-  const [[, template] = []] = templateOf(object);
+  const [[, template] = []] = namedPodTemplatesOf(object);
   if (template) {
     const workload = { ...object, spec: { template } };
     return [object, ...workloadObjects(near, workload)];

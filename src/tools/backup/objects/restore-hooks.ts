@@ -1,6 +1,6 @@
 // Velero's restore hooks, which an application may rely on and which Ordinal does not run. Pure.
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
-import { templateOf } from './claim-users.ts';
+import { namedPodTemplatesOf } from './claim-users.ts';
 import { isSet } from './set-objects.ts';
 import { titleOf } from './stored-objects.ts';
 
@@ -9,7 +9,7 @@ const RESTORE_HOOK = /^(init|post)\.hook\.restore\.velero\.io\/(command|containe
 /** A warning for each workload whose pods have such annotations. */
 export function restoreHookWarnings(objects: readonly KubernetesObject[]): string[] {
   return objects.flatMap((object) => {
-    const template = isSet(object) ? object.spec?.template : templateOf(object)[0]?.[1];
+    const template = isSet(object) ? object.spec?.template : namedPodTemplatesOf(object)[0]?.[1];
     const keys = Object.keys(template?.metadata?.annotations ?? {});
     const hooks = keys.filter((key) => RESTORE_HOOK.test(key));
     if (hooks.length === 0) return [];

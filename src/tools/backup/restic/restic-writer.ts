@@ -22,7 +22,7 @@ import type {
   WriteTotals,
   VolumeWriter,
 } from '../format/volume-data.ts';
-import { dataKindOf } from '../objects/claim-users.ts';
+import { archiveFormatOf } from '../objects/claim-users.ts';
 import { excludedPaths } from '../objects/exclusions.ts';
 import { verifySnapshotReadable } from './damage-marks.ts';
 import { runWithDelayedRead } from './gate.ts';
@@ -214,7 +214,7 @@ export class ResticWriter implements VolumeWriter {
     { shell, restic, claim, path, excluded }: Volume,
     work: OperationContext,
   ): Promise<Preparation> {
-    if (dataKindOf(claim) === 'raw') return {};
+    if (archiveFormatOf(claim) === 'raw') return {};
     const isDamaged = this.#store.descriptions.damage.has(namespaceOf(claim));
     const stored = isDamaged
       ? []
@@ -285,7 +285,7 @@ export class ResticWriter implements VolumeWriter {
       claim: key,
       of: identityOf(claim),
       id: String(summary['snapshot_id']),
-      kind: dataKindOf(claim),
+      kind: archiveFormatOf(claim),
       bytes,
       ...facts,
       ...(doubt && { doubt }),
@@ -310,7 +310,7 @@ export class ResticWriter implements VolumeWriter {
     }: Pick<Preparation, 'parent'> & Pick<HelperCall, 'gate'> & { readonly waitMs: number },
     work: OperationContext,
   ) {
-    const isRaw = dataKindOf(claim) === 'raw';
+    const isRaw = archiveFormatOf(claim) === 'raw';
     const what = `reading PVC ${keyOf(claim)}`;
     const source = isRaw
       ? ['--stdin-from-command', `--stdin-filename=${RAW_FILE}`, '--', 'cat', path]

@@ -3,7 +3,7 @@ import type { Deployment, LabelSelector } from '../../../core/api/generated/type
 import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
-import { activeOrdinalsOf, templateOf } from '../objects/claim-users.ts';
+import { activeOrdinalsOf, namedPodTemplatesOf } from '../objects/claim-users.ts';
 import { isSetName, type SetName } from '../objects/set-name.ts';
 import { isSet, overrideVariantsOf, workloadObjects } from '../objects/set-objects.ts';
 import { groupKindOf, groupOf } from '../objects/stored-objects.ts';
@@ -69,7 +69,7 @@ export function verificationScopeOf(
     apiUsers: isOfSets && all.some(isBinding) ? [{}] : selectors,
     notStarted: left
       .map(({ object }) => object)
-      .filter((one) => templateOf(one).length > 0 || isCustom(one) || isExternalName(one))
+      .filter((one) => namedPodTemplatesOf(one).length > 0 || isCustom(one) || isExternalName(one))
       .map(shortTitle),
     unused: left.filter(({ volume }) => volume),
   };

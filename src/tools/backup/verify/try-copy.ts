@@ -11,7 +11,7 @@ import { REFUSED } from '../../../core/volume-guard/give-back.ts';
 import { isUnexamined } from '../../../core/volume-guard/plan/reason.ts';
 import { deleteRetainedVolumes, isProvisionedFor } from '../create/retained-copies.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
-import { activeOrdinalsOf, templateOf } from '../objects/claim-users.ts';
+import { activeOrdinalsOf, namedPodTemplatesOf } from '../objects/claim-users.ts';
 import { isSet } from '../objects/set-objects.ts';
 import { isClaim } from '../objects/stored-objects.ts';
 import { assertClaimsStillExist } from '../restore/claims/claim-identity.ts';
@@ -104,7 +104,7 @@ function disposer(cluster: OpenCluster, { backup, workloads }: Attempt, work: Op
 const membersOf = (workload: KubernetesObject): Member[] =>
   isSet(workload)
     ? activeOrdinalsOf(workload).map((ordinal) => memberOf(workload, ordinal))
-    : templateOf(workload).map(([name, template]) => ({ name, template }));
+    : namedPodTemplatesOf(workload).map(([name, template]) => ({ name, template }));
 
 async function cutOff(
   cluster: OpenCluster,

@@ -34,7 +34,7 @@ test('a regenerated secret key gives a warning if the application uses an extern
   expect(changed(using())).toBe('');
 });
 
-test('the key of a client is not blamed on an unrelated workload with a PVC', () => {
+test('the warning about the regenerated secret key of an application names no unrelated StatefulSet', () => {
   const app = workload('apps/v1 Deployment', 'app', { container: secretAs('APP_SECRET_KEY') });
   const alerts = set('alerts', { container: { image: 'alertmanager:v0.27.0' } });
   const database = set('db', { container: { image: 'postgres:17' } });

@@ -201,7 +201,7 @@ describe('waits of an update', () => {
     ]);
   });
 
-  it('SS-441, SS-445: pods below the partition, and the completion, wait for a lower partition', () => {
+  it('SS-441, SS-445: the partition is reported as blocking the pods below it and the end of the rollout', () => {
     const set = buildSet(rolling({ partition: 2 }));
     const field = 'StatefulSet/web spec.updateStrategy.rollingUpdate.partition';
     const pods = [...members(set, ['ready', 'ready'], 'web-old'), buildMember(set, 2)];

@@ -14,7 +14,7 @@ import { listAll } from '../../../../core/client/list-all.ts';
 import { withAcceptedSpecs } from '../../../../core/workload/accepted-set.ts';
 import { POD_NAME_LABEL } from '../../../../core/volume-copy/plan/member.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
-import { namedClaims, templateOf } from '../../objects/claim-users.ts';
+import { namedClaims, namedPodTemplatesOf } from '../../objects/claim-users.ts';
 import { isSet, memberClaimParts, overrideVariantsOf } from '../../objects/set-objects.ts';
 import { isTemporaryObject, isUserCreated } from '../../objects/stored-objects.ts';
 
@@ -92,7 +92,7 @@ export function isPodOf({ object, selector }: ClaimWorkload, pod: Pod): boolean 
 function workloadOf(object: KubernetesObject, wanted: readonly string[]) {
   const templates = isSet(object)
     ? overrideVariantsOf(object).map(({ spec }) => spec?.template ?? {})
-    : templateOf(object).map(([, template]) => template);
+    : namedPodTemplatesOf(object).map(([, template]) => template);
   const named = wanted.filter((claim) => templates.some((one) => namedClaims(one).has(claim)));
   const ordinals = new Map(
     wanted.flatMap((claim) => {

@@ -38,7 +38,7 @@ import {
   writable,
   BOUND_BY_CONTROLLER,
 } from '../../../../core/volume-guard/plan/reason.ts';
-import { dataKindOf } from '../../objects/claim-users.ts';
+import { archiveFormatOf } from '../../objects/claim-users.ts';
 import { REPLACED_DATA } from '../../plan/restore-record.ts';
 import {
   hasUnfinishedCopy,
@@ -136,7 +136,7 @@ export async function checkVolumeWritable(
   if (look.is === 'empty') return look;
   const volume = await handWrittenVolume(client, claim);
   if (volume && hasUnfinishedCopy(volume)) {
-    await outputOf(shell, emptyVolumeScript(writable(path, OWN_COPY), dataKindOf(claim)));
+    await outputOf(shell, emptyVolumeScript(writable(path, OWN_COPY), archiveFormatOf(claim)));
     return OWN_COPY;
   }
   // The volume has the mark of an interrupted restore, but another PVC has used it since. Its files

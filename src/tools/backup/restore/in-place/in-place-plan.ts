@@ -21,7 +21,11 @@ import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { moveObstacle } from '../../create/backup-objects.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
-import { isClaimOfActiveMember, namedClaims, templateOf } from '../../objects/claim-users.ts';
+import {
+  isClaimOfActiveMember,
+  namedClaims,
+  namedPodTemplatesOf,
+} from '../../objects/claim-users.ts';
 import { isHelmRecord } from '../../objects/helm-release.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
 import { CLAIM_SUBJECT, withOtherSetKind, type SetName } from '../../objects/set-name.ts';
@@ -211,7 +215,7 @@ function refuseNewerData(
     warn(
       `${lacks(ofMembers)}; before you scale up, back them up with \`ordinal backup\` and then delete them`,
     );
-  const templates = workloads.flatMap(templateOf).map(([, template]) => template);
+  const templates = workloads.flatMap(namedPodTemplatesOf).map(([, template]) => template);
   const named = others.filter((claim) =>
     templates.some((one) => namedClaims(one).has(nameOf(claim))),
   );

@@ -1,7 +1,11 @@
 // Which objects must not be created while another one is missing. Pure.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { databaseKindOf } from '../../../catalog/plan/judge-recovery.ts';
-import { isClaimOfActiveMember, namedClaims, templateOf } from '../../objects/claim-users.ts';
+import {
+  isClaimOfActiveMember,
+  namedClaims,
+  namedPodTemplatesOf,
+} from '../../objects/claim-users.ts';
 import { isClaim } from '../../objects/stored-objects.ts';
 import {
   holdsData,
@@ -28,6 +32,6 @@ export function dependsOnMissing(
   if (isSet(object) && isClaimOfActiveMember(missing, object)) return true;
   const templates = isSet(object)
     ? overrideVariantsOf(object).map(({ spec }) => spec?.template ?? {})
-    : templateOf(object).map(([, template]) => template);
+    : namedPodTemplatesOf(object).map(([, template]) => template);
   return templates.some((template) => namedClaims(template).has(nameOf(missing)));
 }
