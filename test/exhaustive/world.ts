@@ -41,7 +41,7 @@ export interface Stored {
   readonly current: number;
   /** Kept at 0 where nothing depends on it. */
   readonly currentReplicas: number;
-  /** `status.rollout.updated` (OS-334). Only this part of the record is modelled; see `updatedBit`. */
+  /** `status.rollout.updated` (OS-334), the only part of that record that is modelled. */
   readonly updated: number;
 }
 

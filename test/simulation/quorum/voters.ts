@@ -43,7 +43,7 @@ function largestGroup(servers: readonly Server[]): Server[] {
 
 export class Voters {
   readonly containers: Containers;
-  /** The first decision for a StatefulSet that took away the quorum, which an OrdinalSet must not. */
+  /** The first decision for a StatefulSet that took away the quorum. */
   quorumGivenUp: string | undefined;
   readonly #cluster: Cluster;
   readonly #data = new Map<string, Data>();
