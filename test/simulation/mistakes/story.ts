@@ -75,10 +75,18 @@ const RELEASES = ['new-image', 'one-way-upgrade', 'larger-volumes'];
 export const WITH_HOLDS = [...RELEASES, 'mistake', 'pause', 'canary-is-promoted'];
 export const WITH_PRUNING = [...RELEASES, 'rotate-and-prune', 'rotate-and-prune'];
 
-export const adopt: Workload = async ({ users, quorum }) => {
+/** The user repeats the command if it found no controller, because all of them had crashed. */
+export const adopt: Workload = async (cluster, step) => {
+  const { users, quorum } = cluster;
   const { client, clock } = users;
   const name = nameOf(quorum!.set);
-  await adoptSet({ client, clock, namespace: NAMESPACE, name, from: 'StatefulSet' });
+  try {
+    await adoptSet({ client, clock, namespace: NAMESPACE, name, from: 'StatefulSet' });
+  } catch (error) {
+    if (!String(error).includes('no controller for OrdinalSets')) throw error;
+    await users.pause(5_000);
+    await adopt(cluster, step);
+  }
 };
 
 /** A set with the recommended settings, or a StatefulSet that is adopted later. */
