@@ -249,6 +249,14 @@ test('OS-505: a set is not converted if an operator owns it, or if no controller
   expect((await api.get(name)).metadata).not.toHaveProperty('deletionTimestamp');
   await expect.poll(() => client.resource(ordinalSets).list()).toMatchObject({ items: [] });
 
+  // What such an attempt has left is not resumed while it is being deleted.
+  const annotations = { 'apps.ordinal.dev/adopts': set.metadata.uid! };
+  const metadata = { ...name, annotations, finalizers: ['example.com/slow'] };
+  const type = { apiVersion: groupVersion(ordinalSets), kind: 'OrdinalSet' };
+  await client.resource(ordinalSets).create({ ...type, metadata, spec });
+  await client.resource(ordinalSets).delete(name);
+  await expect(adopt()).rejects.toThrow('OrdinalSet web is still being deleted');
+
   const owner = await client.resource(namespaces).get({ name: 'default' });
   const body = {
     metadata: { uid: set.metadata.uid, ownerReferences: [controllerReference(owner)] },

@@ -4,7 +4,13 @@
 import type { DeleteOptions } from '../../../core/api/generated/types.ts';
 import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { keptByHelm } from '../../../core/api/meta/helm-release.ts';
-import { controllerOf, nameOf, namespacedName, uidOf } from '../../../core/api/meta/object.ts';
+import {
+  controllerOf,
+  isTerminating,
+  nameOf,
+  namespacedName,
+  uidOf,
+} from '../../../core/api/meta/object.ts';
 import {
   ignoring,
   isAlreadyExists,
@@ -157,6 +163,7 @@ async function createAdopter(
   } catch (error) {
     if (!isAlreadyExists(error)) throw error;
     const there = await api.get({ namespace, name });
+    if (isTerminating(there)) throw stillDeletedError(resource, name);
     if (there.metadata.annotations?.[ADOPTS] === uid) return there;
     throw new OrdinalError('ORD_ADOPT', `there is another ${resource.kind} called ${name}`, {
       action: 'delete one of the two with --cascade=orphan; the other one adopts its pods',
@@ -223,8 +230,11 @@ async function untilGone(
     (seen) => !seen || uidOf(seen) !== uidOf(set),
     { clock, timeoutMs: GONE_MS_MAX, intervalMs: POLL_MS },
   );
-  if (!timedOut) return;
-  throw new OrdinalError('ORD_ADOPT', `${resource.kind} ${name} is still being deleted`, {
+  if (timedOut) throw stillDeletedError(resource, name);
+}
+
+function stillDeletedError(resource: ResourceDefinition<AnySet>, name: string): OrdinalError {
+  return new OrdinalError('ORD_ADOPT', `${resource.kind} ${name} is still being deleted`, {
     action: `see its finalizers: kubectl get ${resource.singular} ${name} -o yaml`,
   });
 }
