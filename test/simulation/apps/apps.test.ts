@@ -73,7 +73,7 @@ describe('beside a database', () => {
       stuckUpdate,
       'deployment/plan/replica-sets.ts',
       [
-        ['Math.min(availableOf(set), sizeOf(set))', 'availableOf(set)'],
+        ['Math.min(availableReplicasOf(set), sizeOf(set))', 'availableReplicasOf(set)'],
         ['.every(isObserved)', '.every(() => true)', 'deployment/plan/roll-out.ts'],
         ['isObserved(set)', 'true', 'deployment/plan/scale-sets.ts'],
         ['isObserved(set)', 'true', 'deployment/plan/plan-deployment.ts'],
@@ -85,7 +85,12 @@ describe('beside a database', () => {
       6,
       newDaemons,
       'daemonset/plan/daemon-view.ts',
-      [['return given === 0 && surgeOf(view) === 0 ? 1 : given;', 'return given + view.desired;']],
+      [
+        [
+          'return given === 0 && resolveMaxSurge(view) === 0 ? 1 : given;',
+          'return given + view.desired;',
+        ],
+      ],
     ],
     [
       'a DaemonSet makes a second pod on each node',
