@@ -328,8 +328,15 @@ describeWithPods('backups', () => {
     await inPod('web-0', 'touch /data/elected');
     const { code, stderr } = await running;
     expect([code, stderr]).toEqual([0, expect.stringContaining('web-0 has become the leader')]);
-    const order = ['--sort-by=.metadata.creationTimestamp', '-l', 'app=web', '-o', 'name'];
-    expect((await server.kubectl('get', 'pods', ...order)).trim()).toBe('pod/web-1\npod/web-0');
+    // Both pods may be recreated within one second, so their timestamps do not give the order.
+    const scheduledAt = async (pod: string) => {
+      const uid = await server.field(`pod ${pod}`, '{.metadata.uid}');
+      const selector = `--field-selector=reason=Scheduled,involvedObject.uid=${uid}`;
+      const output = '--output=jsonpath={.items[0].metadata.resourceVersion}';
+      return Number(await server.kubectl('get', 'events', selector, output));
+    };
+    await server.kubectl('rollout', 'status', 'statefulset/web', '--timeout=60s');
+    expect(await scheduledAt('web-1')).toBeLessThan(await scheduledAt('web-0'));
   });
 
   test('verifying one set of a whole backup deletes no backups', async () => {
