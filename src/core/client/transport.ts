@@ -11,6 +11,10 @@ export interface TransportRequest {
   readonly body?: object;
   /** Content type of the body; absent: `application/json`. */
   readonly contentType?: string;
+  /** The media types of the reply; absent: `application/json`. Only used over HTTP. */
+  readonly accept?: string;
+  /** Gets the text of each `Warning` header of a successful reply. Only used over HTTP. */
+  readonly onWarning?: ((text: string) => void) | undefined;
   readonly signal?: AbortSignal;
   /** See ListOptions. */
   readonly trimItem?: (item: JsonObject) => JsonObject;

@@ -6,11 +6,11 @@ import {
   type JsonObject,
   type KubernetesObject,
 } from '../../core/api/meta/object.ts';
-import { applyMergePatch } from '../../core/api/meta/patch/merge-patch.ts';
-import { applyStrategicMerge } from '../../core/api/meta/patch/strategic-merge.ts';
+import { mergeManifest } from '../../core/api/meta/patch/merge-manifest.ts';
+import { createMergePatch } from '../../core/api/meta/patch/merge-patch.ts';
 import {
+  isConflict,
   isForbidden,
-  isInvalid,
   isNotFound,
   StatusError,
   isAlreadyExists,
@@ -22,14 +22,15 @@ import { formatTime } from '../../core/base/pure/time.ts';
 import { errorMessage } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
 import {
-  createClientSideApplyPatch,
   lastApplied,
   withAnnotations,
   withLastApplied,
-} from '../../core/api/meta/patch/apply-patch.ts';
+} from '../../core/api/meta/patch/last-applied.ts';
 import type { ServedKind } from '../../core/client/kind-finder.ts';
 import { DecodeError, plainMessage } from '../../core/api/meta/decode-context.ts';
 import { decodeObject } from '../../core/api/meta/decode.ts';
+import { retryOnConflict } from '../../core/client/retry-on-conflict.ts';
+import type { TransportRequest } from '../../core/client/transport.ts';
 
 export interface ApplyAttempt {
   /** Undefined if the object does not exist yet. */
@@ -51,78 +52,92 @@ interface Target {
   readonly applied?: KubernetesObject | undefined;
   /** Helm does not record the manifest in the object, whose annotations have a size limit. */
   readonly isOfHelm?: boolean;
+  readonly onWarning?: TransportRequest['onWarning'];
 }
 
 /** With kubectl's field manager, so that both programs can take turns on an object. */
 const WRITE = { fieldValidation: 'Strict', fieldManager: 'kubectl-client-side-apply' };
 const DRY_RUN = { ...WRITE, dryRun: 'All' };
 
+/** A controller may write the status of an object several times in a row. */
+const CONFLICT_TRIES = 20;
+
 /** Reads the object, and prepares the request that creates or patches it. */
 async function prepare(manifest: KubernetesObject, target: Omit<Target, 'nowMs'>) {
-  const { client, path } = target;
-  const { transport } = client;
+  const { client, path, isOfHelm, onWarning } = target;
   const object = `${path}/${encodeURIComponent(nameOf(manifest))}`;
-  const live = await orNothing(transport.request({ method: 'GET', path: object }));
-  const type = builtinTypes.type(manifest.kind) && isBuiltin(manifest) ? manifest.kind : undefined;
-  const schema = {
-    model: builtinTypes,
-    type: type ? ({ form: 'object', name: type } as const) : undefined,
-    retainsKeys: !target.isOfHelm,
-  };
-  const applied = target.applied as JsonObject | undefined;
-  const recorded = target.isOfHelm ? manifest : withLastApplied(manifest);
-  const body = live
-    ? createClientSideApplyPatch(applied ?? lastApplied(live), withAnnotations(recorded), schema)
-    : forCreation(recorded);
-  const contentType = `application/${type ? 'strategic-merge-patch' : 'merge-patch'}+json`;
+  const live = await orNothing(client.transport.request({ method: 'GET', path: object }));
+  const recorded = isOfHelm ? manifest : withLastApplied(manifest);
+  const request = async (parts: TransportRequest) =>
+    (await client.transport.request({ ...parts, onWarning })) as unknown as KubernetesObject;
+  if (!live) {
+    const body = forCreation(recorded);
+    const send = (query: typeof WRITE) => request({ method: 'POST', path, query, body });
+    return { live, merged: body, send };
+  }
+  const kind = builtinKindOf(manifest);
+  const applied = asJson(target.applied ?? lastApplied(live));
+  const versions = { applied, wanted: withAnnotations(recorded), live: asJson(live) };
+  const merged = mergeManifest(versions, { kind, retainsKeys: !isOfHelm });
+  const patch = createMergePatch(live, merged);
+  // The patch replaces whole lists, so it must fail if somebody has added an item since the read.
+  const resourceVersion =
+    manifest.metadata.resourceVersion || (kind && live.metadata.resourceVersion);
+  const body = { ...patch, metadata: { ...(patch['metadata'] as JsonObject), resourceVersion } };
+  const contentType = 'application/merge-patch+json';
   const send = async (query: typeof WRITE) =>
-    (await transport.request(
-      live
-        ? { method: 'PATCH', path: object, query, body, contentType }
-        : { method: 'POST', path, query, body },
-    )) as unknown as KubernetesObject;
-  return { live, type, body, send };
+    Object.keys(patch).length === 0
+      ? live
+      : await request({ method: 'PATCH', path: object, query, body, contentType });
+  return { live, merged, send };
 }
+
+const asJson = (object: object) => object as JsonObject;
 
 /** As kubectl does, drops `resourceVersion` and the fields that are null. */
 function forCreation(manifest: KubernetesObject): JsonObject {
-  const metadata = { ...manifest.metadata, resourceVersion: null };
-  return applyMergePatch({}, { ...manifest, metadata } as unknown as JsonObject) as JsonObject;
+  const wanted = asJson({ ...manifest, metadata: { ...manifest.metadata, resourceVersion: null } });
+  return mergeManifest({ applied: {}, wanted, live: {} }, { kind: builtinKindOf(manifest) });
 }
 
 /** Returns the object before and after the change. Throws StatusError. */
-export async function applyObject(
+export const applyObject = (
   manifest: KubernetesObject,
-  target: Pick<Target, 'client' | 'path'>,
-) {
-  const { live, send } = await prepare(manifest, target);
-  return { live, stored: await send(WRITE) };
-}
+  target: Pick<Target, 'client' | 'path' | 'onWarning'>,
+) =>
+  retryOnConflict(CONFLICT_TRIES, async () => {
+    const { live, send } = await prepare(manifest, target);
+    return { live, stored: await send(WRITE) };
+  });
 
 /** Changes nothing. Throws StatusError for errors that are not a verdict on the change itself. */
-export async function tryApply(manifest: KubernetesObject, target: Target): Promise<ApplyAttempt> {
-  const { live, type, body, send } = await prepare(manifest, target);
+export const tryApply = (manifest: KubernetesObject, target: Target): Promise<ApplyAttempt> =>
+  retryOnConflict(CONFLICT_TRIES, () => tryOnce(manifest, target));
+
+async function tryOnce(manifest: KubernetesObject, target: Target): Promise<ApplyAttempt> {
+  const { live, merged, send } = await prepare(manifest, target);
   try {
     return { live, wanted: await send(DRY_RUN), refusal: undefined, untried: undefined };
   } catch (error) {
-    const merged = live ? merge(live, body, type) : (manifest as unknown as JsonObject);
     const wanted = withDefaults(merged, target.nowMs);
     const untried = reasonNotToTry(error);
     if (untried !== undefined) {
       const refusal = untried === NO_NAMESPACE ? await tryElsewhere(manifest, target) : undefined;
       return { live, wanted, refusal, untried: refusal === undefined ? untried : undefined };
     }
-    if (!REFUSALS.some((isRefusal) => isRefusal(error))) throw error;
-    const message = errorMessage(error);
+    if (!isRefusal(error, manifest)) throw error;
+    const [message, kind] = [errorMessage(error), builtinKindOf(manifest)];
     // For a patch that it cannot decode, the server quotes the whole object and may name no field.
     const clearer = message.includes('patch: Invalid value:')
       ? await tryCreate(manifest, target)
       : undefined;
     const ofQuantity =
-      type !== undefined && /quantit(y|ies)/.test(message)
-        ? decodeFault(manifest, type)
+      kind !== undefined && /quantit(y|ies)/.test(message)
+        ? decodeFault(manifest, kind)
         : undefined;
-    return { live, wanted, refusal: ofQuantity ?? clearer ?? message, untried: undefined };
+    const hint = isConflict(error) ? ', or remove resourceVersion and uid from the manifest' : '';
+    const refusal = ofQuantity ?? clearer ?? `${message}${hint}`;
+    return { live, wanted, refusal, untried: undefined };
   }
 }
 
@@ -181,11 +196,14 @@ export function locateManifest(manifest: KubernetesObject, kind: ServedKind, nam
   return { placed, path: `${kind.root}${scope}/${kind.name}` };
 }
 
-/** Rejections by validation, by admission and for malformed bodies. */
-const REFUSALS = [isInvalid, isForbidden, (error: unknown) => hasCode(error, 400)];
+/** The codes for a malformed body, a denial by admission, a large body and an invalid object. */
+const REFUSAL_CODES = [400, 403, 413, 422];
 
-const hasCode = (error: unknown, code: number) =>
-  error instanceof StatusError && error.status.code === code;
+/** A conflict lasts only if the manifest itself names a version of the object. */
+function isRefusal(error: unknown, { metadata }: KubernetesObject): boolean {
+  if (isConflict(error)) return Boolean(metadata.resourceVersion || metadata.uid);
+  return error instanceof StatusError && REFUSAL_CODES.includes(error.code);
+}
 
 /**
  * Recognizes errors that give no verdict on the change, in which case Ordinal's own validation is
@@ -200,18 +218,14 @@ function reasonNotToTry(error: unknown): string | undefined {
   return message.includes('does not support dry run') ? message : undefined;
 }
 
-function merge(live: KubernetesObject, patch: JsonObject, type: string | undefined): JsonObject {
-  const object = live as unknown as JsonObject;
-  if (type !== undefined) return applyStrategicMerge(object, patch, { type, model: builtinTypes });
-  return applyMergePatch(object, patch) as JsonObject;
-}
-
 /**
  * Decides by the API group, because a custom resource may have the same kind name as a built-in
  * one.
  */
-const isBuiltin = ({ apiVersion }: KubernetesObject) =>
-  !apiVersion.includes('.') || /^[a-z.]*k8s\.io\//.test(apiVersion);
+function builtinKindOf({ apiVersion, kind }: KubernetesObject): string | undefined {
+  const isBuiltin = !apiVersion.includes('.') || /^[a-z.]*k8s\.io\//.test(apiVersion);
+  return isBuiltin && builtinTypes.type(kind) ? kind : undefined;
+}
 
 async function orNothing(request: Promise<unknown>): Promise<KubernetesObject | undefined> {
   try {

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { LAST_APPLIED } from '../../../src/core/api/meta/patch/apply-patch.ts';
+import { LAST_APPLIED } from '../../../src/core/api/meta/patch/last-applied.ts';
 import { configMaps, deployments, statefulSets } from '../../../src/core/api/resources.ts';
 import { startControlPlane, type ControlPlane } from '../../../src/testing.ts';
 import { kubectlPath, runCommand } from '../support/kubectl.ts';

@@ -1,7 +1,7 @@
 // Lists the fields that differ between an object's current state and a proposed one.
 import { jsonEqual } from './json-equal.ts';
 import { isJsonObject, memberOf, type Json, type JsonObject } from './object.ts';
-import { LAST_APPLIED } from './patch/apply-patch.ts';
+import { LAST_APPLIED } from './patch/last-applied.ts';
 
 export interface FieldChange {
   /** The path of the field, such as `spec.template.spec.containers[nginx].image`. */

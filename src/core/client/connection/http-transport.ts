@@ -153,6 +153,7 @@ export function createHttpTransport(options: HttpTransportOptions): Transport {
   return {
     async request(request) {
       const response = await send(request);
+      if (request.onWarning) for (const text of warningsOf(response)) request.onWarning(text);
       try {
         return await readBody(response, request);
       } catch (error) {
@@ -237,12 +238,12 @@ function connectorOver(
 }
 
 async function headersOf(
-  { body, contentType = 'application/json' }: TransportRequest,
+  { body, contentType = 'application/json', accept = 'application/json' }: TransportRequest,
   { token, userAgent, headers }: HttpTransportOptions,
 ): Promise<Record<string, string | string[]>> {
   const bearer = typeof token === 'function' ? await token() : token;
   return {
-    accept: 'application/json',
+    accept,
     'user-agent': userAgent,
     ...headers,
     ...(body === undefined ? {} : { 'content-type': contentType }),
@@ -268,6 +269,14 @@ function retryAfterMs({ statusCode, headers }: Response): number | undefined {
   const seconds = headers['retry-after'];
   if (statusCode !== 429 && statusCode < 500) return undefined;
   return typeof seconds === 'string' && /^\d+$/.test(seconds) ? Number(seconds) * 1000 : undefined;
+}
+
+/** A header has one or more warnings of the form `299 - "text"`, in UTF-8. */
+function warningsOf({ headers }: Response): string[] {
+  const all = Buffer.from([headers['warning'] ?? []].flat().join(), 'latin1').toString();
+  return Array.from(all.matchAll(/299 \S+ "((?:[^"\\]|\\.)*)"/g), ([, quoted = '']) =>
+    quoted.replaceAll(/\\(.)/g, '$1'),
+  );
 }
 
 function isJsonResponse({ headers }: Response): boolean {

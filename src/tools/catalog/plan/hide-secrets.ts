@@ -8,6 +8,7 @@ import {
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
 import { isSecretPath, mentionsSecret } from './secret-names.ts';
+import { jsonText } from '../../../core/api/meta/exact-json.ts';
 
 const HIDDEN = '***';
 /**
@@ -148,7 +149,7 @@ export function isInSecretOf(objects: readonly KubernetesObject[]): (value: stri
 export function showsSecret({ field, from, to }: FieldChange): boolean {
   const variable = /\.env\[([^\]]+)\]\.value$/.exec(field)?.[1];
   const values = [from ?? null, to ?? null];
-  const text = JSON.stringify(values);
+  const text = jsonText(values);
   const isVariable = /\.env(\[[^\]]+\](\.value)?)?$/.test(field);
   return (
     redactLabelledSecrets(text) !== text ||

@@ -15,7 +15,7 @@ import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { objectsOf } from '../../../core/client/manifest-objects.ts';
 import { inOrderOfApply, reviewApply } from '../../apply/review.ts';
 import type { Forecast } from '../../explain/forecast.ts';
-import { lastApplied } from '../../../core/api/meta/patch/apply-patch.ts';
+import { lastApplied } from '../../../core/api/meta/patch/last-applied.ts';
 import { changedFields } from '../../../core/api/meta/changed-fields.ts';
 import { explainObject } from '../../explain/plan/explain-any.ts';
 import { forecastSet } from '../../explain/plan/forecast/forecast-set.ts';

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
-import { lastApplied } from '../../../core/api/meta/patch/apply-patch.ts';
+import { lastApplied } from '../../../core/api/meta/patch/last-applied.ts';
 import { ignoring, isForbidden, isNotFound } from '../../../core/api/meta/status-error.ts';
 import { persistentVolumeClaims } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';

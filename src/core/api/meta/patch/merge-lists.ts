@@ -63,10 +63,21 @@ export interface ListOrder {
   readonly mergeKey: string;
 }
 
+/**
+ * Upstream deletes and appends within the memory of the live list. For each deleted item, one new
+ * item therefore counts as if it had been at the end of that list.
+ */
+function withVacanciesFilled(live: readonly Json[], merged: readonly Json[], mergeKey: string) {
+  const [liveAt, mergedAt] = [positions(live, mergeKey), positions(merged, mergeKey)];
+  const kept = live.filter((item) => mergedAt.has(mergeKeyValueOf(item, mergeKey)));
+  const added = merged.filter((item) => !liveAt.has(mergeKeyValueOf(item, mergeKey)));
+  return [...kept, ...added].slice(0, live.length);
+}
+
 /** The merged items in their final order (API-622). */
 export function orderItems(merged: readonly Json[], { wanted, live, mergeKey }: ListOrder): Json[] {
   const wantedAt = positions(wanted, mergeKey);
-  const liveAt = positions(live, mergeKey);
+  const liveAt = positions(withVacanciesFilled(live, merged, mergeKey), mergeKey);
   const isWanted = (item: Json) => wantedAt.has(mergeKeyValueOf(item, mergeKey));
   const ours = sortBy(merged.filter(isWanted), wantedAt, mergeKey);
   const theirs = sortBy(

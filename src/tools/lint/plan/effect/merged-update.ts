@@ -10,9 +10,7 @@ import type { KindRules, RuleContext } from '../../../../core/api/kind-rules.ts'
 import { changedFields, type FieldChange } from '../../../../core/api/meta/changed-fields.ts';
 import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
 import type { JsonObject, KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { createClientSideApplyPatch } from '../../../../core/api/meta/patch/apply-patch.ts';
-import { applyMergePatch } from '../../../../core/api/meta/patch/merge-patch.ts';
-import { applyStrategicMerge } from '../../../../core/api/meta/patch/strategic-merge.ts';
+import { mergeManifest } from '../../../../core/api/meta/patch/merge-manifest.ts';
 import { builtinTypes } from '../../../../core/api/meta/type-model.ts';
 import { isBuiltIn } from '../object-names.ts';
 import type { KindRulesLookup } from '../renders.ts';
@@ -39,15 +37,9 @@ export interface ThreeWayMergeInput {
 
 /** A three-way merge, which keeps the fields that the cluster has set. */
 function mergedObject({ original, wanted, stored }: ThreeWayMergeInput): KubernetesObject {
-  const model = builtinTypes;
-  const name = isBuiltIn(wanted) && model.type(wanted.kind) ? wanted.kind : undefined;
-  const type = name === undefined ? undefined : ({ form: 'object', name } as const);
-  const patch = createClientSideApplyPatch(asJson(original), asJson(wanted), { model, type });
-  const merged =
-    name === undefined
-      ? applyMergePatch(asJson(stored), patch)
-      : applyStrategicMerge(asJson(stored), patch, { type: name, model });
-  return structuredClone(merged) as unknown as KubernetesObject;
+  const kind = isBuiltIn(wanted) && builtinTypes.type(wanted.kind) ? wanted.kind : undefined;
+  const versions = { applied: asJson(original), wanted: asJson(wanted), live: asJson(stored) };
+  return structuredClone(mergeManifest(versions, { kind })) as unknown as KubernetesObject;
 }
 
 const asJson = (object: object) => object as JsonObject;

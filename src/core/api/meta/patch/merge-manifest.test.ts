@@ -1,8 +1,6 @@
 import { expect, test } from 'vitest';
 import type { JsonObject } from '../object.ts';
-import { applyStrategicMerge } from './strategic-merge.ts';
-import { builtinTypes } from '../type-model.ts';
-import { createClientSideApplyPatch } from './apply-patch.ts';
+import { mergeManifest } from './merge-manifest.ts';
 import { changedFields } from '../changed-fields.ts';
 
 const container = (name: string, env: readonly string[]) => ({
@@ -13,11 +11,8 @@ const podOf = (containers: object[], metadata: object = {}) =>
   ({ metadata, spec: { containers } }) as unknown as JsonObject;
 
 /** The live object after the manifest `before` was followed by `manifest`. */
-function apply(live: JsonObject, before: JsonObject, manifest: JsonObject): JsonObject {
-  const type = { form: 'object', name: 'Pod' } as const;
-  const patch = createClientSideApplyPatch(before, manifest, { model: builtinTypes, type });
-  return applyStrategicMerge(live, patch, { type: 'Pod', model: builtinTypes });
-}
+const apply = (live: JsonObject, applied: JsonObject, wanted: JsonObject) =>
+  mergeManifest({ applied, wanted, live }, { kind: 'Pod' });
 
 test('fields that were removed from the manifest are deleted, and fields that other clients set are kept', () => {
   const before = podOf([container('a', ['X', 'Y']), container('b', [])], { labels: { l: '1' } });
@@ -41,6 +36,33 @@ test('lists take the order of the manifest', () => {
   expect(apply(before, before, podOf([container('a', ['Y', 'X'])]))).toEqual(
     podOf([container('a', ['Y', 'X'])]),
   );
+});
+
+test('a port for both TCP and UDP keeps its node ports when the manifest swaps the two', () => {
+  const [tcp, udp] = [{ port: 53 }, { port: 53, protocol: 'UDP' }];
+  const stored = [
+    { ...tcp, protocol: 'TCP', nodePort: 30_001 },
+    { ...udp, nodePort: 30_002 },
+  ];
+  const service = (ports: JsonObject[]) => ({ spec: { ports } });
+  const versions = {
+    applied: service([tcp, udp]),
+    wanted: service([udp, tcp]),
+    live: service(stored),
+  };
+  expect(mergeManifest(versions, { kind: 'Service' })).toEqual(service(stored.toReversed()));
+});
+
+test('an unchanged manifest with a repeated variable leaves the order that kubectl has stored', () => {
+  const manifest = podOf([container('a', ['X', 'Y', 'X'])]);
+  const live = podOf([container('a', ['X', 'X', 'Y', 'OTHER'])]);
+  expect(apply(live, manifest, manifest)).toEqual(live);
+});
+
+test('removing one of two variables with the same name keeps the other', () => {
+  const before = podOf([container('a', ['X', 'Y', 'X'])]);
+  const manifest = podOf([container('a', ['Y', 'X'])]);
+  expect(apply(before, before, manifest)).toEqual(manifest);
 });
 
 test('changedFields() reports the path of each changed field, with list items identified by name', () => {
