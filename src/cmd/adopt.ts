@@ -8,6 +8,8 @@ import { OrdinalError } from '../core/base/errors.ts';
 import { adoptSet, type AdoptOptions } from '../statefulset/controller/adopt/adopt-set.ts';
 import type { ClusterOptions } from '../core/client/open-cluster.ts';
 import { openCluster } from '../cluster/host/connection/open-cluster.ts';
+import { announceChange } from './chosen-cluster.ts';
+import { warn } from './until-interrupted.ts';
 
 /** `set`: `sts/web` or `oset/web`. */
 export async function adopt(set: string, options: ClusterOptions): Promise<void> {
@@ -18,8 +20,10 @@ export async function adopt(set: string, options: ClusterOptions): Promise<void>
       action: 'specify the set as sts/web or oset/web',
     });
   }
-  const { client, namespace } = openCluster(options);
-  const onWarning = (text: string) => void process.stderr.write(`ordinal: warning: ${text}\n`);
+  const cluster = openCluster(options);
+  announceChange(`converting ${set}`, cluster);
+  const { client, namespace } = cluster;
+  const onWarning = (text: string) => warn(`warning: ${text}`);
   const adopted = await adoptSet({ client, clock: systemClock, namespace, name, from, onWarning });
   process.stdout.write(`${name} is now of kind ${adopted.kind}; its pods keep running\n`);
   const [before, after] = from === 'StatefulSet' ? ['sts', 'oset'] : ['oset', 'sts'];

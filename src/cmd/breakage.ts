@@ -24,8 +24,10 @@ import { durationText } from '../tools/explain/explanation-text.ts';
 import { forecastNodeLoss } from './node-loss.ts';
 import type { ClusterOptions } from '../core/client/open-cluster.ts';
 import { openCluster } from '../cluster/host/connection/open-cluster.ts';
-import { ordinalCommand } from '../core/shell/printed-commands.ts';
+import { commandOf } from '../core/base/pure/command.ts';
+import { commandWriter } from '../core/shell/command-writer.ts';
 import { textTable } from './text-table.ts';
+import { announceChange } from './chosen-cluster.ts';
 
 export interface BreakOptions extends ClusterOptions, BreakageFlags, VolumeDamageFlags {
   readonly output: 'text' | 'json';
@@ -33,8 +35,10 @@ export interface BreakOptions extends ClusterOptions, BreakageFlags, VolumeDamag
 
 /** Throws StatusError for a missing object, and OrdinalError if the fault cannot be injected. */
 export async function breakObjects(words: readonly string[], options: BreakOptions): Promise<void> {
-  const { client, namespace } = openCluster(options);
+  const cluster = openCluster(options);
+  const { client, namespace } = cluster;
   const wanted = selectedBreakages(options);
+  if (words.length > 0) announceChange('injecting faults', cluster);
   if (asksForVolumeDamage(options)) {
     const targets = parseFaultTargets(words, namespace);
     return (
@@ -61,7 +65,9 @@ export async function healObjects(
   words: readonly string[],
   options: ClusterOptions,
 ): Promise<void> {
-  const { client, namespace } = openCluster(options);
+  const cluster = openCluster(options);
+  announceChange('healing faults', cluster);
+  const { client, namespace } = cluster;
   const targets =
     words.length === 0
       ? (await findObjectsWithFaults(client)).map(({ target }) => target)
@@ -97,17 +103,10 @@ function printBroken(found: readonly BrokenObject[], { output }: BreakOptions): 
   process.stdout.write(textTable([['NAMESPACE', 'OBJECT', 'BROKEN', 'SINCE'], ...rows]));
 }
 
-function healCommandOf(
-  target: FaultTarget,
-  { namespace, context, kubeconfig }: ClusterOptions,
-): string {
-  const option = (name: string, value?: string) => (value === undefined ? [] : [name, value]);
-  return ordinalCommand(
-    'heal',
-    formatTarget(target),
-    ...(target.namespace === undefined ? [] : option('-n', namespace)),
-    ...option('--context', context),
-    ...option('--kubeconfig', kubeconfig),
+function healCommandOf(target: FaultTarget, options: ClusterOptions): string {
+  const place = target.namespace === undefined ? [] : ['-n', target.namespace];
+  return commandWriter(options).command(
+    commandOf('ordinal', 'heal', formatTarget(target), ...place),
   );
 }
 

@@ -6,6 +6,7 @@ import { suggestedCommand } from './other-words.ts';
 import { withLocalInvocation } from '../core/shell/printed-commands.ts';
 import { tolerateUnreadOutput } from '../cluster/host/unread-output.ts';
 import { VERSION } from '../core/base/version.ts';
+import { forChosenCluster, rememberChosenCluster } from './chosen-cluster.ts';
 
 /**
  * Runs the command line and exits the process. The `hidden` commands are internal ones that only
@@ -33,6 +34,7 @@ export async function runCommandLine(
   if (called?.options.some(({ long }) => long === '--version')) program.enablePositionalOptions();
 
   addExamples(program);
+  rememberChosenCluster(program);
   // Keeps the process alive until the command calls process.exit(). A command may wait only on
   // timers, which do not do that by themselves (base/clock.ts).
   setInterval(() => {}, 2 ** 30);
@@ -50,9 +52,12 @@ export async function runCommandLine(
 /** The message with its next step and its code, and a line break. */
 export function errorText(error: unknown): string {
   const action = error instanceof OrdinalError ? error.action : undefined;
-  const hint = action === undefined ? '' : ` (${withLocalInvocation(action.replace(/\.$/, ''))})`;
+  const hint =
+    action === undefined
+      ? ''
+      : ` (${withLocalInvocation(forChosenCluster(action).replace(/\.$/, ''))})`;
   const code = error instanceof OrdinalError ? ` [${error.code}]` : '';
-  return `ordinal: ${errorMessage(error)}${hint}${code}\n`;
+  return `ordinal: ${forChosenCluster(errorMessage(error))}${hint}${code}\n`;
 }
 
 /**

@@ -17,9 +17,12 @@ import {
 } from '../cluster/multicluster/link/create-link.ts';
 import { openCluster } from '../cluster/host/connection/open-cluster.ts';
 import { ordinalCommand } from '../core/shell/printed-commands.ts';
+import { commandOf } from '../core/base/pure/command.ts';
+import { commandWriter, type WriterOptions } from '../core/shell/command-writer.ts';
 import { terminalConfirmation } from './confirm.ts';
 import { warn } from './until-interrupted.ts';
 import { textTable } from './text-table.ts';
+import { announceChange } from './chosen-cluster.ts';
 
 export interface LinkOptions {
   readonly kubeconfig?: string;
@@ -43,17 +46,18 @@ export async function link(name: string | undefined, options: LinkOptions): Prom
   const { kubeconfig, context, output, ...forOne } = options;
   if (name === undefined && Object.keys(forOne).length > 0) {
     throw new OrdinalError('ORD_LINK', 'the other cluster was not specified', {
-      action: `specify its context: ${ordinalCommand('link', 'CONTEXT')}`,
+      action: `specify its context: ${linkCommand(options, 'CONTEXT')}`,
     });
   }
   const cluster = openCluster({ ...(kubeconfig && { kubeconfig }), ...(context && { context }) });
-  if (name === undefined) return listText(await listLinks(cluster.client), output);
+  if (name === undefined) return listText(await listLinks(cluster.client), options);
   const { context: ownName = 'local' } = cluster.connection as { context?: string };
   const own = { ...cluster, name: ownName, address: options.ownAddress, server: options.ownServer };
+  announceChange(`${options.remove ? 'removing' : 'creating'} the link to ${name}`, cluster);
   if (options.remove) return await remove(own, name, options);
   if (name === ownName) {
     const start = ordinalCommand('up', '--detach', '--name', 'two');
-    const rename = ordinalCommand('link', 'two', '--other-kubeconfig', 'FILE');
+    const rename = linkCommand(options, 'two', '--other-kubeconfig', 'FILE');
     throw new OrdinalError('ORD_LINK', `"${name}" is the name of this cluster`, {
       action: `start another cluster: ${start}; or give a name to a cluster on another machine: ${rename}`,
     });
@@ -64,10 +68,13 @@ export async function link(name: string | undefined, options: LinkOptions): Prom
   const created = await createLink(own, other, wanted);
   const links = await listLinks(own.client);
   if (created.overlap !== undefined) warn(overlapText(created.overlap));
-  if (output === 'json') return listText(links, output);
+  if (output === 'json') return listText(links, options);
   const made = links.find((one) => one.name === name);
   return `${madeText([own, other], made, created)}${grantedText(created.scope)}`;
 }
+
+const linkCommand = (cluster: WriterOptions, ...args: string[]) =>
+  commandWriter(cluster).command(commandOf('ordinal', 'link', ...args));
 
 const overlapText = (range: string) =>
   `warning: the pod networks overlap, because both clusters use ${range}. Members of a set cannot reach each other across this link, and get no DNS names for that; give one cluster another pod network, and link again`;
@@ -114,12 +121,12 @@ async function remove(own: LinkEnd, name: string, options: LinkOptions): Promise
       `the link was removed from ${ownName}`,
       `${name} still has its side of the link, which no longer grants access to this ` +
         `cluster: ${errorMessage(error)}`,
-      `to remove it, run this against that cluster: ${ordinalCommand('link', ownName, '--remove')}`,
+      `to remove it, run this against that cluster: ${linkCommand({ kubeconfig: options.otherKubeconfig ?? options.kubeconfig, context: name }, ownName, '--remove')}`,
     ];
     if (wasHere) return `${lines.join('\n')}\n`;
   }
   throw new OrdinalError('ORD_LINK', `there is no link to "${name}"`, {
-    action: `list the links with ${ordinalCommand('link')}`,
+    action: `list the links with ${linkCommand(options)}`,
   });
 }
 
@@ -169,10 +176,11 @@ function standInNote(name: string, network = ''): string {
   );
 }
 
-function listText(links: readonly ListedLink[], output: LinkOptions['output']): string {
+function listText(links: readonly ListedLink[], options: LinkOptions): string {
+  const { output } = options;
   if (output === 'json') return `${JSON.stringify(links)}\n`;
   if (links.length === 0)
-    return `no links found; to create one, run: ${ordinalCommand('link', 'CONTEXT')}\n`;
+    return `no links found; to create one, run: ${linkCommand(options, 'CONTEXT')}\n`;
   const rows = links.map(({ name, state, reachedAt, listensAt, pods, message }) =>
     [name, state, reachedAt ?? '-', listensAt ?? '-', pods?.knownAs ?? '-', message ?? ''].map(
       terminalLine,

@@ -4,8 +4,8 @@ import { OrdinalError } from '../core/base/errors.ts';
 import type { ClusterOptions } from '../core/client/open-cluster.ts';
 import { openCluster } from '../cluster/host/connection/open-cluster.ts';
 import { claimNameOf, reassignVolume } from '../tools/reassign/reassign-volume.ts';
-import { printStartMessage } from './first-line.ts';
 import { warn } from './until-interrupted.ts';
+import { announceChange } from './chosen-cluster.ts';
 
 export interface ReassignFlags extends ClusterOptions {
   readonly to: string;
@@ -18,9 +18,11 @@ export interface ReassignFlags extends ClusterOptions {
 export async function reassign(source: string, flags: ReassignFlags): Promise<void> {
   const [, named] = /^(?:pv|persistentvolumes?)\/([a-z0-9][a-z0-9.-]*)$/i.exec(source) ?? [];
   const [given, to] = [named ?? claimName(source), claimName(flags.to)];
-  const { client, namespace } = openCluster(flags);
-  printStartMessage(
+  const cluster = openCluster(flags);
+  const { client, namespace } = cluster;
+  announceChange(
     `reassigning ${named ? 'PersistentVolume' : 'the volume of PVC'} ${given} to PVC ${to}`,
+    cluster,
   );
   const from = named ? await claimNameOf(client, named, namespace) : given;
   const texts: Readonly<Record<string, string>> = {

@@ -154,7 +154,9 @@ test('the advice to lift the isolation or resume a schedule names what it would 
   ]);
   expect(stderr).toContain('--min-ready has no effect');
   expect(stderr).toMatch(/suspended, because .*s3:\/\/bucket\/shop; to resume it anyway/);
-  const [beforeLift, afterLift] = stdout.split('kubectl delete networkpolicy');
+  const [beforeLift, afterLift] = stdout.split(
+    /--kubeconfig \S+ delete networkpolicy|delete networkpolicy .* --kubeconfig/,
+  );
   expect(beforeLift).toContain(`db.${metadata.namespace}.svc`);
   expect(beforeLift).toContain('s3://bucket/shop');
   expect(afterLift).toContain(`delete namespace ${copy.namespace}`);

@@ -11,6 +11,7 @@ import {
 import { abortRestores } from '../../tools/backup/unfinished/abort-restore.ts';
 import { stepWriter } from '../../tools/explain/write-step.ts';
 import { printJson, printUntrusted as print } from '../print-untrusted.ts';
+import { announceChange } from '../chosen-cluster.ts';
 import type { RestoreCommandOptions } from './restore.ts';
 import { backupReadOptionsOf } from './source-options.ts';
 
@@ -27,6 +28,7 @@ export async function abort(
   const set = options.newName ?? second ?? (isSet ? first : undefined);
   const namespace = options.newNamespace ?? options.namespace;
   const cluster = openCluster({ ...options, ...(namespace && { namespace }) });
+  announceChange('calling off the restore', cluster);
   const restores = await abortRestores(
     cluster,
     set,

@@ -11,11 +11,11 @@ import {
   refuseRemoteTarget,
   refuseObjectAsTarget,
 } from '../../tools/backup/storage/mistaken-target.ts';
-import { printStartMessage } from '../first-line.ts';
 import { printJson, type OutputOption } from '../print-untrusted.ts';
 import { progressLine } from '../progress-line.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
 import { recordStoredClaimsOnCronJob } from '../../tools/backup/create/record-on-schedule.ts';
+import { announceChange } from '../chosen-cluster.ts';
 
 export interface BackupCommandOptions
   extends
@@ -50,7 +50,8 @@ export async function backupTo(
     !!(await findCustomKind(openCluster(options).client, type));
   await refuseObjectAsTarget({ target: to, set }, isCustomKind);
   checkScope(set, options);
-  printStartMessage(`backing up ${set ?? 'the cluster'}`);
+  const cluster = openCluster(options);
+  announceChange(`backing up ${set ?? 'the cluster'}`, cluster);
   const work = {
     signal: untilInterrupted(),
     warn,
@@ -59,15 +60,14 @@ export async function backupTo(
   };
   const wanted = { ...options, to, set, timeoutMs: options.timeout };
   const keys = { recipients: options.recipient, recipientsFiles: options.recipientsFile };
-  const done = await backup(openCluster(options), { ...wanted, ...keys, ...work });
+  const done = await backup(cluster, { ...wanted, ...keys, ...work });
   const amount = `${formatBytes(done.bytes)} of data (${formatBytes(done.newBytes)} new)`;
   const seconds = done.seconds.toFixed(1);
   if (options.output === 'json') printJson(done);
   else
     process.stdout.write(`${done.name}: ${done.objects} objects and ${amount} in ${seconds} s\n`);
   if (to.startsWith('s3:')) noteFullCopy(done);
-  if (options.cronjob)
-    await recordStoredClaimsOnCronJob(openCluster(options), options.cronjob, done);
+  if (options.cronjob) await recordStoredClaimsOnCronJob(cluster, options.cronjob, done);
   if (done.leftOut.length === 0) return 0;
   warn(`the backup is partial; it lacks: ${done.leftOut.map(({ what }) => what).join(', ')}`);
   return PARTIAL_EXIT_CODE;

@@ -13,15 +13,18 @@ import { refuseRemoteTarget } from '../../tools/backup/storage/mistaken-target.t
 import { OrdinalError } from '../../core/base/errors.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
-import { stepWriter } from '../../tools/explain/write-step.ts';
 import { errorText } from '../command-line.ts';
-import { printStartMessage } from '../first-line.ts';
 import { backupReadOptionsOf, type SourceOptions } from './source-options.ts';
-import { printJson, printUntrusted as print, type OutputOption } from '../print-untrusted.ts';
+import { printJson, printUntrusted as print } from '../print-untrusted.ts';
 import { textTable } from '../text-table.ts';
 import { warn } from '../until-interrupted.ts';
-import type { CopyIsolation } from '../../tools/backup/restore/isolated/isolate-copy.ts';
+import {
+  type CopyIsolation,
+  liftCommand,
+} from '../../tools/backup/restore/isolated/isolate-copy.ts';
+import { commandWriter } from '../../core/shell/command-writer.ts';
 import { terminalConfirmation } from '../confirm.ts';
+import { announceChange } from '../chosen-cluster.ts';
 
 export interface RestoreCommandOptions
   extends
@@ -51,11 +54,11 @@ export async function restoreFrom(
   if (options.previousTo) refuseRemoteTarget(options.previousTo, warn);
   const [cluster, wanted] = [openCluster(options), backupReadOptionsOf(from, set, options)];
   if (options.dryRun) return await printPlan(cluster, wanted);
-  printStartMessage(`restoring ${set ?? 'the backup'}`);
+  announceChange(`restoring ${set ?? 'the backup'}`, cluster);
+  const write = commandWriter(options);
   let replaced: { source: string; undo: readonly string[] } | undefined;
   const onReplaced = ({ source, undo }: ReplacedData) => {
-    const commands = undo.map((args) => ({ program: 'ordinal', args }) as const);
-    replaced = { source, undo: stepWriter(options)({ how: '', commands }).commands };
+    replaced = { source, undo: undo.map((args) => write.command({ program: 'ordinal', args })) };
   };
   const undoText = () =>
     replaced
@@ -79,7 +82,11 @@ export async function restoreFrom(
       : 'to replace the data of a running application, use --in-place';
     throw new OrdinalError('ORD_RESTORE_NOTHING', message, { action });
   }
-  if (options.output === 'json') return printJson({ ...result, replaced });
+  const isolation = result.isolation && {
+    ...result.isolation,
+    lift: write.command(liftCommand(result.isolation.namespace)),
+  };
+  if (options.output === 'json') return printJson({ ...result, isolation, replaced });
   const older = result.olderBackups
     ? `, and some namespaces from ${abbreviatedList(result.olderBackups)}`
     : '';
@@ -89,7 +96,7 @@ export async function restoreFrom(
       ? `${countWithNoun(made, 'object')} and ${countWithNoun(volumes, 'volume')}`
       : `the data of ${member}${made === 0 ? '' : ` and ${countWithNoun(made, 'missing object')}`}`;
   print(`restored ${what} from backup ${backup}${older}${existing}\n${undoText()}`);
-  if (result.isolation) print(isolationText(result.isolation, options));
+  if (isolation) print(isolationText(isolation, options));
   if (member === undefined) print(readinessText(backup, options));
   if (result.toApplyAgain.length === 0) return;
   print(
@@ -99,7 +106,7 @@ export async function restoreFrom(
 }
 
 function kubectlCommand(options: RestoreCommandOptions, ...args: string[]): string {
-  return stepWriter(options)({ how: '', commands: [{ program: 'kubectl', args }] }).commands.join();
+  return commandWriter(options).command({ program: 'kubectl', args });
 }
 
 function readinessText(backup: string, options: RestoreCommandOptions): string {
@@ -127,9 +134,11 @@ function isolationText(isolation: CopyIsolation, options: RestoreCommandOptions)
 
 async function printPlan(
   cluster: OpenCluster,
-  options: RestoreOptions & OutputOption,
+  options: RestoreOptions & SourceOptions,
 ): Promise<void> {
-  const { backup, objects } = await previewRestore(cluster, options);
+  const { backup, objects: planned } = await previewRestore(cluster, options);
+  const write = commandWriter(options);
+  const objects = planned.map((one) => ({ ...one, remark: write.message(one.remark) }));
   if (options.output === 'json') {
     // Only names are printed, because the objects include Secrets.
     const named = objects.map(({ object: { kind, metadata }, ...rest }) => ({

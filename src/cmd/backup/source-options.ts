@@ -3,8 +3,7 @@ import type { ClusterOptions } from '../../core/client/open-cluster.ts';
 import type { OutputOption } from '../print-untrusted.ts';
 import { progressLine } from '../progress-line.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
-import { shellWord } from '../../core/base/pure/shell-words.ts';
-import { withLocalInvocation } from '../../core/shell/printed-commands.ts';
+import { ordinalCommand } from '../../core/shell/printed-commands.ts';
 
 export interface SourceOptions extends ClusterOptions, OutputOption {
   readonly timeout?: number;
@@ -17,7 +16,7 @@ export const sameCommandForBackup = (from: string) => (backup: string) => {
   const words = process.argv.slice(2);
   const source = `${from.replace(/\/+$/, '')}/${backup}`;
   const at = words.indexOf(from, 1);
-  return withLocalInvocation(['ordinal', ...words.with(at, source).map(shellWord)].join(' '));
+  return ordinalCommand(...words.with(at, source));
 };
 
 export const backupReadOptionsOf = <Options extends SourceOptions>(

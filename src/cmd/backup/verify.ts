@@ -17,11 +17,11 @@ import {
   verifyBackup,
   type VerifyResult,
 } from '../../tools/backup/verify/verify.ts';
-import { printStartMessage } from '../first-line.ts';
 import { outputWritten, printJson, printUntrusted as print } from '../print-untrusted.ts';
 import { warn } from '../until-interrupted.ts';
 import { backupReadOptionsOf, type SourceOptions } from './source-options.ts';
 import { verifyNextNamespace } from '../../tools/backup/verify/verify-in-turn.ts';
+import { announceChange } from '../chosen-cluster.ts';
 
 const LOG_LINES = 30;
 
@@ -37,7 +37,7 @@ export async function verify(
   options: VerifyCommandOptions,
 ): Promise<void> {
   const [cluster, wanted] = [openCluster(options), backupReadOptionsOf(from, set, options)];
-  printStartMessage('verifying the backup');
+  announceChange('verifying the backup', cluster);
   const printing = options.output === 'json' ? { onResult: printJson } : { onMember, onResult };
   try {
     await (options.allNamespaces ? verifyNextNamespace : verifyBackup)(cluster, {
@@ -78,9 +78,9 @@ function onLogs(pods: readonly ObservedPod[]): void {
         .split('\n')
         .slice(-LOG_LINES)
         .map(terminalLine);
-      warn(
-        [`the log of container ${container} in ${nameOf(pod)} ends with:`, ...lines].join('\n  '),
-      );
+      // `warn` would take a line of the log for a suggested command.
+      const heading = `ordinal: the log of container ${container} in ${nameOf(pod)} ends with:`;
+      process.stderr.write(`${[heading, ...lines].join('\n  ')}\n`);
     }
   }
 }

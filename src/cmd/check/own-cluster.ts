@@ -23,8 +23,10 @@ import {
 } from '../../tools/lint/render/application-source.ts';
 import { renderSource } from '../../tools/lint/render/render-source.ts';
 import { readYamlMapping } from '../../core/user-files/user-file.ts';
-import { quoteForUserShell } from '../../core/shell/printed-commands.ts';
+import { commandOf } from '../../core/base/pure/command.ts';
+import { commandWriter } from '../../core/shell/command-writer.ts';
 import { warn } from '../until-interrupted.ts';
+import { announceChange } from '../chosen-cluster.ts';
 import type { CheckFlags } from './check-flags.ts';
 
 const DELETION_MS_MAX = 300_000;
@@ -46,6 +48,7 @@ export async function userClusterSource(
     );
   }
   const { client, connection } = openCluster({ context, ...(kubeconfig && { kubeconfig }) });
+  announceChange('checking the application', { connection });
   const start = async (): Promise<CheckedCluster> => {
     const namespace = `ordinal-check-${nameSuffix(systemRandom)}`;
     const rendered = await Promise.all(
@@ -59,7 +62,9 @@ export async function userClusterSource(
     await client
       .resource(namespaces)
       .create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels } });
-    const removal = `kubectl${kubeconfig ? ` --kubeconfig ${quoteForUserShell(kubeconfig)}` : ''} --context ${quoteForUserShell(context)} delete namespace ${namespace}`;
+    const removal = commandWriter({ kubeconfig, context }).command(
+      commandOf('kubectl', 'delete', 'namespace', namespace),
+    );
     return {
       client,
       connection,

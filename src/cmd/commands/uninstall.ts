@@ -3,6 +3,7 @@ import { Command } from 'commander';
 import { systemClock } from '../../core/base/clock.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
 import { durationOption, KUBECONFIG_HELP, nonEmpty } from '../options.ts';
+import { announceChange } from '../chosen-cluster.ts';
 
 interface Options extends ClusterOptions {
   readonly crds: boolean;
@@ -22,8 +23,10 @@ export function uninstallCommand(): Command {
       const { uninstall } = await import('../../operator/install/uninstall.ts');
       const { namespace, crds, timeout: timeoutMs } = options;
       let summary = 'Found nothing to remove.';
+      const cluster = openCluster(options);
+      announceChange('uninstalling the controller', cluster);
       await uninstall({
-        client: openCluster(options).client,
+        client: cluster.client,
         clock: systemClock,
         namespace,
         crds,

@@ -8,6 +8,7 @@ import { watch as follow } from '../../tools/explain/watch.ts';
 import type { WhyOptions } from '../../tools/explain/why.ts';
 import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
 import { untilInterrupted } from '../until-interrupted.ts';
+import { forChosenCluster } from '../chosen-cluster.ts';
 import { findObject, parseObjectArgument } from './named-object.ts';
 
 export interface WatchCommandOptions extends ClusterOptions {
@@ -63,5 +64,5 @@ export function eventLine(clusterEvent: ClusterEvent, atMs: number, withNamespac
   const place = withNamespace && namespace !== '' ? `${namespace}: ` : '';
   // Show tenths of a second, because a whole set can start in less than a second.
   const clock = `${time.toTimeString().slice(0, 8)}.${Math.floor(time.getMilliseconds() / 100)}`;
-  return terminalLine(`${clock} ${isTrouble ? '!' : ' '} ${place}${message}`);
+  return terminalLine(`${clock} ${isTrouble ? '!' : ' '} ${place}${forChosenCluster(message)}`);
 }

@@ -16,6 +16,8 @@ import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
 import { customResourceOf, objectExists, findObject, parseObjectArgument } from './named-object.ts';
 import { connectionText, destinationOf } from './why-to.ts';
 import { stepWriter } from '../../tools/explain/write-step.ts';
+import { quotedCommand } from '../../core/base/pure/command.ts';
+import { forChosenCluster } from '../chosen-cluster.ts';
 
 export interface WhyCommandOptions extends ClusterOptions {
   readonly allNamespaces: boolean;
@@ -67,7 +69,7 @@ async function assertNamespace(client: Client, name: string): Promise<void> {
     .get({ name })
     .catch((error: unknown) => {
       if (!isNotFound(error)) return;
-      const action = 'see `kubectl get namespaces`';
+      const action = `see ${quotedCommand('kubectl', 'get', 'namespaces')}`;
       throw new OrdinalError('ORD_WHY_WHAT', `the namespace ${name} does not exist`, { action });
     });
 }
@@ -105,7 +107,7 @@ async function whyTo(
       'ORD_WHY_WHAT',
       'checking a connection requires a source pod and a destination',
       {
-        action: 'name both: ordinal why pod/web-0 --to svc/db:5432',
+        action: 'name both, as in pod/web-0 --to svc/db:5432',
       },
     );
   }
@@ -114,7 +116,8 @@ async function whyTo(
   const to = { ...destination, namespace: options.toNamespace ?? namespace };
   const show = printer(options, {
     read: () => whyConnection(client, { from: { namespace, name }, to }),
-    text: (report) => connectionText(`pod/${name} in ${namespace} → ${options.to}`, report),
+    text: (report) =>
+      forChosenCluster(connectionText(`pod/${name} in ${namespace} → ${options.to}`, report)),
   });
   await show();
   if (options.watch) await repeat(show, { client, namespace, kind: EXPLAINED_KINDS.Service });

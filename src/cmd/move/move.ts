@@ -23,6 +23,8 @@ import { printStartMessage } from '../first-line.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
 import { finishedMoveText, ASSUMED_BYTES_PER_SECOND, eventText, planText } from './move-text.ts';
 import { withRequestTimeout } from '../../tools/move/answering-client.ts';
+import { clusterArguments } from '../../core/shell/command-writer.ts';
+import { contextText } from '../chosen-cluster.ts';
 
 export interface MoveCommandOptions extends ClusterOptions {
   readonly to: string;
@@ -53,8 +55,10 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
   const here = open(options, options.context ?? 'this cluster');
   const other = { context: options.to, ...(kubeconfig ? { kubeconfig } : {}) };
   const there = open(other, options.to);
-  if (!options.dryRun)
-    printStartMessage(`moving ${words} ${options.back ? 'back from' : 'to'} ${options.to}`);
+  if (!options.dryRun) {
+    const [from, to] = options.back ? [there, here] : [here, there];
+    printStartMessage(`moving ${words} from ${contextText(from)} to ${contextText(to)}`);
+  }
   const name = await readSetName(words, here).catch((error: unknown) => {
     if (!(error instanceof OrdinalError) || error.code !== 'ORD_BACKUP_WHAT') throw error;
   });
@@ -69,6 +73,7 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
   const second: MoveCluster = {
     name: options.to === context ? `the other ${context}` : options.to,
     client: there.client,
+    commandOptions: clusterArguments(other),
   };
   const isBack = options.back === true;
   const request = { from: isBack ? second : first, to: isBack ? first : second, name, isBack };

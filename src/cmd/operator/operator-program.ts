@@ -20,6 +20,7 @@ import {
 import { durationOption, logLevelOption, nonEmpty, wholeNumber, listOption } from '../options.ts';
 import { CHART_FOLDER, writeNewFolder } from '../../operator/scaffold/new-folder.ts';
 import { projectFiles } from '../../operator/scaffold/project-files.ts';
+import { announceChange } from '../chosen-cluster.ts';
 
 /**
  * The entry point of an operator: runs its `run`, `manifests`, `chart` or `image` command, and then
@@ -105,7 +106,10 @@ async function run(operator: OperatorDefinition, options: RunOptions): Promise<v
   const { inCluster, webhookUrl, leaseDuration: leaseDurationMs, ...rest } = options;
   const { client, connection, namespace } = openCluster({ ...rest, userAgent: operator.name });
   const logger = loggerAt(options.logLevel);
-  if (!inCluster) await applyManifests(client, definitionsOf(operator));
+  if (!inCluster) {
+    announceChange(`running ${operator.name}`, { connection });
+    await applyManifests(client, definitionsOf(operator));
+  }
   // Uses the ratios of Kubernetes' default lease timings: 15, 10 and 2 seconds.
   const renewDeadlineMs = (leaseDurationMs * 2) / 3;
   const times = { leaseDurationMs, renewDeadlineMs, retryPeriodMs: renewDeadlineMs / 5 };

@@ -27,7 +27,9 @@ import {
   undo,
   type RolloutTarget,
 } from '../../statefulset/rollout/rollout.ts';
+import { quotedCommand } from '../../core/base/pure/command.ts';
 import { textTable } from '../text-table.ts';
+import { forChosenCluster, announceChange } from '../chosen-cluster.ts';
 
 export interface RolloutOptions extends ClusterOptions {
   readonly timeout: number;
@@ -54,10 +56,10 @@ export async function rollout(
   words: readonly string[],
   options: RolloutOptions,
 ): Promise<number> {
-  const target = targetOf(words, options);
+  const target = targetOf(verb, words, options);
   let last = 'the API server has not answered';
   const report = (text: string) =>
-    process.stdout.write(`${kindAndNameOf(target)}: ${(last = text)}\n`);
+    process.stdout.write(`${kindAndNameOf(target)}: ${forChosenCluster((last = text))}\n`);
   try {
     if (verb === 'history') process.stdout.write(await historyText(target, options.revision));
     else if (verb !== 'status') {
@@ -74,17 +76,24 @@ export async function rollout(
     if (!target.signal.aborted) throw error;
     const label = kindAndNameOf(target);
     const message = `timed out after ${options.timeout / 1000}s waiting for ${label}: ${last}`;
-    const action = `see \`ordinal why ${label} -n ${target.namespace}\`, or raise --timeout`;
+    const action = `see ${quotedCommand('ordinal', 'why', label, '-n', target.namespace)}, or raise --timeout`;
     throw new OrdinalError('ORD_TIMEOUT', message, { action });
   }
 }
 
-function targetOf(words: readonly string[], options: RolloutOptions): RolloutTarget {
+function targetOf(
+  verb: RolloutVerb,
+  words: readonly string[],
+  options: RolloutOptions,
+): RolloutTarget {
   const [named, ...others] = parseObjectArguments(words, [statefulSets, ordinalSets]);
   if (!named || others.length > 0) {
     throw new OrdinalError('ORD_OBJECT', 'name exactly one set, such as sts/web or oset/db');
   }
-  const { client, namespace } = openCluster(options);
+  const cluster = openCluster(options);
+  if (verb !== 'status' && verb !== 'history')
+    announceChange(`changing the rollout of ${named.name}`, cluster);
+  const { client, namespace } = cluster;
   return {
     client,
     namespace,
@@ -92,7 +101,8 @@ function targetOf(words: readonly string[], options: RolloutOptions): RolloutTar
     resource: named.resource as ResourceDefinition<AnySet>,
     name: named.name,
     signal: AbortSignal.timeout(Math.min(Math.ceil(options.timeout), TIMEOUT_MS_MAX)),
-    warn: (message) => process.stderr.write(`warning: ${terminalLine(message)}\n`),
+    warn: (message) =>
+      process.stderr.write(`warning: ${terminalLine(forChosenCluster(message))}\n`),
   };
 }
 

@@ -2,6 +2,7 @@
 import { humanDuration } from '../api/meta/duration.ts';
 import { sleep, monotonicMs, systemClock, type Clock, keepAlive } from '../base/clock.ts';
 import { OrdinalError } from '../base/errors.ts';
+import { quotedCommand } from '../base/pure/command.ts';
 
 const POLLS = { firstMs: 50, growth: 1.2 };
 const EAGER_POLLS = { firstMs: 15, growth: 1.05 };
@@ -39,7 +40,7 @@ export async function pollUntilDefined<T>(
   if (last !== undefined) return last;
   const cause = waiting.reason?.();
   const message = `timed out after ${humanDuration(waiting.timeoutMs)} waiting until ${waiting.what}`;
-  const action = 'see `kubectl get events --sort-by .lastTimestamp`';
+  const action = `see ${quotedCommand('kubectl', 'get', 'events', '--sort-by', '.lastTimestamp')}`;
   throw new OrdinalError('ORD_TIMEOUT', cause ? `${message}: ${cause}` : message, { action });
 }
 

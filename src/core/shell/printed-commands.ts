@@ -100,8 +100,8 @@ export function ordinalCommand(...args: readonly string[]): string {
 }
 
 const VERBS =
-  'adopt|apply|audit|backup|break|container|controller|df|doctor|down|example|heal|image|install|integration|' +
-  'kubeconfig|learn|link|logs|ls|mend|move|plan|reassign|reset|restore|rollout|run|save|status|ui|uninstall|up|watch|why';
+  'adopt|apply|audit|backup|break|container|controller|delete|df|doctor|down|example|exec|get|heal|image|install|integration|' +
+  'kubeconfig|learn|link|logs|ls|mend|move|plan|reassign|reset|restore|rollout|run|save|scale|status|ui|uninstall|up|watch|why';
 
 /** Replaces `ordinal` in the commands of a message with the way to invoke this installation. */
 export function withLocalInvocation(text: string): string {

@@ -15,6 +15,7 @@ import {
 } from '../volume-guard/plan/look.ts';
 import { emptinessIfUnbound } from '../volume-guard/plan/reason.ts';
 import { STORAGE_ENTRIES } from '../volume-guard/plan/storage-entries.ts';
+import { quoted } from '../base/pure/command.ts';
 import { type DataKind, STAGING_DIRECTORY } from './archive-scripts.ts';
 import { repeatIfBroken } from './broken-script.ts';
 import {
@@ -82,7 +83,7 @@ const GET_EMPTY_VOLUME =
 /** The error for a volume that already has data. `advice` names another remedy. */
 export class VolumeNotEmptyError extends OrdinalError {
   constructor(claim: PersistentVolumeClaim, look: NonEmptyVolume, advice = '') {
-    const action = `remove those files if nobody needs them, ${GET_EMPTY_VOLUME} \`${reserveCommand(claim)}\`; then run the command again${advice}`;
+    const action = `remove those files if nobody needs them, ${GET_EMPTY_VOLUME} ${quoted(reserveCommand(claim))}; then run the command again${advice}`;
     super('ORD_VOLUME_NOT_EMPTY', notEmptyText(claim, look), { action });
   }
 }

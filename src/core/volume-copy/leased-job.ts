@@ -9,6 +9,7 @@ import { nameSuffix, systemRandom } from '../base/random.ts';
 import type { Client } from '../client/client.ts';
 import { OUTAGE_MS_MAX } from '../client/outage.ts';
 import { pollUntilDefined } from '../client/until-seen.ts';
+import { quotedCommand } from '../base/pure/command.ts';
 import { HelperLost } from './start-again.ts';
 import { timeoutOf, type OperationContext } from './operation-context.ts';
 
@@ -87,7 +88,7 @@ export async function createLeasedJob(
     await remove()
       .catch(ignoring(isNotFound))
       .catch(() => {
-        const left = `kubectl get job,pod,pvc -n ${namespace}`;
+        const left = quotedCommand('kubectl', 'get', 'job,pod,pvc', '-n', namespace);
         work.warn(`Job ${name} has not been deleted yet; see ${left}`);
       });
   };

@@ -4,6 +4,7 @@ import type { PersistentVolumeClaim, Pod } from '../../core/api/generated/types.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { isStoppedByRestore } from '../../core/api/ordinal/data-records.ts';
 import { restoredFromOf } from '../../core/api/ordinal/restore-marks.ts';
+import { quotedCommand } from '../../core/base/pure/command.ts';
 import { BlockedError } from './blocked-error.ts';
 
 /** Throws a BlockedError while a restore in place replaces the data of all these pods. */
@@ -23,6 +24,7 @@ export function partialRestoreAdvice(
 ): string {
   const backup = claims.map((claim) => claim && restoredFromOf(claim)).find(Boolean);
   if (!backup) return '';
-  const subject = `${owner.kind.toLowerCase()}/${nameOf(owner)} -n ${namespaceOf(owner)}`;
-  return `To return all members to the backup that it came from, run \`ordinal restore SOURCE/${backup} ${subject} --in-place\`. `;
+  const subject = [`${owner.kind.toLowerCase()}/${nameOf(owner)}`, '-n', namespaceOf(owner)];
+  const restore = quotedCommand('ordinal', 'restore', `SOURCE/${backup}`, ...subject, '--in-place');
+  return `To return all members to the backup that it came from, run ${restore}. `;
 }

@@ -14,6 +14,7 @@ import { monotonicMs, type Clock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
 import { poll } from '../../core/client/until-seen.ts';
+import { quotedCommand } from '../../core/base/pure/command.ts';
 import { deleteProtection, PROTECTION_FINALIZER, PROTECTION_NAME } from './delete-protection.ts';
 import { controllerObjects, databaseOperatorObjects, outlivesController } from './installation.ts';
 import { CONTROLLER_NAME } from './set-controller.ts';
@@ -102,9 +103,9 @@ function assertNotManagedByHelm(objects: readonly KubernetesObject[]): void {
   for (const { metadata } of objects) {
     const release = metadata.annotations?.[HELM_RELEASE_NAME];
     if (release === undefined) continue;
-    const namespace = metadata.annotations?.[HELM_RELEASE_NAMESPACE];
+    const namespace = metadata.annotations?.[HELM_RELEASE_NAMESPACE] ?? 'NAMESPACE';
     throw new OrdinalError('ORD_UNINSTALL', `the Helm release ${release} manages the controller`, {
-      action: `run helm uninstall ${release} --namespace ${namespace}, which keeps CRDs and sets`,
+      action: `run ${quotedCommand('helm', 'uninstall', release, '--namespace', namespace)}, which keeps CRDs and sets`,
     });
   }
 }

@@ -10,6 +10,7 @@ import { sleep, type Clock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
 import { retryOnConflict } from '../../core/client/retry-on-conflict.ts';
+import { quotedCommand } from '../../core/base/pure/command.ts';
 import { recordedFailure } from '../controller/plan/rollout/revision-failure.ts';
 import { verifiedRolloutState } from './checked-state.ts';
 import {
@@ -119,7 +120,7 @@ async function readAgain(target: RolloutTarget, report: (state: string) => void)
 export function rolloutFailed(target: RolloutTarget, reason: string): OrdinalError {
   const label = kindAndNameOf(target);
   return new OrdinalError('ORD_ROLLOUT_FAILED', `the rollout of ${label} failed: ${reason}`, {
-    action: `see \`ordinal why ${label} -n ${target.namespace}\``,
+    action: `see ${commandAbout(target, 'why')}`,
   });
 }
 
@@ -153,8 +154,8 @@ export function undo(
     if (!wanted) throw refusal(target, 'it has no earlier revision');
     const revision = `revision ${wanted.revision}`;
     if (!usable.includes(wanted)) {
-      const list = `ordinal rollout history ${kindAndNameOf(target)} -n ${target.namespace}`;
-      const action = `choose another one from \`${list}\` with --to-revision, or add --allow-failed`;
+      const list = commandAbout(target, 'rollout', 'history');
+      const action = `choose another one from ${list} with --to-revision, or add --allow-failed`;
       throw refusal(target, failureText(set, wanted) ?? '', action);
     }
     const warning = failureText(set, number ? wanted : (previous ?? wanted));
@@ -230,10 +231,13 @@ function atVersionOf({ metadata: { resourceVersion } }: AnySet, { type, body }: 
   return { type, body: { ...body, metadata: { ...metadata, resourceVersion } } };
 }
 
+const commandAbout = (target: RolloutTarget, ...verbs: string[]) =>
+  quotedCommand('ordinal', ...verbs, kindAndNameOf(target), '-n', target.namespace);
+
 function assertNotPaused(target: RolloutTarget, set: AnySet): void {
   if (!isPaused(set)) return;
-  const resumption = `ordinal rollout resume ${kindAndNameOf(target)} -n ${target.namespace}`;
-  throw refusal(target, 'its rollout is paused', `run \`${resumption}\` first`);
+  const resumption = commandAbout(target, 'rollout', 'resume');
+  throw refusal(target, 'its rollout is paused', `run ${resumption} first`);
 }
 
 /**

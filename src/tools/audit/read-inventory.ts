@@ -132,7 +132,7 @@ async function namespaceToExamine(
 
 const needsNamespace = (cause: unknown) =>
   new OrdinalError('ORD_FORBIDDEN', errorMessage(cause), {
-    action: 'name a namespace that you may read: ordinal audit -n NAMESPACE',
+    action: 'name a namespace that you may read, with -n NAMESPACE',
     cause,
   });
 

@@ -1,7 +1,7 @@
 // Formats explanations for a terminal: one line for a healthy member, and a few for a waiting one.
 import { terminalLine } from '../../core/base/terminal-text.ts';
 import { parseTime } from '../../core/base/pure/time.ts';
-import type { Explanation, MemberReport, Reason } from './written.ts';
+import type { Explanation, MemberReport, Reason, Step } from './written.ts';
 
 /** Unreadable resources are listed once for all explanations. */
 export function explanationText(explanations: readonly Explanation[], nowMs: number): string {
@@ -26,6 +26,7 @@ function formatExplanation(explanation: Explanation, nowMs: number): string {
   for (const note of explanation.notes ?? [])
     lines.push(note.startsWith('warning: ') ? `  ${note}` : `  note: ${note}`);
   const width = Math.max(...members.map((member) => nameOf(member).length));
+  const printed = new Set<string>();
   for (const member of isQuiet ? [] : members) {
     const how = `${member.state}${ageText(member.since, nowMs)}`;
     lines.push(`  ${nameOf(member).padEnd(width)}  ${how}`);
@@ -33,10 +34,19 @@ function formatExplanation(explanation: Explanation, nowMs: number): string {
     const isRange = member.ordinals.last > member.ordinals.first;
     for (const reason of member.waits) {
       const message = isRange ? reason.message.replace(/^it will /, 'they will ') : reason.message;
-      lines.push(...reasonLines({ ...reason, message }, nowMs, indent));
+      const opens = reason.opens.map((step) => unlessPrinted(step, printed));
+      lines.push(...reasonLines({ ...reason, message, opens }, nowMs, indent));
     }
   }
   return `${lines.map(terminalLine).join('\n')}\n`;
+}
+
+/** Members may share a step that recreates their set. Repeating it would delete the new PVCs. */
+function unlessPrinted(step: Step, printed: Set<string>): Step {
+  const key = step.commands.join('\n');
+  if (printed.has(key)) return { how: 'the commands above also cover this member', commands: [] };
+  if (key.includes('--cascade=orphan')) printed.add(key);
+  return step;
 }
 
 /** `web-2`, `web-3…9`. */

@@ -35,7 +35,7 @@ import { unservedKindMessage } from '../../core/api/unserved-kind.ts';
 import { readFacts, readRoles } from './read-facts.ts';
 import { locateManifest, tryApply, tryCreate } from './try-apply.ts';
 import { notesOnRollout } from './unfinished-rollout.ts';
-import { writeForecast, writeStep, type WriteStep } from './written.ts';
+import { writeForecast, writeStep, type WriteStep, writeNotes } from './written.ts';
 
 export interface Forecast extends Partial<SetForecast<string>> {
   /** `StatefulSet/web`. */
@@ -109,7 +109,7 @@ export async function forecast(
       const own = afterEarlier(alone, forecasts);
       const ofSets = await forecast(client, sets, { ...options, ...place });
       forecasts.push(
-        { ...known, ...place, ...own },
+        { ...known, ...place, ...own, ...writeNotes(own, write) },
         ...ofSets.filter(({ change }) => change !== 'none'),
       );
       continue;

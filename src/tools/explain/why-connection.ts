@@ -18,6 +18,7 @@ import {
   dnsConnectionEnd,
   type ConnectionEnd,
 } from '../../cluster/net/policy/plan/policy-meaning.ts';
+import { quotedCommand } from '../../core/base/pure/command.ts';
 import {
   explainConnection,
   type ConnectionFacts,
@@ -97,7 +98,7 @@ async function cutsBetween(client: Client, from: Pod, { servers }: Found): Promi
     .map(
       (name) =>
         `node ${name} is partitioned, so no traffic passes until ` +
-        `you run \`ordinal heal node/${name}\``,
+        `you run ${quotedCommand('ordinal', 'heal', `node/${name}`)}`,
     );
 }
 

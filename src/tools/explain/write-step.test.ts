@@ -3,7 +3,7 @@ import { plainKubectl } from './plan/command.ts';
 import { stepWriter } from './write-step.ts';
 
 it('suggested kubectl and ordinal commands include the given --kubeconfig and --context', () => {
-  const write = stepWriter({ kubeconfig: '/my clusters/a', context: 'b' });
+  const write = stepWriter({ kubeconfig: '/my clusters/a', context: 'b', output: 'json' });
   const step = {
     how: 'so:',
     commands: [

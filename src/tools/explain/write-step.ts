@@ -1,32 +1,17 @@
-// Formats suggested commands for this installation and the selected cluster.
+// Formats suggested steps for this installation and the selected cluster.
+import { commandWriter, type WriterOptions } from '../../core/shell/command-writer.ts';
+import { withLocalInvocation } from '../../core/shell/printed-commands.ts';
 import { MANIFEST, type Command } from './plan/command.ts';
 import type { WriteStep } from './written.ts';
-import type { ClusterOptions } from '../../core/client/open-cluster.ts';
-import {
-  withLocalInvocation,
-  ordinalCommand,
-  shell,
-  quoteForUserShell,
-} from '../../core/shell/printed-commands.ts';
 
-export function stepWriter(
-  { kubeconfig, context }: ClusterOptions,
-  manifest = MANIFEST,
-): WriteStep {
-  const cluster = [
-    ...(kubeconfig === undefined ? [] : ['--kubeconfig', kubeconfig]),
-    ...(context === undefined ? [] : ['--context', context]),
-  ];
-  const named = (one: string) => (one === MANIFEST ? manifest : one);
-  const argvOf = ({ program, args }: Command) => [program, ...cluster, ...args.map(named)];
-  const formatCommand = (command: Command) => {
-    const { program, args, ordinals, followedBy = [] } = command;
-    if (program === 'ordinal') return ordinalCommand(...args, ...cluster);
-    if (ordinals) return shell.loop(ordinals, ...[command, ...followedBy].map(argvOf));
-    return argvOf(command).map(quoteForUserShell).join(' ');
-  };
+export function stepWriter(options: WriterOptions, manifest = MANIFEST): WriteStep {
+  const write = commandWriter(options);
+  const withManifest = (command: Command) => ({
+    ...command,
+    args: command.args.map((word) => (word === MANIFEST ? manifest : word)),
+  });
   return ({ how, commands }) => ({
-    how: withLocalInvocation(how),
-    commands: commands.map(formatCommand),
+    how: withLocalInvocation(write.message(how)),
+    commands: commands.map(withManifest).map(write.command),
   });
 }

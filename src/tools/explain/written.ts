@@ -1,5 +1,6 @@
 // The public form of explanations, in which commands are shell text.
 import { shellWord } from '../../core/base/pure/shell-words.ts';
+import { commandLine } from '../../core/base/pure/command.ts';
 import type { Command } from './plan/command.ts';
 import type { SetForecast } from './plan/forecast/forecast-set.ts';
 import type * as planned from './plan/reason.ts';
@@ -14,8 +15,8 @@ export type WriteStep = (step: planned.Step) => Step;
 
 /** A line for a shell. */
 export function commandText(command: Command): string {
-  const { program, args, ordinals, followedBy = [] } = command;
-  if (!ordinals) return [program, ...args].map(shellWord).join(' ');
+  const { ordinals, followedBy = [] } = command;
+  if (!ordinals) return commandLine(command);
   const write = (word: string) => (word.includes('$i') ? `"${word}"` : shellWord(word));
   const lines = [command, ...followedBy].map((one) =>
     [one.program, ...one.args.map(write)].join(' '),
@@ -28,27 +29,43 @@ export const writeStep: WriteStep = ({ how, commands }) => ({
   commands: commands.map(commandText),
 });
 
+/** Notes and the messages of conditions may contain commands too. */
+export const writeText = (how: string, write: WriteStep): string =>
+  write({ how, commands: [] }).how;
+
+type Notes = Partial<Pick<SetForecast, 'notes' | 'losses'>>;
+
+export const writeNotes = ({ notes, losses }: Notes, write: WriteStep): Notes => ({
+  ...(notes && { notes: notes.map((note) => writeText(note, write)) }),
+  ...(losses && { losses: losses.map((loss) => writeText(loss, write)) }),
+});
+
 export function writeExplanation(
   { waits, members, notes, ...rest }: planned.Explanation,
   write: WriteStep,
 ): Explanation {
   return {
     ...rest,
-    // A note may name commands too.
-    ...(notes && { notes: notes.map((how) => write({ how, commands: [] }).how) }),
+    summary: writeText(rest.summary, write),
+    ...(notes && { notes: notes.map((note) => writeText(note, write)) }),
     waits: writeReasons(waits, write),
     members: members.map((member) => ({ ...member, waits: writeReasons(member.waits, write) })),
   };
 }
 
 export function writeReasons(reasons: readonly planned.Reason[], write: WriteStep): Reason[] {
-  return reasons.map((reason) => ({ ...reason, opens: reason.opens.map(write) }));
+  return reasons.map((reason) => ({
+    ...reason,
+    message: writeText(reason.message, write),
+    opens: reason.opens.map(write),
+  }));
 }
 
 export function writeForecast(forecast: SetForecast, write: WriteStep): SetForecast<string> {
   const { wayAround, rollout } = forecast;
   return {
     ...forecast,
+    ...writeNotes(forecast, write),
     wayAround: wayAround.map(write),
     rollout: { ...rollout, stuck: rollout.stuck.map(write) },
   };

@@ -26,6 +26,7 @@ import {
   COPY_OF_ANNOTATION,
   annotationOf,
 } from '../../core/api/ordinal/move-record.ts';
+import { commandOf, quotedCommand, type Command } from '../../core/base/pure/command.ts';
 import type { MoveCluster } from './site.ts';
 import { readStorageClassNames } from './survey.ts';
 
@@ -115,9 +116,20 @@ export class VolumeTransfer {
         this.#options.warn(
           `in ${site.name}, ${await returnVolume(site.client, target, this.#options.clock)}`,
         );
+      const there = ({ program, args }: Command) =>
+        quotedCommand(program, ...args, ...(site.commandOptions ?? []));
+      const keep = commandOf(
+        'ordinal',
+        'reassign',
+        `pvc/${name.name}`,
+        '--to',
+        `${name.name}-other`,
+        '-n',
+        name.namespace,
+      );
       const action = isUnexamined(target)
-        ? `remove those files if nobody needs them, or reserve an empty PersistentVolume there with \`${reserveCommand(target)}\`; then run the command again`
-        : `keep those files with \`ordinal reassign pvc/${name.name} --to ${name.name}-other -n ${name.namespace}\` there, and run the command again`;
+        ? `remove those files if nobody needs them, or reserve an empty PersistentVolume there with ${there(reserveCommand(target))}; then run the command again`
+        : `keep those files with ${there(keep)}, and run the command again`;
       throw new OrdinalError(
         'ORD_VOLUME_NOT_EMPTY',
         `in ${site.name}, ${notEmptyText(target, reason)}`,

@@ -23,6 +23,8 @@ export interface MoveCluster {
   /** The cluster's kubeconfig context, for messages. */
   readonly name: string;
   readonly client: Client;
+  /** The options that select it in a suggested command, unless it is the user's chosen cluster. */
+  readonly commandOptions?: readonly string[];
 }
 
 const definitionOf = ({ kind }: Pick<SetName, 'kind'>) =>

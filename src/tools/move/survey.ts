@@ -91,6 +91,7 @@ export async function surveyClusters(
     named: [...new Set(named)].filter((claim) => !replaced.includes(claim)),
     autoscalers: (scalers ?? []).filter(isOfSet).map(nameOf),
     target: {
+      commandOptions: to.commandOptions,
       name: to.name,
       servesKind: sets !== undefined,
       set: sets?.items[0],

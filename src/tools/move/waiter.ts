@@ -47,7 +47,7 @@ export class MovePoller {
     if (waitedMs > timeoutMs) {
       const message = `timed out after ${humanDuration(timeoutMs)} waiting until ${what}`;
       const action =
-        'run `ordinal why` for the cause; the same command resumes the move, and --back reverses it';
+        'run `ordinal why` for the cause, also with the context of the other cluster; the same command resumes the move, and --back reverses it';
       throw new OrdinalError('ORD_TIMEOUT', message, { action });
     }
     if (waitedMs >= QUIET_WAIT_MS) {

@@ -67,7 +67,8 @@ describeUnless(noPods ?? noMounts, 'a link between two machines', () => {
       '--address',
       `${FAR}:7443`,
     );
-    expect(linked).toMatchObject({ code: 0, stderr: '' });
+    expect(linked.code, linked.stderr).toBe(0);
+    expect(linked.stderr).toMatch(/^creating the link .*\n$/);
     forwarder.kill();
   });
   afterAll(async () => {

@@ -24,7 +24,8 @@ describeWithPods('a link on one machine', () => {
       [one, two].map(async (server, index) => startMember(await server.start(), index * 2)),
     );
     const linked = await linkOf(one, ...toTwo());
-    expect(linked).toMatchObject({ code: 0, stderr: '' });
+    expect(linked.code, linked.stderr).toBe(0);
+    expect(linked.stderr).toMatch(/^creating the link .*\n$/);
     expect(linked.stdout).toContain('start it again with --pod-network 10.245.0.0/16');
   });
   afterAll(() => Promise.all([one.dispose(), two.dispose()]));

@@ -36,7 +36,8 @@ function dividedSet(more: object = {}, version = '1') {
 
 async function link(one: TestServer, two: TestServer): Promise<void> {
   const linked = await linkOf(one, 'two', '--other-kubeconfig', two.ready.kubeconfig);
-  expect(linked).toMatchObject({ code: 0, stderr: '' });
+  expect(linked.code, linked.stderr).toBe(0);
+  expect(linked.stderr).toMatch(/^creating the link .*\n$/);
 }
 
 const podsIn = (server: TestServer, path = '.metadata.name') =>

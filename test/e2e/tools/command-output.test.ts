@@ -31,16 +31,28 @@ afterAll(() => {
 });
 
 test.each([
-  ['backup backups sts/web', 'backing up sts/web'],
-  ['restore backups sts/web', 'restoring sts/web'],
-  ['move sts/web --to b', 'moving sts/web to b'],
-  ['reassign old --to new', 'reassigning the volume of PVC old to PVC new'],
-])('`%s` prints a line into a pipe before the cluster has answered', async (command, line) => {
+  ['backup backups sts/web', 'backing up sts/web in context a'],
+  ['backup verify backups sts/web', 'verifying the backup in context a'],
+  ['restore backups sts/web --context b', 'restoring sts/web in context b'],
+  ['restore --abort sts/web', 'calling off the restore in context a'],
+  ['move sts/web --to b', 'moving sts/web from context a to context b'],
+  ['reassign old --to new', 'reassigning the volume of PVC old to PVC new in context a'],
+  ['rollout undo sts/web', 'changing the rollout of web in context a'],
+  ['adopt sts/web', 'converting sts/web in context a'],
+  ['uninstall', 'uninstalling the controller in context a'],
+  ['link b', 'creating the link to b in context a'],
+  ['break pod/web-0 --kill', 'injecting faults in context a'],
+  ['heal', 'healing faults in context a'],
+])('`%s` names its context before the cluster has answered', async (command, line) => {
   const words = [...firstWords, ...command.split(' '), '--kubeconfig', 'kubeconfig'];
   const child = spawn(program, words, { cwd: folder });
   onTestFinished(() => void child.kill('SIGKILL'));
   const [first] = (await once(child.stderr, 'data')) as [Buffer];
-  expect(String(first).split('\n')[0]).toBe(line);
+  expect(
+    String(first)
+      .split('\n')[0]
+      ?.replaceAll(/ \(http:\S+\)/g, ''),
+  ).toBe(line);
 });
 
 test('`post-render` reads UTF-16', () => {

@@ -2,6 +2,7 @@
 // the node, and the node reports the disk as in use until the last pod has released it.
 import { cloudIdentity } from '../../../core/api/storage/cloud-disk.ts';
 import { attachmentName, uniqueVolumeName } from '../../../core/api/storage/csi-volume.ts';
+import { quotedCommand } from '../../../core/base/pure/command.ts';
 import type { PodDirectories } from '../pod-directories.ts';
 import { DiskHolders } from './disk-holders.ts';
 import type { ObjectReader } from './object-reader.ts';
@@ -68,7 +69,7 @@ export class CloudDisks {
     const { nodeName, reader } = this.#options;
     const attachment = await reader.attachment(attachmentName(cloudIdentity(volumeName), nodeName));
     if (attachment?.status?.attached === true) return;
-    const message = `volume ${volumeName} is not attached to this node yet; see \`kubectl get volumeattachments\``;
+    const message = `volume ${volumeName} is not attached to this node yet; see ${quotedCommand('kubectl', 'get', 'volumeattachments')}`;
     throw new VolumeError(message, { isAttaching: true });
   }
 }

@@ -1,4 +1,5 @@
 // Recognizes the objects of a Helm release, which are changed through Helm and not directly.
+import { commandOf, quotedCommand, type Command } from '../../base/pure/command.ts';
 import { namespaceOf, type KubernetesObject } from './object.ts';
 
 export const HELM_RELEASE_NAME = 'meta.helm.sh/release-name';
@@ -52,11 +53,21 @@ export function keptByHelm(object: KubernetesObject): Record<string, string> {
  * a StatefulSet can delete the set.
  */
 export function helmRollbackText(object: KubernetesObject, release: string): string {
-  const namespace = ifValid(releaseNamespaceOf(object)) ?? namespaceOf(object);
+  const helm = (...args: string[]) =>
+    quotedCommand('helm', ...args, '-n', namespaceOfRelease(object));
   const limit =
     object.kind === 'OrdinalSet'
-      ? '. A revision with a StatefulSet can delete this set, so take REVISION from `helm history`, and check that ' +
-        `\`helm get manifest ${release} -n ${namespace} --revision REVISION\` contains kind: OrdinalSet`
+      ? `. A revision with a StatefulSet can delete this set, so take REVISION from ${helm('history', release)}, and check that ` +
+        `${helm('get', 'manifest', release, '--revision', 'REVISION')} contains kind: OrdinalSet`
       : '';
-  return `\`helm rollback ${release} REVISION -n ${namespace}\`${limit}`;
+  return `${helm('rollback', release, 'REVISION')}${limit}`;
 }
+
+/** The upgrade to the user's CHART, with the values that the release has. */
+export function helmUpgradeCommand(object: KubernetesObject, release: string): Command {
+  const place = ['-n', namespaceOfRelease(object)];
+  return commandOf('helm', 'upgrade', release, 'CHART', ...place, '--reset-then-reuse-values');
+}
+
+const namespaceOfRelease = (object: KubernetesObject) =>
+  ifValid(releaseNamespaceOf(object)) ?? namespaceOf(object);

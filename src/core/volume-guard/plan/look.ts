@@ -3,6 +3,7 @@
 import type { PersistentVolumeClaim } from '../../api/generated/types.ts';
 import { namespacedName, keyOf } from '../../api/meta/object.ts';
 import { isBlock } from '../../api/storage/volume-disk.ts';
+import { commandOf, type Command } from '../../base/pure/command.ts';
 import { type EmptinessProof, isProvisioned } from './reason.ts';
 import { dataEntries, findExcludeNames } from './storage-entries.ts';
 
@@ -86,8 +87,8 @@ export const notEmptyText = (
   `PVC ${keyOf(claim)} was bound to PersistentVolume ${claim.spec?.volumeName}, which is not empty (${found}), so nothing was written to it`;
 
 /** The command that makes a PVC of this name bind to a chosen volume. */
-export function reserveCommand(claim: PersistentVolumeClaim, volume = 'NAME'): string {
+export function reserveCommand(claim: PersistentVolumeClaim, volume = 'NAME'): Command {
   // A Released volume stays so until the UID of its former PVC is removed.
   const claimRef = { ...namespacedName(claim), uid: null };
-  return `kubectl patch pv ${volume} -p '${JSON.stringify({ spec: { claimRef } })}'`;
+  return commandOf('kubectl', 'patch', 'pv', volume, '-p', JSON.stringify({ spec: { claimRef } }));
 }

@@ -10,6 +10,7 @@ import {
   nameOf,
   namespacedName,
   uidOf,
+  namespaceOf,
 } from '../../../core/api/meta/object.ts';
 import {
   ignoring,
@@ -26,6 +27,7 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { poll } from '../../../core/client/until-seen.ts';
 import { withAcceptedSpec } from '../../../core/workload/accepted-set.ts';
+import { quotedCommand } from '../../../core/base/pure/command.ts';
 import { claimsOwnedBy, transferClaimOwnership } from './adopt-claims.ts';
 import { transferRevision, mayWriteStatus, inProgressRevision } from './adopt-revision.ts';
 import { ADOPTED_REVISION } from '../plan/revisions.ts';
@@ -163,7 +165,7 @@ async function createAdopter(
   } catch (error) {
     if (!isAlreadyExists(error)) throw error;
     const there = await api.get({ namespace, name });
-    if (isTerminating(there)) throw stillDeletedError(resource, name);
+    if (isTerminating(there)) throw stillDeletedError(resource, there);
     if (there.metadata.annotations?.[ADOPTS] === uid) return there;
     throw new OrdinalError('ORD_ADOPT', `there is another ${resource.kind} called ${name}`, {
       action: 'delete one of the two with --cascade=orphan; the other one adopts its pods',
@@ -230,11 +232,12 @@ async function untilGone(
     (seen) => !seen || uidOf(seen) !== uidOf(set),
     { clock, timeoutMs: GONE_MS_MAX, intervalMs: POLL_MS },
   );
-  if (timedOut) throw stillDeletedError(resource, name);
+  if (timedOut) throw stillDeletedError(resource, set);
 }
 
-function stillDeletedError(resource: ResourceDefinition<AnySet>, name: string): OrdinalError {
-  return new OrdinalError('ORD_ADOPT', `${resource.kind} ${name} is still being deleted`, {
-    action: `see its finalizers: kubectl get ${resource.singular} ${name} -o yaml`,
+function stillDeletedError(resource: ResourceDefinition<AnySet>, set: AnySet): OrdinalError {
+  const object = [resource.singular, nameOf(set), '-n', namespaceOf(set)];
+  return new OrdinalError('ORD_ADOPT', `${resource.kind} ${nameOf(set)} is still being deleted`, {
+    action: `see its finalizers with ${quotedCommand('kubectl', 'get', ...object, '-o', 'yaml')}`,
   });
 }

@@ -14,7 +14,7 @@ import type { ClusterAssignment } from '../../../core/api/ordinal/any-set.ts';
 import { endpointSlices, services } from '../../../core/api/resources.ts';
 import { monotonicMs } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
-import { shellWord } from '../../../core/base/pure/shell-words.ts';
+import { quotedCommand } from '../../../core/base/pure/command.ts';
 import {
   remoteClustersWithMembers,
   sliceLabelsOf,
@@ -66,7 +66,7 @@ const FORBIDDEN = {
 
 function obstacleOf({ name, peerPods }: { name: string; peerPods?: string | undefined }) {
   const start = `the members in ${name} have no DNS names here, because`;
-  const command = `\`ordinal link ${shellWord(name)}\``;
+  const command = quotedCommand('ordinal', 'link', name);
   if (peerPods === undefined)
     return {
       reason: 'LinkOutdated',

@@ -37,6 +37,7 @@ import {
   UNEXAMINED,
 } from '../../../core/volume-guard/plan/reason.ts';
 import type { WriteLog } from '../../../core/workload/write-log.ts';
+import { quoted, quotedCommand } from '../../../core/base/pure/command.ts';
 import {
   copyPodOf,
   removeHelper,
@@ -115,7 +116,16 @@ async function reserve(migration: ClaimMigration, context: MigrationContext): Pr
   // might stop the member each time.
   if (generation === `${set.metadata.generation}`) {
     const message = notEmptyText({ ...next, spec: { volumeName } }, { found: found.join(' ') });
-    const action = `choose another class, or reserve an empty volume with \`${reserveCommand(next)}\` and run \`kubectl annotate pvc ${nameOf(old)} -n ${namespaceOf(old)} ${REFUSAL}-\``;
+    const retry = quotedCommand(
+      'kubectl',
+      'annotate',
+      'pvc',
+      nameOf(old),
+      '-n',
+      namespaceOf(old),
+      `${REFUSAL}-`,
+    );
+    const action = `choose another class, or reserve an empty volume with ${quoted(reserveCommand(next))} and run ${retry}`;
     throw new OrdinalError('ORD_VOLUME_NOT_EMPTY', message, { action });
   }
   await admitHelper(client, copyPodOf(migration));

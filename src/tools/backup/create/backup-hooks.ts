@@ -3,7 +3,6 @@ import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/typ
 import { humanDuration } from '../../../core/api/meta/duration.ts';
 import { isTerminating, keyOf, namespaceOf, nameOf } from '../../../core/api/meta/object.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
-import { shellWord } from '../../../core/base/pure/shell-words.ts';
 import { systemRandom } from '../../../core/base/random.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { markedProgram, stopScript } from '../../../core/volume-copy/broken-script.ts';
@@ -16,6 +15,7 @@ import { listPods } from '../objects/list-pods.ts';
 import { hookOf, type BackupHooks, type PodHook, whySkipped } from './plan-hooks.ts';
 import { StreamFailure } from '../../../core/client/exec-stream.ts';
 import { OutageRetrier, ServerUnavailableError } from '../../../core/client/outage.ts';
+import { quotedCommand } from '../../../core/base/pure/command.ts';
 
 export interface ClaimsWithHooks {
   readonly claims: readonly PersistentVolumeClaim[];
@@ -165,8 +165,18 @@ async function awaitEnd(
 }
 
 function notRun({ pod, hook: { command, container } }: Call): OrdinalError {
-  const exec = `kubectl exec ${nameOf(pod)} -n ${namespaceOf(pod)} -c ${shellWord(container)} -- ${command.map(shellWord).join(' ')}`;
-  const message = `the command after the backup has not run in pod ${keyOf(pod)}; when the one before it has ended, run \`${exec}\``;
+  const exec = quotedCommand(
+    'kubectl',
+    'exec',
+    nameOf(pod),
+    '-n',
+    namespaceOf(pod),
+    '-c',
+    container,
+    '--',
+    ...command,
+  );
+  const message = `the command after the backup has not run in pod ${keyOf(pod)}; when the one before it has ended, run ${exec}`;
   return new OrdinalError('ORD_BACKUP_HOOK', message);
 }
 

@@ -30,6 +30,7 @@ import { EXCLUDE_ANNOTATION, isExcluded } from '../plan/excluded-claims.ts';
 import { finishedJobNotes, isFinishedJob } from '../objects/stored-jobs.ts';
 import { podSpecsOf, sharedVolumesOf, volumeText } from '../objects/shared-volumes.ts';
 import { MEMBERS_MAX } from '../../../core/api/ordinal/ordinal-ranges.ts';
+import { quotedCommand } from '../../../core/base/pure/command.ts';
 
 /** Annotations that `ordinal move` writes on the sets at both ends. */
 const MOVE = 'ordinal.dev/move';
@@ -85,8 +86,10 @@ export async function backupObjects(
     const where = named.kind === 'Namespace' ? '' : ` in namespace ${named.namespace}`;
     const message = `there is no ${named.kind} ${named.name}${where}`;
     const list =
-      named.kind === 'Helm release' ? 'helm list' : `kubectl get ${named.kind.toLowerCase()}`;
-    const action = (await otherKindHint(cluster.client, named)) ?? `see \`${list} -A\``;
+      named.kind === 'Helm release'
+        ? quotedCommand('helm', 'list', '-A')
+        : quotedCommand('kubectl', 'get', named.kind.toLowerCase(), '-A');
+    const action = (await otherKindHint(cluster.client, named)) ?? `see ${list}`;
     throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
   }
   const movedSets = moved.map(({ set, reason, action }) => {

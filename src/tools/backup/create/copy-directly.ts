@@ -13,6 +13,7 @@ import { trySecondMount } from '../../../core/volume-copy/second-mount.ts';
 import { runningUserOf } from '../../../core/volume-copy/running-user.ts';
 import { HelperLost } from '../../../core/volume-copy/start-again.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
+import { quotedCommand } from '../../../core/base/pure/command.ts';
 import { mountsOf, podsUsing, type ClaimUser } from '../objects/claim-users.ts';
 import { listPods } from '../objects/list-pods.ts';
 import { isTemporaryObject } from '../objects/stored-objects.ts';
@@ -123,7 +124,7 @@ async function refuseDoomedClaims({ client }: OpenCluster, pod: Pod): Promise<vo
     if (!isTerminating(claim)) continue;
     const message = `pod ${keyOf(pod)} is not stopped, because its PVC ${name} is being deleted and would lose its data`;
     throw new OrdinalError('ORD_BACKUP_STOP', message, {
-      action: 'run `ordinal why` for how to keep that data',
+      action: `run ${quotedCommand('ordinal', 'why', '-n', namespaceOf(pod))} for how to keep that data`,
     });
   }
 }

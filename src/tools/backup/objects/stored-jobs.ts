@@ -1,7 +1,7 @@
 // Keeps a restore from running Jobs again, and writes the notes that name the affected Jobs. Pure.
 import type { Job } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
-import { shellWord } from '../../../core/base/pure/shell-words.ts';
+import { quotedCommand } from '../../../core/base/pure/command.ts';
 import type { OmittedItem } from '../format/backup-format.ts';
 import { byNamespace } from './claim-users.ts';
 import {
@@ -40,6 +40,12 @@ export function finishedJobNotes(objects: readonly KubernetesObject[]): OmittedI
   });
 }
 
+/** The command that resumes a Job or a CronJob, for a sentence. */
+export function resumeAdvice(object: KubernetesObject): string {
+  const target = [object.kind.toLowerCase(), nameOf(object), '-n', namespaceOf(object)];
+  return quotedCommand('kubectl', 'patch', ...target, '-p', '{"spec":{"suspend":false}}');
+}
+
 /**
  * Returns a suspended copy of a Job that would otherwise start, with a note for the user. Undefined
  * for any other object.
@@ -48,9 +54,8 @@ export function suspendedJob(
   object: KubernetesObject,
 ): { object: Job; caveat: string } | undefined {
   if (!isJob(object) || !object.spec || object.spec.suspend) return undefined;
-  const job = `${shellWord(nameOf(object))} -n ${shellWord(namespaceOf(object))}`;
   return {
     object: { ...object, spec: { ...object.spec, suspend: true } },
-    caveat: `it is suspended, because it may have done its work since the backup; to run it again: kubectl patch job ${job} -p '{"spec":{"suspend":false}}'`,
+    caveat: `it is suspended, because it may have done its work since the backup; to run it again: ${resumeAdvice(object)}`,
   };
 }

@@ -16,6 +16,7 @@ import {
 } from '../../../core/api/ordinal/restore-marks.ts';
 import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
 import { isUnexamined } from '../../../core/volume-guard/plan/reason.ts';
+import type { Command } from '../../../core/base/pure/command.ts';
 import {
   claimsOfBlocker,
   isBlockerNeeded,
@@ -164,10 +165,7 @@ export function unfinishedText({
 
 export interface RecoveryInstruction {
   readonly how: string;
-  readonly commands: readonly {
-    readonly program: 'ordinal' | 'kubectl';
-    readonly args: readonly string[];
-  }[];
+  readonly commands: readonly Command[];
 }
 
 const way = (how: string, args: readonly string[]): RecoveryInstruction => ({

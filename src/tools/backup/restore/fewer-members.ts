@@ -3,10 +3,10 @@
 import { controllerOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { ordinalsOf } from '../../../core/api/ordinal/chosen-ordinals.ts';
 import { dataRecordsOf } from '../../../core/api/ordinal/data-records.ts';
-import { shellWord } from '../../../core/base/pure/shell-words.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
+import { commandOf, quoted } from '../../../core/base/pure/command.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
 import { subjectObjects } from '../objects/named-objects.ts';
 import type { SetName } from '../objects/set-name.ts';
@@ -43,11 +43,12 @@ export async function warnOfFewerMembers(
       .slice(now)
       .map((ordinal) => `${nameOf(live)}-${ordinal}`);
     const record = { ...restoreRecordFor({ options, backup }), set: options.set ?? set };
-    const again = `ordinal ${restoreArguments(record, namespace).map(shellWord).join(' ')}`;
+    const again = commandOf('ordinal', ...restoreArguments(record, namespace));
+    const scale = commandOf('kubectl', 'scale', set, `--replicas=${before}`, '-n', namespace);
     const owner = controllerOf(live);
     const how = owner
-      ? `give ${owner.kind} ${owner.name} its earlier size, and run \`${again}\``
-      : `run \`kubectl scale ${set} --replicas=${before} -n ${namespace} && ${again}\``;
+      ? `give ${owner.kind} ${owner.name} its earlier size, and run ${quoted(again)}`
+      : `run ${quoted(scale, again)}`;
     warn(
       `warning: the backup has ${before} members of ${titleOf(live)}, but the set now has ${now}, so ${abbreviatedList(absent)} will not run. The others may count on them for a quorum or for a part of the data. To restore all, ${how}`,
     );

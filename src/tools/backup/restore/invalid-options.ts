@@ -1,6 +1,7 @@
 // The options of a restore that are invalid by themselves or together. Pure.
 import { validateDns1123Label, validateDns1123Subdomain } from '../../../core/api/meta/names.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
+import { quotedCommand } from '../../../core/base/pure/command.ts';
 import { CLAIM_SUBJECT, parseNonSetSubject } from '../objects/set-name.ts';
 import type { Exclusions } from './objects/excluded-objects.ts';
 
@@ -30,8 +31,7 @@ export function refuseInvalidOptions(options: Options): void {
   }
   if (isolated && newNamespace === undefined) {
     const message = '--isolated cuts off a whole namespace, so the copy needs one of its own';
-    const action =
-      'name an application or a namespace, and add --new-namespace: ordinal restore SOURCE namespace/shop --new-namespace rehearsal --isolated';
+    const action = `name an application or a namespace, and add --new-namespace: ${quotedCommand('ordinal', 'restore', 'SOURCE', 'namespace/shop', '--new-namespace', 'rehearsal', '--isolated')}`;
     throw new OrdinalError('ORD_RESTORE_NAME', message, { action });
   }
 }
@@ -60,13 +60,11 @@ function refuseMemberElsewhere(options: Options): void {
   }
   if (inPlace && (!isOfOriginal || ordinal !== undefined)) {
     const message = '--in-place restores all data of an existing application';
-    const action =
-      'name the set, Deployment, release or namespace, without --ordinal, --new-name or --new-namespace: ordinal restore SOURCE sts/web --in-place';
+    const action = `name the set, Deployment, release or namespace, without --ordinal, --new-name or --new-namespace: ${quotedCommand('ordinal', 'restore', 'SOURCE', 'sts/web', '--in-place')}`;
     throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
   }
   if (ordinal === undefined || isOfOriginal) return;
   const message = '--ordinal restores one member of an existing set in place';
-  const action =
-    'name the set, without --new-name or --new-namespace: ordinal restore SOURCE sts/web --ordinal 1';
+  const action = `name the set, without --new-name or --new-namespace: ${quotedCommand('ordinal', 'restore', 'SOURCE', 'sts/web', '--ordinal', '1')}`;
   throw new OrdinalError('ORD_RESTORE_MEMBER', message, { action });
 }

@@ -1,4 +1,5 @@
 // Lists the backups among which the user has to choose, by cluster and time. Pure.
+import { commandOf, commandLine } from '../../../core/base/pure/command.ts';
 import type { DescribedBackup } from '../format/backup-description.ts';
 import { timeOfName, type ClusterIdentity } from '../format/backup-format.ts';
 import { clusterLabels, originOf } from '../format/cluster-id.ts';
@@ -14,7 +15,11 @@ interface Listing {
 
 /** One line for each backup. Each line begins with a line break. */
 export function candidateLines(names: readonly string[], listing: Listing): string {
-  const { all, here, commandFor = (name: string) => `ordinal restore SOURCE/${name}` } = listing;
+  const {
+    all,
+    here,
+    commandFor = (name: string) => commandLine(commandOf('ordinal', 'restore', `SOURCE/${name}`)),
+  } = listing;
   const labels = clusterLabels(all);
   const lineOf = (name: string) => {
     const { info } = all.find((one) => one.name === name) ?? {};

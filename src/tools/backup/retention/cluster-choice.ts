@@ -1,6 +1,7 @@
 // Chooses a backup for each namespace when a whole cluster is restored and no backup is named.
 // Pure.
 import { OrdinalError } from '../../../core/base/errors.ts';
+import { commandOf, commandLine } from '../../../core/base/pure/command.ts';
 import type { DescribedBackup } from '../format/backup-description.ts';
 import { namespaceScope, namespaceIn, scopeOf, type BackupInfo } from '../format/backup-format.ts';
 import { originOf, recordedIdentity } from '../format/cluster-id.ts';
@@ -43,7 +44,8 @@ export function chooseForNamespaces(
     );
   for (const namespace of [...namespaces].filter((one) => !excludeNamespace.includes(one))) {
     const scope = namespaceScope(namespace);
-    const commandFor = (name: string) => `ordinal restore SOURCE/${name} namespace/${namespace}`;
+    const commandFor = (name: string) =>
+      commandLine(commandOf('ordinal', 'restore', `SOURCE/${name}`, `namespace/${namespace}`));
     const warn = (...texts: readonly string[]) =>
       warnings.push(...texts.map((text) => `namespace ${namespace}: ${text}`));
     try {

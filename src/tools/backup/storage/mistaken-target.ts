@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { OrdinalError } from '../../../core/base/errors.ts';
+import { quotedCommand } from '../../../core/base/pure/command.ts';
 import { looksLikeObject } from '../plan/backup-arguments.ts';
 import { isRemote } from './open-place.ts';
 
@@ -58,6 +59,6 @@ export async function refuseObjectAsTarget(
     throw refusal(
       target,
       'an object',
-      `name the folder or bucket first: ordinal backup backups/ ${target}`,
+      `name the folder or bucket first: ${quotedCommand('ordinal', 'backup', 'backups/', target)}`,
     );
 }

@@ -10,6 +10,7 @@ import {
   operationContextOf,
   type OperationContext,
 } from '../../../core/volume-copy/operation-context.ts';
+import { quotedCommand } from '../../../core/base/pure/command.ts';
 import { readDescription } from '../format/backup-description.ts';
 import { DamagedBackup, scopeName, scopeOf, ignoreDamaged } from '../format/backup-format.ts';
 import { recordedIdentity } from '../format/cluster-id.ts';
@@ -236,7 +237,7 @@ async function storeUnreadable(error: DamagedBackup, options: VerifyOptions) {
 
 function checkSubject(set: SetName, { name, info }: ReadBackup, policy: RetentionPolicy): void {
   if (set.kind === CLAIM_SUBJECT) {
-    const action = 'name the workload that uses it: ordinal backup verify SOURCE sts/web';
+    const action = `name the workload that uses it: ${quotedCommand('ordinal', 'backup', 'verify', 'SOURCE', 'sts/web')}`;
     throw new OrdinalError('ORD_BACKUP_WHAT', 'a PVC cannot be verified by itself', { action });
   }
   // A success for one set says nothing about the other sets in the same backup.
@@ -263,6 +264,8 @@ async function subjectOf({ client }: OpenCluster, backup: ReadBackup): Promise<S
   const message = owner
     ? `this cluster does not serve the kind of ${owner.kind} ${keyOf(owner)}`
     : `backup verify checks one application, and the backup ${backup.name} contains ${sets.length} sets`;
-  const action = owner ? 'install its operator' : 'name one: ordinal backup verify SOURCE sts/web';
+  const action = owner
+    ? 'install its operator'
+    : `name one: ${quotedCommand('ordinal', 'backup', 'verify', 'SOURCE', 'sts/web')}`;
   throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
 }

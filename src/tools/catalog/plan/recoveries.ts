@@ -40,10 +40,10 @@ export const OPERATOR_RECOVERIES: readonly OperatorRecovery[] = [
     manualStop: {
       label: 'cnpg.io/cluster',
       stop: [
-        'kubectl annotate cluster.postgresql.cnpg.io NAME cnpg.io/hibernation=on --overwrite',
-        'kubectl wait cluster.postgresql.cnpg.io NAME --for condition=cnpg.io/hibernation --timeout 10m',
+        'annotate cluster.postgresql.cnpg.io NAME cnpg.io/hibernation=on --overwrite',
+        'wait cluster.postgresql.cnpg.io NAME --for condition=cnpg.io/hibernation --timeout 10m',
       ],
-      start: ['kubectl annotate cluster.postgresql.cnpg.io NAME cnpg.io/hibernation-'],
+      start: ['annotate cluster.postgresql.cnpg.io NAME cnpg.io/hibernation-'],
     },
   },
   {
@@ -162,11 +162,11 @@ export const OPERATOR_RECOVERIES: readonly OperatorRecovery[] = [
       label: 'strimzi.io/cluster',
       isAlwaysNeeded: true,
       stop: [
-        'kubectl annotate kafka NAME strimzi.io/pause-reconciliation=true --overwrite',
-        'kubectl wait kafka NAME --for condition=ReconciliationPaused --timeout 10m',
-        'kubectl delete strimzipodsets -l strimzi.io/kind=Kafka,strimzi.io/cluster=NAME --cascade=foreground',
+        'annotate kafka NAME strimzi.io/pause-reconciliation=true --overwrite',
+        'wait kafka NAME --for condition=ReconciliationPaused --timeout 10m',
+        'delete strimzipodsets -l strimzi.io/kind=Kafka,strimzi.io/cluster=NAME --cascade=foreground',
       ],
-      start: ['kubectl annotate kafka NAME strimzi.io/pause-reconciliation-'],
+      start: ['annotate kafka NAME strimzi.io/pause-reconciliation-'],
     },
   },
   {

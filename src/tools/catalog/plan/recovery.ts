@@ -58,6 +58,7 @@ export interface ManualStop {
   readonly label: string;
   /** The pods come back even while their operator is paused. */
   readonly isAlwaysNeeded?: true;
+  /** Each has the arguments of one kubectl command, separated by spaces. */
   readonly stop: readonly string[];
   readonly start: readonly string[];
 }

@@ -2,9 +2,9 @@
 import { spawn } from 'node:child_process';
 import type { ClusterOptions } from '../../../core/client/open-cluster.ts';
 import type { Invocation, ProgramRunner } from '../actions/job.ts';
-import { stepWriter } from '../../explain/write-step.ts';
 import { ENTRY_SCRIPT_PATH } from '../../../core/shell/printed-commands.ts';
 import { isInPath } from '../../../core/shell/is-in-path.ts';
+import { commandWriter, clusterArguments } from '../../../core/shell/command-writer.ts';
 
 export interface ClusterPrograms extends ProgramRunner {
   /** Resolves when all commands have exited. An interrupted backup needs time to clean up. */
@@ -12,11 +12,11 @@ export interface ClusterPrograms extends ProgramRunner {
 }
 
 export function clusterPrograms(cluster: ClusterOptions): ClusterPrograms {
-  const write = stepWriter(cluster);
+  const write = commandWriter(cluster);
   const running = new Set<Promise<void>>();
   return {
     text({ stdin, ...command }) {
-      const [line = ''] = write({ how: '', commands: [command] }).commands;
+      const line = write.command(command);
       return stdin === undefined ? line : withInput(line, stdin);
     },
     missing: (program) =>
@@ -40,11 +40,8 @@ function withInput(line: string, text: string): string {
   return [`${line} <<'${end}'`, ...lines, end].join('\n');
 }
 
-function argvOf({ program, args }: Invocation, { kubeconfig, context }: ClusterOptions): string[] {
-  const cluster = [
-    ...(kubeconfig === undefined ? [] : ['--kubeconfig', kubeconfig]),
-    ...(context === undefined ? [] : ['--context', context]),
-  ];
+function argvOf({ program, args }: Invocation, options: ClusterOptions): string[] {
+  const cluster = clusterArguments(options, program);
   return program === 'ordinal'
     ? [process.execPath, ENTRY_SCRIPT_PATH, ...args, ...cluster]
     : [program, ...cluster, ...args];

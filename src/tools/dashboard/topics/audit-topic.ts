@@ -11,7 +11,7 @@ const LIMITS = {
   rows: 200,
   soundRows: 200,
   groupsOfRule: 20,
-  hint: 'Choose a namespace, or run `ordinal audit --all`.',
+  hint: 'Choose a namespace, or use the option --all of `ordinal audit`.',
 };
 
 interface AuditAccess {

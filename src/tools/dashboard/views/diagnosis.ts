@@ -16,7 +16,7 @@ import { explainObject } from '../../explain/plan/explain-any.ts';
 import { explainLonePod } from '../../explain/plan/explain-object.ts';
 import { explainSet } from '../../explain/plan/sets/explain-set.ts';
 import type { MemberReport, Reason, Step } from '../../explain/plan/reason.ts';
-import type { WriteStep } from '../../explain/written.ts';
+import { type WriteStep, writeText } from '../../explain/written.ts';
 import { isRunningReady } from '../../../core/workload/plan/pod-state.ts';
 import type { Workload } from '../cluster/workloads.ts';
 import type { Advice, StatusTone, WaitView } from '../protocol.ts';
@@ -128,7 +128,7 @@ export function waitView({ who, reason }: Finding, write: WriteStep): WaitView {
   const { message, since, opensAt, waitsFor, byItself, opens, lastLines = [] } = reason;
   return {
     who,
-    message,
+    message: writeText(message, write),
     sinceMs: parseTime(since),
     opensAtMs: parseTime(opensAt),
     waitsFor: waitsFor?.slice(waitsFor.indexOf('/') + 1),

@@ -1,16 +1,10 @@
 // The commands that explanations suggest. They stay structured until they are printed, because only
 // then are the cluster and the way to invoke `ordinal` known.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import type { Command } from '../../../core/base/pure/command.ts';
+import { helmReleaseOf, helmUpgradeCommand } from '../../../core/api/meta/helm-release.ts';
 
-export interface Command {
-  readonly program: 'kubectl' | 'ordinal';
-  /** The arguments, without shell quoting. */
-  readonly args: readonly string[];
-  /** Repeats the command for each ordinal in this range, which the arguments refer to as `$i`. */
-  readonly ordinals?: { readonly first: number; readonly last: number };
-  /** With `ordinals`: further commands to run in each iteration. */
-  readonly followedBy?: readonly Command[];
-}
+export type { Command };
 
 /** A kubectl command without a target object: `plainKubectl('get', 'nodes')`. */
 export function plainKubectl(...args: readonly string[]): Command {
@@ -61,9 +55,12 @@ export const MANIFEST = 'MANIFEST';
 
 /**
  * The command that applies the user's manifest. It passes `-n`, because most manifests name no
- * namespace, and kubectl would then use the context's.
+ * namespace, and kubectl would then use the context's. An object of a Helm release gets the
+ * release's upgrade, because the next upgrade would conflict with kubectl's fields.
  */
 export function applyCommand(object: KubernetesObject): Command {
+  const release = helmReleaseOf(object);
+  if (release !== undefined) return helmUpgradeCommand(object, release);
   return plainKubectl('apply', '-f', MANIFEST, '-n', namespaceOf(object));
 }
 

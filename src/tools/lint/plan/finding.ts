@@ -2,6 +2,7 @@
 import type { FieldChange } from '../../../core/api/meta/changed-fields.ts';
 import type { ValuePath } from '../../../core/api/meta/decode-context.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import type { Command as PlainCommand } from '../../../core/base/pure/command.ts';
 
 /** What each rule finds, in the order in which findings are reported. */
 export const RULES = {
@@ -46,9 +47,7 @@ export const RULE_NAMES = Object.keys(RULES) as RuleName[];
  * A suggested command. It is kept as a list of words until the shell and the cluster for which it
  * is printed are known.
  */
-export interface Command {
-  readonly program: 'kubectl' | 'ordinal';
-  readonly args: readonly string[];
+export interface Command extends PlainCommand {
   /** The file that receives its output. */
   readonly outputFile?: string;
 }

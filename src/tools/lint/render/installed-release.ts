@@ -4,6 +4,7 @@ import type { JsonObject, KubernetesObject } from '../../../core/api/meta/object
 import { configMaps, secrets } from '../../../core/api/resources.ts';
 import { decodeHelmRecord } from '../../../core/archive/helm-record.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import { quotedCommand } from '../../../core/base/pure/command.ts';
 import { inputError, type ProcessContext } from './application-source.ts';
 import { objectsOfRelease, withNamespaces } from './render-source.ts';
 
@@ -37,7 +38,7 @@ export async function readRelease(
   const base = deployed ?? revisions[0];
   const text = base?.data?.['release'];
   if (!base || text === undefined) {
-    const action = 'check its name and -n with `helm list --all-namespaces`';
+    const action = `check its name and -n with ${quotedCommand('helm', 'list', '--all-namespaces')}`;
     throw inputError(`there is no Helm release ${name} in namespace ${namespace}`, action);
   }
   const record = decodeHelmRecord(text, { isSecret: !isInConfigMaps });

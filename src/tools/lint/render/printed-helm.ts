@@ -2,9 +2,13 @@
 // cluster.
 import { statSync } from 'node:fs';
 import { withoutLogin } from '../../catalog/plan/hide-secrets.ts';
-import type { ClusterOptions } from '../../../core/client/open-cluster.ts';
 import { UNKNOWN_REVISION } from '../report/report.ts';
-import { quoteForUserShell } from '../../../core/shell/printed-commands.ts';
+import { commandOf, type Command } from '../../../core/base/pure/command.ts';
+import {
+  commandWriter,
+  clusterArguments,
+  type WriterOptions,
+} from '../../../core/shell/command-writer.ts';
 import { lacksDependencies } from './chart-dependencies.ts';
 import { isLocalChart, remoteName } from './locate-chart.ts';
 import { previousValuesOf, type ApplicationFlags, type ValueFlags } from './resolve-sources.ts';
@@ -13,7 +17,7 @@ import { hasSecretSetting } from './secret-texts.ts';
 import { isUrl } from './values-files.ts';
 
 export type PrintedCommandFlags = ApplicationFlags &
-  Pick<ClusterOptions, 'kubeconfig' | 'context'> & {
+  Omit<WriterOptions, 'namespace'> & {
     /** The application comes from a repository, which is read with the next three options. */
     readonly app?: string | undefined;
     readonly since?: string | undefined;
@@ -59,9 +63,8 @@ export function upgradeCommand(
     ...(hasOwnValues ? ['--reset-values'] : []),
     ...values,
     ...optionArguments({ '--values': details.valuesFiles }),
-    ...clusterArguments(flags, '--kube-context'),
   ];
-  return ['helm', 'upgrade', ...words].map(quoteForUserShell).join(' ');
+  return writeCommand(commandOf('helm', 'upgrade', ...words), flags);
 }
 
 function chartWords(
@@ -89,13 +92,8 @@ export const selectsRepositoryApplication = (flags: PrintedCommandFlags): boolea
 function applyCommand(flags: PrintedCommandFlags): string | undefined {
   if (selectsRepositoryApplication(flags)) return undefined;
   if (flags.filename?.some((path) => !isRepeatable(path))) return undefined;
-  const place = [
-    ...optionArguments({ '-n': flags.namespace }),
-    ...clusterArguments(flags, '--context'),
-  ];
-  return ['kubectl', 'apply', ...manifestArguments(flags), ...place]
-    .map(quoteForUserShell)
-    .join(' ');
+  const place = optionArguments({ '-n': flags.namespace });
+  return writeCommand(commandOf('kubectl', 'apply', ...manifestArguments(flags), ...place), flags);
 }
 
 /** `revision` is that of the installed release. */
@@ -114,9 +112,8 @@ export function rollbackCommand(flags: PrintedCommandFlags, revision?: number): 
     // failed upgrade.
     String(revision ?? UNKNOWN_REVISION),
     ...optionArguments({ '-n': namespace }),
-    ...clusterArguments(flags, '--kube-context'),
   ];
-  return ['helm', 'rollback', ...words].map(quoteForUserShell).join(' ');
+  return writeCommand(commandOf('helm', 'rollback', ...words), flags);
 }
 
 export function manifestArguments({
@@ -171,10 +168,14 @@ function isRepeatable(path: string): boolean {
   return isUrl(path) || statSync(path, { throwIfNoEntry: false })?.isFIFO() !== true;
 }
 
-export const clusterArguments = (
-  { kubeconfig, context }: PrintedCommandFlags,
-  contextFlag: string,
-) => optionArguments({ '--kubeconfig': kubeconfig, [contextFlag]: context });
+/** Reports have the options for the cluster at the end of a command. */
+export function writeCommand({ program, args }: Command, flags: PrintedCommandFlags): string {
+  const command = commandOf(program, ...args, ...clusterArguments(flags, program));
+  return writerOf(flags).command(command);
+}
+
+/** Only a report for the terminal depends on whether this machine has kubectl. */
+export const writerOf = (flags: PrintedCommandFlags) => commandWriter({ output: 'json', ...flags });
 
 export function optionArguments(options: Record<string, string | readonly string[] | undefined>) {
   return Object.entries(options).flatMap(([flag, values = []]) =>

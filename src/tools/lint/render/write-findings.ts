@@ -8,7 +8,6 @@ import type { LintReport, WrittenFinding, WrittenStep } from '../report/report.t
 import { ordinalCommand, quoteForUserShell } from '../../../core/shell/printed-commands.ts';
 import type { LintResult } from './lint-sources.ts';
 import {
-  clusterArguments,
   hasUnprintedValues,
   selectsRepositoryApplication,
   manifestArguments,
@@ -17,6 +16,8 @@ import {
   upgradeCommand,
   valueArguments,
   type PrintedCommandFlags,
+  writeCommand,
+  writerOf,
 } from './printed-helm.ts';
 import { settingsInSecrets } from './report-secrets.ts';
 import { allSettings, previousValuesOf } from './resolve-sources.ts';
@@ -116,7 +117,7 @@ function wayBack(solved: readonly Finding[], result: LintResult, flags: PrintedC
 }
 
 const writeStep = ({ how, commands = [] }: Step, flags: PrintedCommandFlags): WrittenStep => ({
-  how,
+  how: writerOf(flags).message(how),
   commands: commands.map((command) => commandText(command, flags)),
 });
 
@@ -145,10 +146,8 @@ function writeFinding(finding: Finding, flags: PrintedCommandFlags): WrittenFind
   };
 }
 
-function commandText({ program, args, outputFile }: Command, flags: PrintedCommandFlags): string {
-  const words = [...args, ...clusterArguments(flags, '--context')];
-  if (program === 'ordinal') return ordinalCommand(...words);
-  const text = [program, ...words].map(quoteForUserShell).join(' ');
+function commandText({ outputFile, ...command }: Command, flags: PrintedCommandFlags): string {
+  const text = writeCommand(command, flags);
   if (outputFile === undefined) return text;
   const saving = `${text} >${quoteForUserShell(outputFile)}`;
   // The file contains a password, so only the user may read it.

@@ -300,7 +300,11 @@ function prepare(view: MoveView, transfer: Transfer, progress: CopyProgress): Mo
   const doomed = pods.length > 0 && claims.find(({ metadata }) => metadata.deletionTimestamp);
   if (doomed) {
     const message = `PVC ${nameOf(doomed)} is being deleted, and would lose its data when its pod stops`;
-    return { type: 'refuse', message, action: 'run `ordinal why` for how to keep that data' };
+    return {
+      type: 'refuse',
+      message,
+      action: 'run `ordinal why` with the context of that PVC for how to keep that data',
+    };
   }
   const copy = copyOf(claims, progress);
   if (claims.length > 0 && !claims.some(isReadWriteOncePod) && copy !== 'close') {

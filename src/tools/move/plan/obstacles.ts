@@ -24,6 +24,7 @@ import {
   podNameOf,
   PLACEHOLDER_FOR_ANNOTATION,
 } from '../../../core/api/ordinal/move-record.ts';
+import { quotedCommand } from '../../../core/base/pure/command.ts';
 
 /** Both clusters before a move. */
 export interface PreMoveState {
@@ -38,6 +39,7 @@ export interface PreMoveState {
   /** Names of the autoscalers of the set. */
   readonly autoscalers: readonly string[];
   readonly target: {
+    readonly commandOptions?: readonly string[] | undefined;
     readonly name: string;
     readonly servesKind: boolean;
     readonly set: AnySet | undefined;
@@ -178,7 +180,7 @@ function ofTarget(survey: PreMoveState, { storageClass }: MoveSettings): Found[]
     ],
     isUnknown && [
       `${target.name} has no StorageClass ${storageClass}`,
-      '`kubectl get storageclass` lists the available ones',
+      `${quotedCommand('kubectl', 'get', 'storageclass', ...(target.commandOptions ?? []))} lists the available ones`,
     ],
   ];
 }

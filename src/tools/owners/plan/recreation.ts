@@ -5,13 +5,9 @@ import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { compareQuantities, parseQuantity } from '../../../core/api/meta/quantity.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import type { Command } from '../../../core/base/pure/command.ts';
 import { emptyDirWarning } from './replaced-empty-dirs.ts';
 import { expansionObstacle, type KnownStorage } from './storage.ts';
-
-interface Command {
-  readonly program: 'kubectl' | 'ordinal';
-  readonly args: readonly string[];
-}
 
 interface Step {
   readonly how: string;

@@ -3,7 +3,7 @@
 import { fnv32 } from '../../../core/api/meta/fnv.ts';
 import { isJsonObject, type Json, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { shellWord } from '../../../core/base/pure/shell-words.ts';
+import { commandOf, commandLines } from '../../../core/base/pure/command.ts';
 import { FLUX_KINDS } from './deployers.ts';
 
 /** Something that creates or changes an application's objects by itself. */
@@ -208,7 +208,7 @@ export function resumeArguments(owner: Owner): string[] {
 
 /** Each command has a line of its own, so that it can be pasted. */
 const lines = (commands: readonly string[][]) =>
-  `\n${commands.map((args) => `  kubectl ${args.map(shellWord).join(' ')}\n`).join('')}`;
+  `${commandLines(commands.map((args) => commandOf('kubectl', ...args)))}\n`;
 
 export const suspendCommands = (owners: readonly Owner[]) => lines(owners.map(suspendArguments));
 

@@ -14,6 +14,7 @@ import {
   type LossReason,
   reclaimedBy,
 } from '../../../core/volume-guard/plan/reason.ts';
+import { quotedCommand } from '../../../core/base/pure/command.ts';
 
 export interface ReassignRequest {
   readonly namespace: string;
@@ -134,7 +135,7 @@ export function nextStep(snapshot: ReassignState, request: ReassignRequest): Rea
   }
   if (!old && request.volume !== undefined) {
     const problem = `PersistentVolume ${request.volume} is neither bound, nor Released with the reclaim policy Retain`;
-    return refuse(problem, `see \`kubectl get pv ${request.volume}\``);
+    return refuse(problem, `see ${quotedCommand('kubectl', 'get', 'pv', request.volume)}`);
   }
   if (!old) return refuse(`PVC ${from} does not exist in ${namespace}`, 'check its name and -n');
   if (!volume || volume.spec?.claimRef?.uid !== uidOf(old)) {
@@ -153,12 +154,15 @@ export function nextStep(snapshot: ReassignState, request: ReassignRequest): Rea
   return whileInUse(snapshot, request) ?? { do: 'retain', patch, claim };
 }
 
-const nameTaken = ({ from, to, volume }: ReassignRequest) =>
+const reassignAdvice = (from: string, to: string, namespace: string) =>
+  quotedCommand('ordinal', 'reassign', `pvc/${from}`, '--to', to, '-n', namespace);
+
+const nameTaken = ({ from, to, volume, namespace }: ReassignRequest) =>
   refuse(
     `PVC ${to} already exists, and may have the only copy of your data`,
     volume === undefined
       ? `look at the files in both PVCs. Only if the data is in ${from} and you need nothing in ${to}, delete ${to} and run this again`
-      : `stop its pods, keep its data with \`ordinal reassign pvc/${to} --to ${to}-newer\`, and run this again`,
+      : `stop its pods, keep its data with ${reassignAdvice(to, `${to}-newer`, namespace)}, and run this again`,
   );
 
 const isFinished = ({ status }: Pod) => status?.phase === 'Succeeded' || status?.phase === 'Failed';
@@ -169,7 +173,7 @@ function whileInUse(
 ): ReassignStep | undefined {
   if (users.length === 0) return undefined;
   const staying = users.filter(({ metadata }) => !metadata.deletionTimestamp);
-  const namesOf = (pods: readonly Pod[], separator = ', ') => pods.map(nameOf).join(separator);
+  const namesOf = (pods: readonly Pod[]) => pods.map(nameOf).join(', ');
   if (staying.length === 0) return { do: 'wait', until: `pod ${namesOf(users)} is gone` };
   const active = staying.filter((pod) => !isFinished(pod));
   const [problem, action] =
@@ -180,7 +184,7 @@ function whileInUse(
         ]
       : [
           `pod ${namesOf(staying)} has finished, but keeps PVC ${from} from being deleted`,
-          `run \`kubectl delete pod ${namesOf(staying, ' ')} -n ${namespace}\`, and then this again`,
+          `run ${quotedCommand('kubectl', 'delete', 'pod', ...staying.map(nameOf), '-n', namespace)}, and then this again`,
         ];
   return { do: 'refuse', problem, action, isOfPod: true };
 }
@@ -194,7 +198,7 @@ function continuation(
   const { claimRef, persistentVolumeReclaimPolicy } = volume.spec ?? {};
   const to = nameOf(claim);
   if (to !== request.to || from !== request.from) {
-    const action = `finish that with \`ordinal reassign pvc/${from} --to ${to}\``;
+    const action = `finish that with ${reassignAdvice(from, to, request.namespace)}`;
     return refuse(`the volume of PVC ${from} is already on its way to ${to}`, action);
   }
   if (persistentVolumeReclaimPolicy !== 'Retain') {

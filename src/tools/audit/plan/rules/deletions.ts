@@ -5,6 +5,7 @@ import {
   namespaceOf,
   controllerOf,
 } from '../../../../core/api/meta/object.ts';
+import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import type { Step } from '../../../lint/plan/finding.ts';
 import { kindAndNameOf, listText } from '../../../lint/plan/object-names.ts';
 import { deletesClaimsOnScaleDown } from '../../../owners/plan/deleters.ts';
@@ -37,7 +38,16 @@ export const terminatingClaimsRule: AuditRule = ({ volumes, inventory }) =>
       const then = stays
         ? 'The next restart removes the PVC, and the application does not find its retained volume again.'
         : `The next restart removes the PVC, and ${fateText(volume)}.`;
-      const reassign = `ordinal reassign pv/${claim.spec?.volumeName} --to ${nameOf(claim)} -n ${namespaceOf(claim)}`;
+      const place = ['-n', namespaceOf(claim)];
+      const reassign = quotedCommand(
+        'ordinal',
+        'reassign',
+        `pv/${claim.spec?.volumeName}`,
+        '--to',
+        nameOf(claim),
+        ...place,
+      );
+      const finish = quotedCommand('kubectl', 'delete', 'pod', ...pods.map(nameOf), ...place);
       const isOrphaned =
         pods.length > 0 &&
         volume.workloads.length === 0 &&
@@ -47,8 +57,8 @@ export const terminatingClaimsRule: AuditRule = ({ volumes, inventory }) =>
         : '';
       const rebind = {
         how: isOrphaned
-          ? `A deletion cannot be undone. No workload is left, so finish it with \`kubectl delete pod ${pods.map(nameOf).join(' ')} -n ${namespaceOf(claim)}\`. To use the data again, then run \`${reassign}\`.`
-          : `A deletion cannot be undone. ${keepOthers}Scale its workload to zero, wait until the PVC is gone, run \`${reassign}\`, and scale up again.`,
+          ? `A deletion cannot be undone. No workload is left, so finish it with ${finish}. To use the data again, then run ${reassign}.`
+          : `A deletion cannot be undone. ${keepOthers}Scale its workload to zero, wait until the PVC is gone, run ${reassign}, and scale up again.`,
       };
       const retain = retainStep(volume, 'First, before any pod stops, keep the volume:');
       return {

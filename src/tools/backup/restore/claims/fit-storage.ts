@@ -16,6 +16,7 @@ import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
+import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
 import type { SetName } from '../../objects/set-name.ts';
@@ -109,8 +110,7 @@ async function checkClasses(
   };
   const { driverless, fallbacks, problems } = planClasses(needs, storage);
   if (problems.length > 0) {
-    const action =
-      'choose from `kubectl get storageclasses` with --storage-class OLD=NEW, or install the driver; if it is installed, OLD=OLD skips that check';
+    const action = `choose from ${quotedCommand('kubectl', 'get', 'storageclasses')} with --storage-class OLD=NEW, or install the driver; if it is installed, OLD=OLD skips that check`;
     throw new OrdinalError('ORD_RESTORE', problems.join('; '), { action });
   }
   for (const one of driverless) {

@@ -21,6 +21,7 @@ import { listAll } from '../../../../core/client/list-all.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { listVolumes } from '../../../../core/volume-guard/guard.ts';
 import { reserveCommand } from '../../../../core/volume-guard/plan/look.ts';
+import { quoted } from '../../../../core/base/pure/command.ts';
 import { groupKindOf, isClaim, titleOf } from '../../objects/stored-objects.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
 import { isSet } from '../../objects/set-objects.ts';
@@ -84,7 +85,7 @@ export async function bindingOf(
     ? `its PersistentVolume ${named} is not available`
     : `no volume of class "${name}" is available`;
   if (named && (await provisionsVolumes(client, (await defaultClassOf(client)) ?? '')) === false) {
-    const action = `create that volume, or reserve another one with \`${reserveCommand(claim)}\``;
+    const action = `create that volume, or reserve another one with ${quoted(reserveCommand(claim))}`;
     throw new OrdinalError('ORD_RESTORE', `PVC ${keyOf(claim)} cannot be created: ${lack}`, {
       action,
     });

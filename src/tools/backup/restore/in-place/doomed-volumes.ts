@@ -19,6 +19,7 @@ import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { keepVolume } from '../../../../core/volume-guard/guard.ts';
+import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import { usersOf, viewNamespace } from '../claims/claim-facts.ts';
 import type { RestoredVolume } from './restored-members.ts';
 
@@ -62,7 +63,7 @@ export class TerminatingClaimVolumes {
     const volume = claim.spec?.volumeName;
     this.#work.warn(
       `PVC ${keyOf(claim)} ${isTerminating(claim) ? 'is being deleted' : 'has lost its node'}, so its data cannot be stored as a backup. It stays in PersistentVolume ${volume}, which now has the reclaim policy Retain; ` +
-        `to read it after the restore, run \`ordinal reassign pv/${volume} --to ${nameOf(claim)}-previous -n ${namespaceOf(claim)}\``,
+        `to read it after the restore, run ${quotedCommand('ordinal', 'reassign', `pv/${volume}`, '--to', `${nameOf(claim)}-previous`, '-n', namespaceOf(claim))}`,
     );
   }
 }

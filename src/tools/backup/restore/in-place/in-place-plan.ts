@@ -42,6 +42,7 @@ import { checkDatabase } from '../operators/check-own-databases.ts';
 import { manualStopAdvice, manualStopOf } from '../operators/manual-stop.ts';
 import { isExcluded } from '../../plan/excluded-claims.ts';
 import type { Client } from '../../../../core/client/client.ts';
+import { quotedCommand } from '../../../../core/base/pure/command.ts';
 
 export interface InPlacePlan {
   /** The workloads that use the PVCs: as they are now, or else as in the backup. */
@@ -159,9 +160,10 @@ function refuseChanged(
   const [still] = claimWorkloads(claims, { live: [workload], stored: [], pods: [] });
   const dropped = claims.filter((claim) => !still?.claims.includes(claim));
   if (dropped.length === 0) return;
+  const copy = ['restore', 'SOURCE', `pvc/${dropped[0]}`, '--new-name', 'NAME'];
   throw refuse(
     `${workload.kind} ${nameOf(workload)} no longer uses PVC ${dropped.join(', ')}, so it would not see the restored data`,
-    `make it use that PVC again, or get a copy with \`ordinal restore SOURCE pvc/${dropped[0]} --new-name NAME\``,
+    `make it use that PVC again, or get a copy with ${quotedCommand('ordinal', ...copy, '-n', namespaceOf(workload))}`,
   );
 }
 

@@ -5,7 +5,7 @@ import type {
   Pod,
 } from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
-import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
+import { isTerminating, nameOf, uidOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import {
   ignoring,
   isForbidden,
@@ -23,6 +23,7 @@ import {
   timeoutOf,
   type OperationContext,
 } from '../../../../core/volume-copy/operation-context.ts';
+import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import { listPods } from '../../objects/list-pods.ts';
 import { usersOf } from '../claims/claim-facts.ts';
 
@@ -58,7 +59,8 @@ export async function isVolumeLost(
     // The volume is not assumed to be lost, because the scheduler reports the same conflict if the
     // volume's node is only full or cordoned.
     const problem = `pod ${nameOf(pod ?? {})} cannot reach the volume of PVC ${nameOf(claim)}, and you may not read nodes to see why`;
-    const action = `if its node is gone for good, run \`kubectl delete pvc ${nameOf(claim)} --wait=false\` and restore again`;
+    const deletion = ['delete', 'pvc', nameOf(claim), '-n', namespaceOf(claim), '--wait=false'];
+    const action = `if its node is gone for good, run ${quotedCommand('kubectl', ...deletion)} and restore again`;
     throw new OrdinalError('ORD_RESTORE_MEMBER', problem, { action });
   }
 }
@@ -86,7 +88,7 @@ export async function assertNodeResponds(
   });
   if (last?.status !== 'Unknown') return;
   const message = `pod ${nameOf(pod)} cannot be stopped, because its node ${name} is unreachable`;
-  const action = `if that node is gone for good, run \`kubectl delete node ${name}\` and restore again`;
+  const action = `if that node is gone for good, run ${quotedCommand('kubectl', 'delete', 'node', name)} and restore again`;
   throw new OrdinalError('ORD_RESTORE_MEMBER', message, { action });
 }
 

@@ -6,6 +6,7 @@ import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import { retryIfHelperLost } from '../../../../core/volume-copy/start-again.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
+import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { CLAIM_SUBJECT, type SetName } from '../../objects/set-name.ts';
 import { isClaimOfActiveMember } from '../../objects/claim-users.ts';
@@ -67,7 +68,7 @@ export async function restoreInPlace(
     const message = `the data of ${backup.name} was restored, but the application is not ready: ${errorMessage(cause)}`;
     const undo = replaced && `; the previous data is kept as ${replaced.source}`;
     throw new OrdinalError('ORD_RESTORE', message, {
-      action: `run \`ordinal why\`${undo ?? ''}`,
+      action: `run ${quotedCommand('ordinal', 'why', '-n', subject.namespace)}${undo ?? ''}`,
       cause,
     });
   };

@@ -17,6 +17,7 @@ import { createLeasedJob, newJobName } from '../../../../core/volume-copy/leased
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { withoutPlacement } from '../../../../core/volume-copy/plan/placement.ts';
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
+import { commandLine, commandOf } from '../../../../core/base/pure/command.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { podTemplateOf } from '../../objects/claim-users.ts';
 import { listPods } from '../../objects/list-pods.ts';
@@ -135,7 +136,7 @@ export async function withIsolation<T>(
         : []),
       ...(isolation.apiUsers.length > 0 ? ['pods with RoleBindings reach the API server'] : []),
     ];
-    const lift = `kubectl delete networkpolicy -n ${namespace} -l ${OWN_POLICIES}`;
+    const lift = commandLine(liftCommand(namespace));
     const reachIfLifted = wanted.flatMap(({ object, reach = [] }) =>
       reach.map((text) => `${titleOf(object)} ${text}`),
     );
@@ -162,3 +163,7 @@ async function deletePolicies(client: Client, namespace: string): Promise<void> 
   for (const policy of (await api.list({ namespace, labelSelector: OWN_POLICIES })).items)
     await api.delete(namespacedName(policy)).catch(ignoring(isNotFound));
 }
+
+/** The command that ends the isolation of a copy. */
+export const liftCommand = (namespace: string) =>
+  commandOf('kubectl', 'delete', 'networkpolicy', '-n', namespace, '-l', OWN_POLICIES);

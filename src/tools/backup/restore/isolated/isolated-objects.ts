@@ -6,7 +6,6 @@ import {
   namespaceOf,
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
-import { shellWord } from '../../../../core/base/pure/shell-words.ts';
 import { isCustom, databaseKindOf } from '../../../catalog/plan/judge-recovery.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { withPodSpec } from '../../objects/claim-users.ts';
@@ -16,6 +15,7 @@ import { isSet } from '../../objects/set-objects.ts';
 import { podSpecsOf, sharedVolumesOf, volumeText } from '../../objects/shared-volumes.ts';
 import { groupKindOf } from '../../objects/stored-objects.ts';
 import { confineToNamespace, isExternalName } from '../../verify/trial-copy.ts';
+import { resumeAdvice } from '../../objects/stored-jobs.ts';
 import {
   selectObjects,
   type RestoreSelection,
@@ -102,10 +102,8 @@ const suspended = (object: KubernetesObject) =>
   isActiveCronJob(object) ? { ...object, spec: { ...object.spec, suspend: true } } : object;
 
 function suspensionText(object: KubernetesObject, reach: readonly string[]): string[] {
-  const name = `${shellWord(nameOf(object))} -n ${shellWord(namespaceOf(object))}`;
-  const command = `kubectl patch cronjob ${name} -p '{"spec":{"suspend":false}}'`;
   const risk = reach.length > 0 ? `, because it ${reach.join(', and ')}` : '';
-  const advice = `to resume it${risk && ' anyway'}: ${command}`;
+  const advice = `to resume it${risk && ' anyway'}: ${resumeAdvice(object)}`;
   return isActiveCronJob(object) ? [`it is suspended${risk}; ${advice}`] : [];
 }
 

@@ -1,11 +1,12 @@
 // Creates the objects of a restore, and keeps going when the cluster rejects one: a later object
 // may remove the cause, as the Deployment of a conversion webhook does.
-import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { type KubernetesObject, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { isInvalid, StatusError } from '../../../../core/api/meta/status-error.ts';
 import { sleep, monotonicMs, systemClock } from '../../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
+import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import { withInvalidSetAnnotation } from '../../objects/invalid-sets.ts';
 import { groupKindOf, titleOf } from '../../objects/stored-objects.ts';
 import type { ObjectCreator } from './create-objects.ts';
@@ -134,7 +135,7 @@ export class RestoreQueue {
     const invalid = withInvalidSetAnnotation(object);
     if (invalid) {
       this.#work.warn(
-        `${titleOf(object)} was invalid when it was backed up, and starts no pod until you correct it; see \`ordinal why\``,
+        `${titleOf(object)} was invalid when it was backed up, and starts no pod until you correct it; see ${quotedCommand('ordinal', 'why', '-n', namespaceOf(object))}`,
       );
       return await this.#maker.makeOne(object, { first: invalid, finish: async () => {} });
     }

@@ -9,6 +9,7 @@ import { AWAITS_RESTORE, type AnySet } from '../../../../core/api/ordinal/any-se
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { assert } from '../../../../core/base/pure/assert.ts';
 import type { Member } from '../../../../core/volume-copy/plan/member.ts';
+import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import { claimUsers } from '../../objects/claim-users.ts';
 import type { VolumeFiles } from '../../format/backup-format.ts';
 import { isHelmRecord } from '../../objects/helm-release.ts';
@@ -214,7 +215,7 @@ function renamed(
 function refuseSeveral(count: number, option: string, what: string): void {
   if (count <= 1) return;
   const message = `${option} cannot be used for a backup with ${count} ${what}`;
-  const action = 'name the set that you want: ordinal restore SOURCE sts/web';
+  const action = `name the set that you want: ${quotedCommand('ordinal', 'restore', 'SOURCE', 'sts/web')}`;
   throw new OrdinalError('ORD_RESTORE_NAME', message, { action });
 }
 

@@ -2,7 +2,7 @@
 import { controllerOf, nameOf, namespaceOf, uidOf } from '../../../../core/api/meta/object.ts';
 import type { Json, KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { applyMergePatch } from '../../../../core/api/meta/patch/merge-patch.ts';
-import { shellWord } from '../../../../core/base/pure/shell-words.ts';
+import { commandOf, commandLines } from '../../../../core/base/pure/command.ts';
 import { isMatch, isFinishedAction, patchAt } from '../../../catalog/plan/judge-recovery.ts';
 import {
   looksLikeOneTimeAction,
@@ -64,11 +64,20 @@ function withPrecautions(object: KubernetesObject): Pick<ObjectToRestore, 'objec
   const pause = pausePatchesOf(object);
   if (identity && pause) {
     const type = `${object.kind.toLowerCase()}.${groupOf(object)}`;
-    const place = `${shellWord(nameOf(object))} -n ${shellWord(namespaceOf(object))}`;
-    const command = (patch: Json) =>
-      `\n  kubectl patch ${type} ${place} --type merge -p ${shellWord(JSON.stringify(patch))}`;
-    const write = `${command({ status: { [identity.name]: 'ID' } })} --subresource status`;
-    const caveat = `it is paused, because the backup lacks its status.${identity.name}; with the ID from ${identity.source}, run${write}${command(pause.resume)}`;
+    const target = [type, nameOf(object), '-n', namespaceOf(object)];
+    const patch = (body: Json, ...rest: string[]) =>
+      commandOf(
+        'kubectl',
+        'patch',
+        ...target,
+        '--type',
+        'merge',
+        '-p',
+        JSON.stringify(body),
+        ...rest,
+      );
+    const write = patch({ status: { [identity.name]: 'ID' } }, '--subresource', 'status');
+    const caveat = `it is paused, because the backup lacks its status.${identity.name}; with the ID from ${identity.source}, run${commandLines([write, patch(pause.resume)])}`;
     return { object: withMergePatches(object, pause.suspend), caveat };
   }
   const present = requests.filter((path) => isMatch(object, { path }));

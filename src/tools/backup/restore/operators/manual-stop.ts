@@ -1,7 +1,7 @@
 // The commands that stop the pods of an operator which --suspend cannot hold back. Pure.
 import { controllerOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { shellWord } from '../../../../core/base/pure/shell-words.ts';
+import { commandOf, commandLines } from '../../../../core/base/pure/command.ts';
 import { operatorRecoveryOf } from '../../../catalog/plan/judge-recovery.ts';
 
 export function manualStopOf(pod: KubernetesObject) {
@@ -13,8 +13,10 @@ export function manualStopAdvice(pod: KubernetesObject): string | undefined {
   const way = manualStopOf(pod);
   const name = way && pod.metadata.labels?.[way.label];
   if (!name) return undefined;
-  const line = (command: string) =>
-    `  ${command.replace('NAME', () => shellWord(name))} -n ${namespaceOf(pod)}\n`;
-  const [stop, start] = [way.stop, way.start].map((commands) => commands.map(line).join(''));
-  return `before the restore, run\n${stop}and after it, run\n${start}to start the pods again`;
+  const named = (words: string) => {
+    const args = words.split(' ').map((word) => word.replace('NAME', () => name));
+    return commandOf('kubectl', ...args, '-n', namespaceOf(pod));
+  };
+  const [stop, start] = [way.stop, way.start].map((all) => commandLines(all.map(named)));
+  return `before the restore, run${stop}\nand after it, run${start}\nto start the pods again`;
 }

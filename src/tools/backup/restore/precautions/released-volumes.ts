@@ -14,8 +14,8 @@ import {
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { shellWord } from '../../../../core/base/pure/shell-words.ts';
 import { reserveCommand } from '../../../../core/volume-guard/plan/look.ts';
+import { commandOf, commandLines } from '../../../../core/base/pure/command.ts';
 import { timeOfName } from '../../format/backup-format.ts';
 import { claimWorkloads } from '../blockers/claim-workloads.ts';
 import { hasUnfinishedCopy, ownVolumeOf } from '../plan/own-volume.ts';
@@ -54,7 +54,7 @@ const factText = ({ claim, volume }: ReleasedVolume) =>
 
 /** For a PVC that does not exist yet. */
 export const reserveVolumeAdvice = (one: ReleasedVolume) =>
-  `${factText(one)}. To use that data instead, run this before the restore, which then keeps it:\n  ${reserveCommand(one.claim, one.volume)}`;
+  `${factText(one)}. To use that data instead, run this before the restore, which then keeps it:${commandLines([reserveCommand(one.claim, one.volume)])}`;
 
 /** For a PVC that has another volume. `objects` are those of the backup. */
 export function swapVolumeAdvice(
@@ -67,21 +67,29 @@ export function swapVolumeAdvice(
   const isScalable = (user: KubernetesObject) =>
     /^(StatefulSet|OrdinalSet|Deployment)$/.test(user.kind) && !controllerOf(user);
   const scaled = users.filter(isScalable) as AnySet[];
-  const where = `-n ${shellWord(namespace)}`;
-  const target = (user: AnySet) =>
-    `${shellWord(`${user.kind.toLowerCase()}/${nameOf(user)}`)} ${where}`;
+  const change = (verb: string, user: AnySet, ...rest: string[]) =>
+    commandOf(
+      'kubectl',
+      verb,
+      `${user.kind.toLowerCase()}/${nameOf(user)}`,
+      '-n',
+      namespace,
+      ...rest,
+    );
+  const reassign = (from: string, to: string) =>
+    commandOf('ordinal', 'reassign', from, '--to', to, '-n', namespace);
   const retaining = '{"spec":{"persistentVolumeClaimRetentionPolicy":{"whenScaled":"Retain"}}}';
   const commands = [
     ...scaled
       .filter(({ spec }) => spec?.persistentVolumeClaimRetentionPolicy?.whenScaled === 'Delete')
-      .map((user) => `kubectl patch ${target(user)} --type merge -p '${retaining}'`),
-    ...scaled.map((user) => `kubectl scale ${target(user)} --replicas 0`),
-    `ordinal reassign ${shellWord(`pvc/${name}`)} --to ${shellWord(`${name}-replaced`)} ${where}`,
-    `ordinal reassign pv/${one.volume} --to ${shellWord(name)} ${where}`,
-    ...scaled.map((user) => `kubectl scale ${target(user)} --replicas ${user.spec?.replicas ?? 1}`),
+      .map((user) => change('patch', user, '--type', 'merge', '-p', retaining)),
+    ...scaled.map((user) => change('scale', user, '--replicas', '0')),
+    reassign(`pvc/${name}`, `${name}-replaced`),
+    reassign(`pv/${one.volume}`, name),
+    ...scaled.map((user) => change('scale', user, '--replicas', `${user.spec?.replicas ?? 1}`)),
   ];
   // Scaling a set down would make its members leave the database.
   const isByHand = scaled.length < users.length || scaled.some(({ spec }) => spec?.hooks?.leave);
-  const steps = isByHand ? commands.filter((line) => line.startsWith('ordinal ')) : commands;
-  return `${factText(one)}. To use that data instead, ${isByHand ? 'stop the pods that use the PVC, and ' : ''}run:\n  ${steps.join('\n  ')}`;
+  const steps = isByHand ? commands.filter(({ program }) => program === 'ordinal') : commands;
+  return `${factText(one)}. To use that data instead, ${isByHand ? 'stop the pods that use the PVC, and ' : ''}run:${commandLines(steps)}`;
 }

@@ -16,6 +16,7 @@ import {
   parsePodName,
   revisionOf,
 } from '../../../../statefulset/controller/plan/identity.ts';
+import { withUpgradeNote } from '../helm-remedies.ts';
 
 const IMMUTABLE = /^spec\.(selector|serviceName|podManagementPolicy|volumeClaimTemplates)\b/;
 const TEMPLATE = /^spec\.volumeClaimTemplates\[([^\]]+)\]$/;
@@ -41,7 +42,7 @@ export function workaroundFor(
   return [
     ...renameWarning(changedFields(live, wanted)),
     ...steps.map(({ how, commands = [] }) => ({ how, commands })),
-    { how: 'Apply the manifest:', commands: [applyCommand(live)] },
+    withUpgradeNote({ how: 'Apply the manifest:', commands: [applyCommand(live)] }),
   ];
 }
 

@@ -4,7 +4,6 @@ import { type KubernetesObject, nameOf, namespaceOf } from '../../../../core/api
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { ordinalsOf } from '../../../../core/api/ordinal/chosen-ordinals.ts';
 import { parseOrdinals, rangeContaining } from '../../../../core/api/ordinal/ordinal-ranges.ts';
-import { shellWord } from '../../../../core/base/pure/shell-words.ts';
 import { findLeaderElectionRole } from '../../../../core/workload/plan/api-election.ts';
 import { claimNames } from '../../../../statefulset/controller/plan/claims.ts';
 import {
@@ -21,6 +20,7 @@ import {
 import { MEMBER_NAMES_MISSING_CONDITION } from '../../../../statefulset/controller/plan/divided/member-names.ts';
 import { contextsOf } from '../../../../statefulset/controller/plan/divided/observation.ts';
 import { podNameOf } from '../../../../statefulset/controller/plan/identity.ts';
+import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import { objectArguments } from '../command.ts';
 import { truncatedListText } from '../reason.ts';
 
@@ -87,7 +87,7 @@ function notesOnOldVolumes(
     if (claims.length === 0) return [];
     const pods = truncatedListText(ordinals.map((ordinal) => podNameOf(set, ordinal)));
     const words = ['delete', 'pvc', ...claims, '-n', namespaceOf(set), '--context', context];
-    return `${when}${pods} would return to earlier PVCs in ${context}, whose data is older than the present data. To start with empty volumes instead, first run: kubectl ${words.map(shellWord).join(' ')}`;
+    return `${when}${pods} would return to earlier PVCs in ${context}, whose data is older than the present data. To start with empty volumes instead, first run ${quotedCommand('kubectl', ...words)}`;
   });
 }
 
@@ -123,7 +123,7 @@ export function notesOnClusters(set: AnySet): string[] {
         ? ['--overwrite', `${FENCED_CLUSTERS_ANNOTATION}=${others}`]
         : [`${FENCED_CLUSTERS_ANNOTATION}-`];
       const words = ['annotate', ...objectArguments(set), '--context', division.home, ...change];
-      return `${context} is reachable again. To lift its fence, run: kubectl ${words.map(shellWord).join(' ')}`;
+      return `${context} is reachable again. To lift its fence, run ${quotedCommand('kubectl', ...words)}`;
     }),
     ...[findCondition(conditions, MEMBER_NAMES_MISSING_CONDITION)?.message ?? []].flat(),
   ];

@@ -3,7 +3,6 @@
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { isTerminating, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { type AnySet, type ClusterReport } from '../../../../core/api/ordinal/any-set.ts';
-import { shellWord } from '../../../../core/base/pure/shell-words.ts';
 import { parseOrdinals, rangeContaining } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { clusterByOrdinal } from '../../../../statefulset/controller/plan/divided/division.ts';
 import {
@@ -18,7 +17,8 @@ import { HOME_LACKS_SET } from '../../../../statefulset/controller/plan/divided/
 import { isGated } from '../../../../statefulset/controller/plan/divided/observation.ts';
 import { ordinalOf, podNameOf } from '../../../../statefulset/controller/plan/identity.ts';
 import { desiredOrdinals } from '../../../../statefulset/controller/plan/ordinals.ts';
-import { kubectl, MANIFEST } from '../command.ts';
+import { quotedCommand } from '../../../../core/base/pure/command.ts';
+import { kubectl, applyCommand, whyCommand, type Command } from '../command.ts';
 import { membersOf } from '../sets/engine-view.ts';
 import { explainPod, stateOf } from '../pods/explain-pod.ts';
 import type { ClusterFacts } from '../facts.ts';
@@ -81,6 +81,10 @@ export function explainMultiClusterSet(
   };
 }
 
+/** A command for another of the set's clusters. */
+const quotedIn = (context: string, { program, args }: Command) =>
+  quotedCommand(program, ...args, program === 'helm' ? '--kube-context' : '--context', context);
+
 function withoutPod(set: AnySet, ordinal: number): Pick<MemberReport, 'state' | 'waits'> {
   const { division, cluster, clusters = [] } = set.status ?? {};
   const holder = division && clusterByOrdinal(division).get(ordinal);
@@ -91,13 +95,13 @@ function withoutPod(set: AnySet, ordinal: number): Pick<MemberReport, 'state' | 
   // The members of a cluster that only lacks its link still run, so it must not be fenced.
   const unseen =
     report.state === 'Refuses'
-      ? `create or repair the link with \`ordinal link ${shellWord(report.context)}\``
+      ? `create or repair the link with ${quotedCommand('ordinal', 'link', report.context)}`
       : `wait for ${holder} to respond, or fence that cluster`;
   const reason = makeReason('InAnotherCluster', {
     message: isSeen
       ? `it is not ready in ${holder}${report.message ? `: ${report.message}` : ''}`
       : `its state in ${holder} is unknown`,
-    opens: isSeen ? `run \`ordinal why\` in ${holder} for details` : unseen,
+    opens: isSeen ? `run ${quotedIn(report.context, whyCommand(set))} for details` : unseen,
     byItself: isSeen && !report.message,
   });
   return { state: 'not ready', waits: [reason] };
@@ -124,7 +128,7 @@ function ofWhole(set: AnySet, isMemberStuck: boolean): Reason[] {
   if (lost.length === 0 && whole?.status !== 'True' && progress?.reason !== 'InvalidSpec') {
     const { reason = 'NoHome', message = 'no controller has reconciled it yet' } = whole ?? {};
     const opens = message.endsWith(HOME_LACKS_SET)
-      ? `apply the manifest in ${division?.home} again, which then continues with the running members: kubectl apply -f ${MANIFEST} -n ${namespaceOf(set)} --context ${shellWord(division?.home ?? '')}`
+      ? `apply the manifest in ${division?.home} again, which then continues with the running members: ${quotedIn(division?.home ?? '', applyCommand(set))}`
       : 'check that each of its clusters has a link, the namespace and a running controller';
     waits.push(makeReason(reason, { message, since, opens }));
   }

@@ -2,7 +2,12 @@
 // for another member or because of a field of the set.
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
-import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
+import {
+  isTerminating,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../../core/api/meta/object.ts';
 import { countWithNoun } from '../../../../core/base/pure/text.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
@@ -18,7 +23,8 @@ import { verifyFailureOf } from '../../../../statefulset/controller/plan/rollout
 import type { Snapshot, Wait } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { GATES, type GateName } from '../../../../statefulset/controller/plan/waits/gates.ts';
 import { setWaitKey } from '../../../../statefulset/controller/plan/waits/waits.ts';
-import { kubectl, patchCommand, type Command } from '../command.ts';
+import { quoted } from '../../../../core/base/pure/command.ts';
+import { kubectl, patchCommand, type Command, whyCommand } from '../command.ts';
 import { explainLeavingPod, explainPendingLeave } from './explain-leaving.ts';
 import { makeReason, type Reason } from '../reason.ts';
 import { updatePaceText, restartAdviser } from './restarts.ts';
@@ -94,7 +100,7 @@ function tell(snapshot: Snapshot, wait: Wait, name: string): Explanation {
     case 'ClaimTerminating':
       return {
         message: `its PVC ${name} is being deleted, and must be gone before a new one is created`,
-        opens: `run \`ordinal why pvc/${name}\` for details`,
+        opens: `run ${quoted(whyCommand(beside(set, 'PersistentVolumeClaim', name)))} for details`,
       };
     case 'LeaveNeedsPod':
       return explainPendingLeave(snapshot, parsePodName(name).ordinal);
@@ -299,7 +305,7 @@ function tellOrdinal(
     case 'GroupTurn':
       return {
         message: `it will be updated after the set ${name} of its rollout group`,
-        opens: `run \`ordinal why oset/${name}\` for details`,
+        opens: `run ${quoted(whyCommand(beside(set, 'OrdinalSet', name)))} for details`,
       };
     case 'VolumeMigrates': {
       const copier = { apiVersion: 'v1', kind: 'Pod', metadata: { ...set.metadata, name } };
@@ -317,3 +323,10 @@ function tellOrdinal(
 
 const partitionOf = ({ spec }: Snapshot['set']) =>
   spec?.updateStrategy?.rollingUpdate?.partition ?? 0;
+
+/** A reference to another object in the namespace of the set. */
+const beside = (set: KubernetesObject, kind: string, name: string) => ({
+  apiVersion: '',
+  kind,
+  metadata: { name, namespace: namespaceOf(set) },
+});

@@ -22,7 +22,8 @@ import {
 } from '../../../../statefulset/controller/plan/volumes/same-claims.ts';
 import { multipleLeadersProblem } from '../../../../statefulset/controller/plan/rollout/conditions.ts';
 import { podWaitKey } from '../../../../statefulset/controller/plan/waits/waits.ts';
-import { kubectl } from '../command.ts';
+import { quoted } from '../../../../core/base/pure/command.ts';
+import { kubectl, rolloutCommand } from '../command.ts';
 import { isClaimOfSet, notesOnReleasedVolumes } from '../volumes/deleted-claims.ts';
 import { membersOf, setWithRunningSpec, snapshotOf } from './engine-view.ts';
 import { notesOnBudgets } from './explain-budgets.ts';
@@ -147,7 +148,7 @@ function notesOnFailure(set: AnySet): string[] {
   const progress = findCondition(set.status?.conditions, 'Progressing');
   if (progress?.reason !== 'ProgressDeadlineExceeded') return [];
   const release = helmReleaseOf(set);
-  const rollback = release ? helmRollbackText(set, release) : '`ordinal rollout undo`';
+  const rollback = release ? helmRollbackText(set, release) : quoted(rolloutCommand('undo', set));
   const remedy = `fix the cause, or roll back with ${rollback}`;
   return [`the rollout has failed, because ${progress.message}; ${remedy}`];
 }

@@ -4,6 +4,7 @@ import type { PersistentVolumeClaim } from '../../../../core/api/generated/types
 import { isTerminating, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { parsePodName } from '../../../../statefulset/controller/plan/identity.ts';
+import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import type { ClusterFacts } from '../facts.ts';
 
 /** Warns about terminating PVCs, which disappear as soon as the change stops `pods`. */
@@ -15,7 +16,7 @@ export function terminatingClaimWarnings(
   return claims.filter(isTerminating).map((claim) => {
     const name = claim.spec?.volumeName ?? '';
     const fate = isRetained(claim, volumes)
-      ? `Its volume ${name} is retained, but no new pod gets it until you run \`ordinal reassign pv/${name}\``
+      ? `Its volume ${name} is retained, but no new pod gets it until you run ${quotedCommand('ordinal', 'reassign', `pv/${name}`, '--to', nameOf(claim), '-n', namespaceOf(claim))}`
       : `Its data is deleted with it, unless you first set the reclaim policy of PersistentVolume ${name} to Retain`;
     return `warning: PVC ${nameOf(claim)} is being deleted, and exists only until this change stops ${pods}. ${fate}.`;
   });
@@ -58,7 +59,7 @@ export function notesOnReleasedVolumes(
     if (place !== namespace || !isMeant(name)) return [];
     const present = claims.find((one) => nameOf(one) === name && namespaceOf(one) === namespace);
     const reassign = (from: string, to: string) =>
-      `\`ordinal reassign ${from} --to ${to} -n ${namespace}\``;
+      quotedCommand('ordinal', 'reassign', from, '--to', to, '-n', namespace);
     const back = reassign(`pv/${nameOf(volume)}`, name);
     const how =
       present?.status?.phase === 'Bound'

@@ -150,17 +150,30 @@ function explainUnknownClass(claim: PersistentVolumeClaim, facts: ClusterFacts):
  * The commands that recreate a PVC. A StatefulSet is deleted first, without its pods, because it
  * would immediately recreate the PVC from its old template.
  */
-function recreationOf(claim: PersistentVolumeClaim, { pods }: ClusterFacts): Command[] {
-  const user = pods.find((pod) => claimNames(pod).includes(nameOf(claim)));
-  const isOfTemplate = user !== undefined && nameOf(claim).endsWith(`-${nameOf(user)}`);
-  const { kind = '', name } = (isOfTemplate ? controllerOf(user) : undefined) ?? {};
-  const [deletion, apply] = [kubectl('delete', claim), applyCommand(claim)];
+function recreationOf(claim: PersistentVolumeClaim, facts: ClusterFacts): Command[] {
+  const { kind = '', name } = setReferenceOf(claim, facts) ?? {};
+  if (kind !== 'StatefulSet' && kind !== 'OrdinalSet') {
+    return [kubectl('delete', claim), applyCommand(claim)];
+  }
+  const unread = { apiVersion: '', kind, metadata: { ...claim.metadata, name } };
+  const set = facts.sets?.find((one) => one.kind === kind && nameOf(one) === name) ?? unread;
   // An OrdinalSet replaces the PVC itself (OS-412). Deleting the PVC is not suggested, because that
   // could delete the replacement.
-  if (kind === 'OrdinalSet') return [apply];
-  if (kind !== 'StatefulSet') return [deletion, apply];
-  const set = { apiVersion: 'apps/v1', kind, metadata: { ...claim.metadata, name } };
-  return [kubectl('delete', set, '--cascade=orphan'), deletion, apply];
+  if (kind === 'OrdinalSet') return [applyCommand(set)];
+  // One step serves all members, so that the set is recreated only once.
+  const isAlike = (other: PersistentVolumeClaim) =>
+    nameOf(other) === nameOf(claim) ||
+    (classOf(other) === classOf(claim) &&
+      !(other.spec?.volumeName || other.spec?.dataSource || other.spec?.dataSourceRef) &&
+      setReferenceOf(other, facts)?.name === name);
+  const deletions = (facts.claims ?? [claim]).filter(isAlike).map((one) => kubectl('delete', one));
+  return [kubectl('delete', set, '--cascade=orphan'), ...deletions, applyCommand(set)];
+}
+
+/** The controller of the pod for which the PVC was created from a template. */
+function setReferenceOf(claim: PersistentVolumeClaim, { pods }: ClusterFacts) {
+  const user = pods.find((pod) => claimNames(pod).includes(nameOf(claim)));
+  return user && nameOf(claim).endsWith(`-${nameOf(user)}`) ? controllerOf(user) : undefined;
 }
 
 function explainDeletion(claim: PersistentVolumeClaim, { pods }: ClusterFacts): Reason {

@@ -7,6 +7,7 @@ import type { FieldChange } from '../../../../core/api/meta/changed-fields.ts';
 import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import { needsNewPods, recreationSteps } from '../../../owners/plan/recreation.ts';
 import { emptyDirWarning } from '../../../owners/plan/replaced-empty-dirs.ts';
 import { isHook } from '../application.ts';
@@ -73,7 +74,7 @@ function rejectedGrowth(object: KubernetesObject, { size, obstacle }: BlockedExp
     const steps = [{ how: `Unless its storage class can be changed to allow expansion, ${keep}` }];
     return { severity: 'error', object, message: `${start}. ${reason}`, fields: [size], steps };
   }
-  const how = `Look at the column ALLOWVOLUMEEXPANSION of \`kubectl get storageclass\`. If the class is missing or has false there, ${keep}`;
+  const how = `Look at the column ALLOWVOLUMEEXPANSION of ${quotedCommand('kubectl', 'get', 'storageclass')}. If the class is missing or has false there, ${keep}`;
   const message = `${start} unless its storage class allows expansion. ${reason}`;
   return { severity: 'warning', object, message, steps: [{ how }] };
 }

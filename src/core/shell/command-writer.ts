@@ -1,0 +1,103 @@
+// Writes every suggested command that reaches a cluster, so that it acts on the cluster that the
+// user has chosen when it is pasted.
+import { replaceCommands, type Command } from '../base/pure/command.ts';
+import { isInPath } from './is-in-path.ts';
+import { ordinalEquivalent } from './ordinal-equivalent.ts';
+import {
+  ordinalCommand,
+  quoteForUserShell,
+  shell,
+  withLocalInvocation,
+} from './printed-commands.ts';
+
+/** The options that the user has given to the running command. */
+export interface WriterOptions {
+  readonly kubeconfig?: string | undefined;
+  readonly context?: string | undefined;
+  readonly namespace?: string | undefined;
+  /** Formats other than `text` are read by programs or elsewhere, so they always name kubectl. */
+  readonly output?: string | undefined;
+}
+
+export interface CommandWriter {
+  /** Returns a line for the user's shell. */
+  readonly command: (command: Command) => string;
+  /** Writes the commands inside a message. Writing a message twice changes nothing more. */
+  readonly message: (text: string) => string;
+}
+
+export function commandWriter(options: WriterOptions): CommandWriter {
+  const lacksKubectl = () => (options.output ?? 'text') === 'text' && !isInPath('kubectl');
+  const argvOf = (given: Command) => {
+    const ours = ordinalEquivalent(given);
+    const { program, args } = inCluster(ours && lacksKubectl() ? ours : given, options);
+    return [program, ...args];
+  };
+  const command = (given: Command) => {
+    const { ordinals, followedBy = [] } = given;
+    if (ordinals) {
+      return withLocalInvocation(shell.loop(ordinals, ...[given, ...followedBy].map(argvOf)));
+    }
+    const argv = argvOf(given);
+    if (argv[0] === 'ordinal') return ordinalCommand(...argv.slice(1));
+    return argv.map(quoteForUserShell).join(' ');
+  };
+  const inMessage = (found: Command) =>
+    isComplete(found) ? command(inNamespace(found, options)) : undefined;
+  return { command, message: (text) => replaceCommands(text, inMessage) };
+}
+
+/** The options that select a cluster. */
+export function clusterArguments(
+  { kubeconfig, context }: WriterOptions,
+  program: Command['program'] = 'kubectl',
+): string[] {
+  return [
+    ...(kubeconfig === undefined ? [] : ['--kubeconfig', kubeconfig]),
+    ...(context === undefined
+      ? []
+      : [program === 'helm' ? '--kube-context' : '--context', context]),
+  ];
+}
+
+/** Our commands that take `--kubeconfig` and `--context` to select a cluster. */
+const REACHES_CLUSTER =
+  /^(adopt|apply|audit|backup(?! (list|files|extract|release|prune)( |$))|break|delete|df|exec|get|heal|link|logs [^-]\S*|mend|move|plan|reassign|restore|rollout|scale|ui|uninstall|watch|why)( |$)/;
+
+/** A command about another cluster names that itself, and keeps it. */
+function inCluster(command: Command, { kubeconfig, context }: WriterOptions): Command {
+  const { program, args } = command;
+  if (program === 'ordinal' && !REACHES_CLUSTER.test(args.join(' '))) return command;
+  const own = args.includes('--') ? args.slice(0, args.indexOf('--')) : args;
+  const missing = {
+    ...(!own.includes('--kubeconfig') && { kubeconfig: printable(kubeconfig) }),
+    ...(!own.includes('--context') && !own.includes('--kube-context') && { context }),
+  };
+  const at = program === 'kubectl' ? 0 : own.length;
+  return { program, args: args.toSpliced(at, 0, ...clusterArguments(missing, program)) };
+}
+
+/** The option may have the content of a kubeconfig, with its credentials. */
+const printable = (kubeconfig: string | undefined) =>
+  /^\s*\{|\n/.test(kubeconfig ?? '') ? 'KUBECONFIG' : kubeconfig;
+
+const namesNamespace = ({ args }: Command) =>
+  args.some((word) => /^(-n|-A|--namespace|--all-namespaces|namespace\/.+)$/.test(word));
+
+/** A sentence may only name a command, as in "`helm uninstall` deletes this PVC". */
+function isComplete(command: Command): boolean {
+  const { program, args } = command;
+  if (namesNamespace(command)) return true;
+  if (program === 'kubectl') return args.length > (args[0] === 'get' ? 1 : 2);
+  if (program === 'helm') return false;
+  return /^(why|audit)$|^link [^-]|\/|\bSOURCE\b/.test(args.join(' '));
+}
+
+/** General hints, whose authors have no object at hand, are about the user's namespace. */
+function inNamespace(command: Command, { namespace }: WriterOptions): Command {
+  const line = command.args.join(' ');
+  const isHint =
+    /^(why|audit|restore|backup|get events)( |$)/.test(line) && REACHES_CLUSTER.test(line);
+  if (!isHint || namespace === undefined || namesNamespace(command)) return command;
+  return { ...command, args: [...command.args, '-n', namespace] };
+}
