@@ -153,7 +153,7 @@ const terminatingScenario: Scenario = {
     await db.writeData([0, 1]);
     const { stdout, stderr } = await attempt(namespace, 'restore', location, db.word, '--in-place');
     await saved.expectData([0, 1]);
-    await namespace.ordinal(.../`ordinal (reassign [^`]*)`/.exec(stderr)![1]!.split(' '));
+    await namespace.ordinal(.../`[^`]* (reassign [^`]*)`/.exec(stderr)![1]!.split(' '));
     await namespace.ordinal(.../To undo.*\n.* (restore .*)\n$/.exec(stdout)![1]!.split(' '));
     await db.expectData([0]);
   },

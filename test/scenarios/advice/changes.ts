@@ -13,7 +13,7 @@ import {
   updateOnDelete,
   type Change,
 } from './situation.ts';
-import { paste, quotedIn, saveManifest } from './user.ts';
+import { paste, quotedIn, saveManifest, runOrdinal } from './user.ts';
 
 /** A set of two members is started, and gets these changes. */
 const from =
@@ -131,12 +131,11 @@ export const changes: readonly Change[] = [
 export const renamedTemplate: Scenario = {
   name: 'plan-renamed-claim-template',
   async run(stage) {
-    const { cluster, db, namespace } = stage;
+    const { db, namespace } = stage;
     await db.start(2, STS);
     const renamed = { volumeMounts: [{ name: 'files', mountPath: '/data' }] };
     const file = saveManifest(stage, { claims: { files: {} }, container: renamed });
-    const args = ['plan', '-f', file, '-n', namespace.name, '--output=json'];
-    const { stdout } = await cluster.api.tryOrdinal(args);
+    const { stdout } = await runOrdinal(stage, 'plan', '-f', file, '--output=json');
     const findings = (JSON.parse(stdout) as { findings?: WrittenFinding[] }[]).flatMap(
       (one) => one.findings ?? [],
     );
@@ -156,10 +155,10 @@ export const renamedTemplate: Scenario = {
 export const changeOfKind: Scenario = {
   name: 'plan-kind',
   async run(stage) {
-    const { cluster, db, namespace } = stage;
+    const { db } = stage;
     await db.start(2, STS);
     const file = saveManifest(stage, { kind: 'OrdinalSet' });
-    const { stdout } = await cluster.api.tryOrdinal(['plan', '-f', file, '-n', namespace.name]);
+    const { stdout } = await runOrdinal(stage, 'plan', '-f', file);
     await paste(stage, quotedIn(/without a restart.*/.exec(stdout)?.[0] ?? '`false`'));
     await db.apply({});
     await db.settled([0, 1]);

@@ -3,7 +3,7 @@ import { expect } from 'vitest';
 import type { Stage } from '../scenario.ts';
 import { isRunning } from '../test-namespace.ts';
 import type { Change } from './situation.ts';
-import { paste, saveManifest, untilWhy, type PrintedStep } from './user.ts';
+import { paste, saveManifest, untilWhy, type PrintedStep, runOrdinal } from './user.ts';
 
 interface Rollout {
   readonly steps: readonly { readonly pod: string; readonly does: string }[];
@@ -22,11 +22,16 @@ interface Forecast {
 }
 
 export async function followPlan(situation: Change, stage: Stage): Promise<void> {
-  const { cluster, db, namespace } = stage;
+  const { db, namespace } = stage;
   const file = saveManifest(stage, await situation.change(stage));
   const plan = async (output: string) => {
-    const args = ['plan', '-f', file, '-n', namespace.name, `--output=${output}`];
-    const { code, stdout, stderr } = await cluster.api.tryOrdinal(args);
+    const { code, stdout, stderr } = await runOrdinal(
+      stage,
+      'plan',
+      '-f',
+      file,
+      `--output=${output}`,
+    );
     expect(code, stdout + stderr).toBe(2);
     return stdout;
   };

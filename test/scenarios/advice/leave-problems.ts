@@ -46,7 +46,7 @@ export const leaveProblems: readonly Problem[] = [
       await db.running([0]);
       await db.apply({ spec: { replicas: 2 } });
     },
-    declines: /kubectl (edit|logs)/,
+    declines: /^kubectl .* (edit|logs) /,
     keeps: [0],
   },
 ];

@@ -1,4 +1,4 @@
-// The table of situations in which the advice of `why` and `plan` is followed to the letter.
+// The table of situations in which the printed advice is followed to the letter.
 import type { Scenario } from '../scenario.ts';
 import { changeOfKind, changes, renamedTemplate } from './changes.ts';
 import { databaseProblems, passwordWithNewline } from './database-problems.ts';
@@ -10,6 +10,7 @@ import { serviceProblems } from './service-problems.ts';
 import { setProblems } from './set-problems.ts';
 import type { Problem } from './situation.ts';
 import { volumeProblems } from './volume-problems.ts';
+import { otherCommands } from './other-commands.ts';
 
 export const problems: readonly Problem[] = [
   ...databaseProblems,
@@ -32,6 +33,7 @@ const rows: readonly Row[] = [
   })),
   changeOfKind,
   renamedTemplate,
+  ...otherCommands,
 ];
 
 /** The advice does not depend on the kind of namespace, so one profile is enough. */

@@ -1,8 +1,11 @@
 // A user who pastes printed commands into a shell, in a folder that has the files which they name.
-import { writeFileSync } from 'node:fs';
+// Their current context is a decoy.
+import { writeFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { runCommand } from '../../e2e/support/kubectl.ts';
 import { until } from '../../e2e/support/until.ts';
+import { ordinal } from '../../e2e/support/server.ts';
+import { withDecoy, type Decoy } from '../../support/decoy.ts';
 import { outputOf } from '../cluster.ts';
 import type { Stage } from '../scenario.ts';
 import type { SetOptions } from '../test-set.ts';
@@ -39,22 +42,42 @@ export function saveManifest({ db, directory }: Stage, changes: SetOptions): str
   return file;
 }
 
-/** Runs each line unchanged, and throws unless it succeeds. `edit` is a script of sed. */
-export async function paste({ cluster, directory }: Stage, lines: readonly string[], edit = '') {
-  writeFileSync(join(directory, 'edit.sed'), edit);
-  const env = { KUBECONFIG: cluster.api.kubeconfig, KUBE_EDITOR: 'sed -E -i -f edit.sed' };
-  for (const line of lines) {
-    const options = { cwd: directory, env, timeoutMs: COMMAND_TIMEOUT_MS };
-    outputOf([line], await runCommand(['bash', '-eo', 'pipefail', '-c', line], options));
-  }
+const besideDecoy = <T>({ cluster, directory }: Stage, run: (decoy: Decoy) => Promise<T>) =>
+  withDecoy({ kubeconfig: readFileSync(cluster.api.kubeconfig, 'utf8'), directory }, run);
+
+/** Runs `ordinal` with the options that choose the cluster and the namespace. */
+export const runOrdinal = (stage: Stage, ...args: readonly string[]) =>
+  besideDecoy(stage, ({ options, env }) =>
+    ordinal([...args, '-n', stage.namespace.name, ...options], {
+      env,
+      timeoutMs: COMMAND_TIMEOUT_MS,
+    }),
+  );
+
+/** Runs each line unchanged, and returns the output if all succeed. `edit` is a script of sed. */
+export function paste(stage: Stage, lines: readonly string[], edit = ''): Promise<string> {
+  writeFileSync(join(stage.directory, 'edit.sed'), edit);
+  return besideDecoy(stage, async (decoy) => {
+    const env = { ...decoy.env, KUBE_EDITOR: 'sed -E -i -f edit.sed' };
+    const options = { cwd: stage.directory, env, timeoutMs: COMMAND_TIMEOUT_MS };
+    let output = '';
+    for (const line of lines) {
+      output += outputOf(
+        [line],
+        await runCommand(['bash', '-eo', 'pipefail', '-c', line], options),
+      );
+    }
+    return output;
+  });
 }
 
 /** The commands that a sentence has in backticks. */
 export const quotedIn = (text: string): string[] =>
   Array.from(text.matchAll(/`([^`]+)`/g), ([, command = '']) => command);
 
-export async function askWhy({ namespace }: Stage, about: string): Promise<Answer> {
-  const all = JSON.parse(await namespace.ordinal('why', about, '--output=json')) as Explanation[];
+export async function askWhy(stage: Stage, about: string): Promise<Answer> {
+  const args = ['why', about, '--output=json'];
+  const all = JSON.parse(outputOf(args, await runOrdinal(stage, ...args))) as Explanation[];
   const reasons = all.flatMap(({ waits, members }) => [
     ...waits,
     ...members.flatMap((member) => member.waits),

@@ -241,7 +241,7 @@ const losses: readonly Problem[] = [
       await loseVolume(stage);
       await namespace.kubectl('delete', 'pod/db-1');
     },
-    declines: /^kubectl delete/,
+    declines: /^kubectl .* delete /,
   },
   {
     name: 'lost-volume-in-use',

@@ -1,0 +1,156 @@
+// The advice in the errors and warnings of the commands that change a cluster, and that for Helm.
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'vitest';
+import { CONTROLLER_NAME } from '../../../src/operator/install/set-controller.ts';
+import { runCommand } from '../../e2e/support/kubectl.ts';
+import { outputOf } from '../cluster.ts';
+import type { Scenario, Stage } from '../scenario.ts';
+import { headlessService } from '../test-set.ts';
+import { STS } from './situation.ts';
+import { paste, quotedIn, runOrdinal, untilWhy } from './user.ts';
+
+/** Runs a command that must be refused, and then the commands of the refusal. */
+async function followRefusal(stage: Stage, ...args: string[]): Promise<string> {
+  const { code, stderr } = await runOrdinal(stage, ...args);
+  expect(code, stderr).toBe(1);
+  expect(stderr).toMatch(/^.* in context chosen /);
+  expect(quotedIn(stderr), stderr).not.toEqual([]);
+  return await paste(stage, quotedIn(stderr));
+}
+
+const restore: Scenario = {
+  name: 'restore',
+  async run(stage) {
+    const { db, namespace, directory } = stage;
+    const source = join(directory, 'SOURCE');
+    await db.start(2, STS);
+    await namespace.ordinal('backup', source, db.word, '--timeout=5m');
+    const backedUp = db.copyIn(namespace);
+    await db.writeData([0, 1]);
+    await namespace.kubectl('scale', db.word, '--replicas=1');
+    await db.running([0]);
+    const { stderr } = await runOrdinal(
+      stage,
+      'restore',
+      source,
+      db.word,
+      '--in-place',
+      '--dry-run',
+    );
+    const printed = await paste(stage, quotedIn(/To restore all.*/.exec(stderr)![0]));
+    await db.running([0, 1]);
+    await backedUp.expectData([0, 1]);
+    await paste(stage, [/To undo this restore, run:\n(.*)/.exec(printed)![1]!]);
+    await db.running([0, 1]);
+    await db.expectData([0, 1]);
+  },
+};
+
+const reassign: Scenario = {
+  name: 'reassign',
+  async run(stage) {
+    const { db, namespace } = stage;
+    await db.start(1, STS);
+    await db.apply({ spec: { replicas: 0 } });
+    await db.running([]);
+    const { spec: ofMember } = db.edit({}).spec.template;
+    const spec = {
+      restartPolicy: 'Never',
+      containers: ofMember.containers.map((one) => ({ ...one, command: ['true'] })),
+      volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data-db-0' } }],
+    };
+    await namespace.apply([{ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'done' }, spec }]);
+    await namespace.until('it ends', () => namespace.pod('done')?.status?.phase === 'Succeeded');
+    await followRefusal(stage, 'reassign', 'pvc/data-db-0', '--to', 'other');
+    await namespace.ordinal('reassign', 'pvc/data-db-0', '--to', 'other');
+  },
+};
+
+const rollout: Scenario = {
+  name: 'rollout',
+  async run(stage) {
+    const { db, namespace } = stage;
+    await db.start(1);
+    await namespace.ordinal('rollout', 'pause', db.word);
+    await followRefusal(stage, 'rollout', 'restart', db.word);
+    await namespace.ordinal('rollout', 'restart', db.word, '--wait');
+    await db.settled([0]);
+  },
+};
+
+const adopt: Scenario = {
+  name: 'adopt',
+  async run(stage) {
+    const { db, namespace } = stage;
+    const finalizers = (list: string) =>
+      namespace.kubectl(
+        'patch',
+        'oset/db',
+        '--type=merge',
+        `-p={"metadata":{"finalizers":${list}}}`,
+      );
+    await db.start(0);
+    await finalizers('["example.com/hold"]');
+    await namespace.kubectl('delete', 'oset/db', '--wait=false');
+    await db.apply(STS);
+    const shown = await followRefusal(stage, 'adopt', 'sts/db');
+    await finalizers('null');
+    expect(shown).toContain('example.com/hold');
+  },
+};
+
+/** Writes the user's CHART, with these objects. */
+function saveChart({ directory }: Stage, objects: readonly object[]): void {
+  const chart = join(directory, 'CHART');
+  mkdirSync(join(chart, 'templates'), { recursive: true });
+  writeFileSync(join(chart, 'Chart.yaml'), '{apiVersion: v2, name: shop, version: 1.0.0}');
+  for (const [at, object] of objects.entries()) {
+    writeFileSync(join(chart, 'templates', `${at}.yaml`), JSON.stringify(object, null, 1));
+  }
+}
+
+async function deploy(stage: Stage, objects: readonly object[]): Promise<void> {
+  const { cluster, namespace, directory: cwd } = stage;
+  saveChart(stage, objects);
+  const argv = ['helm', 'upgrade', '--install', 'shop', 'CHART', '-n', namespace.name];
+  outputOf(argv, await runCommand(argv, { cwd, env: { KUBECONFIG: cluster.api.kubeconfig } }));
+}
+
+const uninstall: Scenario = {
+  name: 'uninstall',
+  needsHelm: true,
+  withoutController: true,
+  async run(stage) {
+    const metadata = { name: CONTROLLER_NAME };
+    await deploy(stage, [{ apiVersion: 'v1', kind: 'ServiceAccount', metadata }]);
+    await followRefusal(stage, 'uninstall');
+    expect(await stage.namespace.kubectl('get', 'serviceaccounts')).not.toContain(CONTROLLER_NAME);
+  },
+};
+
+const helmRelease: Scenario = {
+  name: 'helm-release',
+  needsHelm: true,
+  async run(stage) {
+    const { db } = stage;
+    const claims = { data: { storageClassName: 'typo' } };
+    await deploy(stage, [
+      db.edit({ ...STS, claims, spec: { replicas: 3 } }),
+      headlessService('db'),
+    ]);
+    await untilWhy(stage, db.word, [
+      'why reports the class of each member',
+      ({ reasons }) => reasons.filter(({ reason }) => reason === 'NoSuchClass').length === 3,
+    ]);
+    const { stdout } = await runOrdinal(stage, 'why', db.word);
+    expect(stdout.match(/--cascade=orphan/g), stdout).toHaveLength(1);
+    saveChart(stage, [db.edit({ claims: { data: {} } })]);
+    await paste(stage, stdout.match(/^ +(kubectl|helm) .*/gm) ?? []);
+    await db.running([0, 1, 2]);
+    // Helm 4 refuses this upgrade if kubectl has applied the set.
+    await deploy(stage, [db.edit({ version: '2' })]);
+  },
+};
+
+export const otherCommands = [restore, reassign, rollout, adopt, uninstall, helmRelease];
