@@ -30,8 +30,10 @@ function rowsBelow(path: string, parent: JSONSchemaProps): Row[] {
 function typeOf(schema: JSONSchemaProps): string {
   const items = itemsOf(schema);
   if (items) return `list of ${typeOf(items)}`;
-  if (schema.enum)
-    return schema.enum
+  // A nullable field has its choices in a pattern.
+  const choices = schema.enum ?? /^\^\(([\w|]+)\)\$$/.exec(schema.pattern ?? '')?.[1]?.split('|');
+  if (choices)
+    return choices
       .filter(Boolean)
       .map((value) => code(value as string))
       .join(', ');

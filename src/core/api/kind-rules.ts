@@ -13,6 +13,8 @@ export interface RuleContext {
   readonly now: string;
   /** Who creates the object. */
   readonly requestor?: Requestor | undefined;
+  /** True while the result of a server-side apply gets its defaults. */
+  readonly isApplied?: boolean;
 }
 
 /** The user information that objects record. */

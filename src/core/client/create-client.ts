@@ -12,6 +12,7 @@ import type {
   WatchSelection,
   WriteOptions,
 } from './client.ts';
+import { dropNullFields } from './drop-null-fields.ts';
 import { withKindInErrors } from './not-served.ts';
 import type { NamedClient } from './named-client.ts';
 import type { Transport, TransportRequest } from './transport.ts';
@@ -38,7 +39,7 @@ function createResourceClient<T extends KubernetesObject>(
 ): ResourceClient<T> {
   const path = (place: { namespace?: string; name?: string; subresource?: string } = {}) =>
     resourcePath(resource, place);
-  const asked = withKindInErrors(transport, resource);
+  const asked = dropNullFields(withKindInErrors(transport, resource), resource);
   const send = async <R>(request: TransportRequest) =>
     (await asked.request(request)) as unknown as R;
   const put = (object: T, subresource: string, options?: WriteOptions) =>

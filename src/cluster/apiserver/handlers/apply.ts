@@ -84,7 +84,7 @@ function wanted(
   }
   ensureNamespaceMatchesPath(object, target);
   assertNameMatchesPath(object, target);
-  target.rules.applyDefaults(object, ruleContextAt(context));
+  target.rules.applyDefaults(object, { ...ruleContextAt(context), isApplied: true });
   return object;
 }
 

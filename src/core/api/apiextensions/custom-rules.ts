@@ -51,7 +51,7 @@ export function customRules(options: CustomRulesOptions): KindRules {
     specChanged: (object, old) => !jsonEqual({ ...object, metadata: {} }, { ...old, metadata: {} }),
     unconditionalUpdate: false,
     fieldSelectors: selectors(version),
-    applyDefaults: (object) => fillDefaults(object, schema),
+    applyDefaults: (object, { isApplied = false }) => fillDefaults(object, schema, isApplied),
     prepareForCreate(object) {
       if (hasStatus) delete object.status;
     },
@@ -69,8 +69,9 @@ export function customRules(options: CustomRulesOptions): KindRules {
   return { ...rules, hasStatus };
 }
 
-function fillDefaults(object: KubernetesObject, schema: Schema): void {
-  const filled = withDefaults(object as unknown as Json, schema) as JsonObject;
+/** Kubernetes drops forbidden nulls in its decoder, through which an apply does not pass. */
+function fillDefaults(object: KubernetesObject, schema: Schema, isApplied: boolean): void {
+  const filled = withDefaults(object as unknown as Json, schema, isApplied) as JsonObject;
   if ((filled as unknown) === object) return;
   const target = object as unknown as JsonObject;
   for (const name of Object.keys(target)) if (!Object.hasOwn(filled, name)) delete target[name];

@@ -5,24 +5,25 @@ import { defaultOf, itemsOf, memberSchema } from './structural-schema.ts';
 import type { Schema } from './structural-schema.ts';
 
 /**
- * Defaults missing properties and forbidden nulls. A forbidden null without a default is dropped.
+ * Defaults missing properties and forbidden nulls. A forbidden null without a default is dropped,
+ * unless `keepsNulls` leaves it for the validation to refuse.
  */
-export function withDefaults(value: Json, schema: Schema | undefined): Json {
+export function withDefaults(value: Json, schema: Schema | undefined, keepsNulls = false): Json {
   if (schema === undefined) return value;
-  if (Array.isArray(value)) return defaultItems(value, itemsOf(schema));
-  return isJsonObject(value) ? defaultMembers(value, schema) : value;
+  if (Array.isArray(value)) return defaultItems(value, itemsOf(schema), keepsNulls);
+  return isJsonObject(value) ? defaultMembers(value, schema, keepsNulls) : value;
 }
 
 function isForbiddenNull(value: Json | undefined, schema: Schema): boolean {
   return value === null && schema.nullable !== true;
 }
 
-function defaultItems(list: Json[], items: Schema | undefined): Json[] {
+function defaultItems(list: Json[], items: Schema | undefined, keepsNulls: boolean): Json[] {
   if (items === undefined) return list;
   let changed = false;
   const result = list.map((item) => {
     const given = isForbiddenNull(item, items) ? (copyOfDefault(items) ?? item) : item;
-    const filled = withDefaults(given, items);
+    const filled = withDefaults(given, items, keepsNulls);
     changed ||= filled !== item;
     return filled;
   });
@@ -34,7 +35,7 @@ function copyOfDefault(schema: Schema): Json | undefined {
   return value === undefined ? undefined : structuredClone(value);
 }
 
-function defaultMembers(object: JsonObject, schema: Schema): JsonObject {
+function defaultMembers(object: JsonObject, schema: Schema, keepsNulls: boolean): JsonObject {
   let result: JsonObject | undefined;
   const set = (name: string, value: Json | undefined) => {
     result ??= { ...object };
@@ -48,7 +49,7 @@ function defaultMembers(object: JsonObject, schema: Schema): JsonObject {
   for (const [name, value] of Object.entries(object)) {
     const member = memberSchema(schema, name);
     if (!member) continue;
-    const filled = defaultMember(value, member);
+    const filled = defaultMember(value, member, keepsNulls);
     if (filled !== value) set(name, filled);
   }
   return result ?? object;
@@ -58,8 +59,9 @@ function defaultMembers(object: JsonObject, schema: Schema): JsonObject {
  * Applies the defaults to one property. Returns undefined for a forbidden null that has no default,
  * which is dropped.
  */
-function defaultMember(value: Json, schema: Schema): Json | undefined {
-  if (!isForbiddenNull(value, schema)) return withDefaults(value, schema);
+function defaultMember(value: Json, schema: Schema, keepsNulls: boolean): Json | undefined {
+  if (!isForbiddenNull(value, schema)) return withDefaults(value, schema, keepsNulls);
   const given = copyOfDefault(schema);
-  return given === undefined ? undefined : withDefaults(given, schema);
+  if (given !== undefined) return withDefaults(given, schema);
+  return keepsNulls ? null : undefined;
 }

@@ -11,8 +11,10 @@ import type {
   ValidationRule,
 } from '../generated/types.ts';
 import type { Json, KubernetesObject } from '../meta/object.ts';
+import { hasNullableFields } from '../ordinal/null-fields.ts';
 import type { ResourceDefinition } from '../resource-definition.ts';
 import type { Field, ReadOf, WrittenOf } from './field.ts';
+import { withNullableFields } from './nullable-fields.ts';
 
 export interface CustomObject<Spec, Status> extends KubernetesObject {
   spec: Spec;
@@ -84,7 +86,12 @@ export function defineCustomKind<Spec extends Field, Status extends Field = Fiel
   options: CustomKindOptions<Spec, Status>,
 ): DefinedKind<ObjectFor<Spec, Status>, WrittenOf<Spec>> {
   const { group, kind, plural, scope = 'Namespaced', shortNames = [], categories = [] } = options;
-  const stored = versionOf(options, true);
+  const { schema, presence } = options.spec;
+  const served = {
+    schema: hasNullableFields(group) ? withNullableFields(schema) : schema,
+    presence,
+  };
+  const stored = versionOf({ ...options, spec: served }, true);
   const resource = {
     ...defineResource<ObjectFor<Spec, Status>>(options),
     shortNames,

@@ -7,6 +7,7 @@ import { decodeObject } from '../meta/decode.ts';
 import { deepFreeze, type Json } from '../meta/object.ts';
 import { DecodeError, decodeFault } from '../meta/decode-context.ts';
 import type { AnySet } from './any-set.ts';
+import { withoutNullFields } from './null-fields.ts';
 import {
   ordinalSetOrdinalsFields,
   ordinalSetRollingUpdateFields,
@@ -27,7 +28,7 @@ export function withDefaults(gates: FeatureGateContext): (set: AnySet) => AnySet
   return (set) => {
     let known = versions.get(set);
     if (!known) {
-      known = deepFreeze(filled(set, gates));
+      known = deepFreeze(filled(withoutNullFields(set), gates));
       versions.set(set, known);
     }
     return known;

@@ -1,5 +1,6 @@
 // The CustomResourceDefinition of OrdinalSets: the fields of a StatefulSet, and those of our own.
 import { field, type Field } from '../custom/field.ts';
+import { withNullableFields } from '../custom/nullable-fields.ts';
 import type { CustomResourceDefinition, JSONSchemaProps } from '../generated/types.ts';
 import { pendingCondition, pendingConditions } from '../meta/kstatus.ts';
 import { ordinalSets } from './any-set.ts';
@@ -32,6 +33,14 @@ const choice = (words: string[], description: string) =>
 
 const required = (schema: JSONSchemaProps): Field => ({ schema, presence: 'required' });
 
+/** As in the labels of the template, a null is the empty value. */
+function selectorField(): Field {
+  const { schema } = labelSelector('Selects the pods. It must match the labels of the template.');
+  const matchLabels = { type: 'object', additionalProperties: { type: 'string', nullable: true } };
+  const properties = { ...schema.properties, matchLabels };
+  return required({ ...schema, properties, 'x-kubernetes-map-type': 'atomic' });
+}
+
 function specField(): Field {
   const retention = (when: string) =>
     choice(['Retain', 'Delete'], `What happens to PVCs when the set is ${when}.`);
@@ -54,10 +63,7 @@ function specField(): Field {
   );
   return object({
     replicas: defaulted(count('The number of members.'), 1),
-    selector: required({
-      ...labelSelector('Selects the pods. It must match the labels of the template.').schema,
-      'x-kubernetes-map-type': 'atomic',
-    }),
+    selector: selectorField(),
     serviceName: text('The headless Service that gives the pods their DNS names.'),
     template: required({
       description: 'The template of the pods, as in a StatefulSet.',
@@ -145,7 +151,7 @@ export function ordinalSetDefinition(): CustomResourceDefinition {
       apiVersion: text(),
       kind: text(),
       metadata: { schema: { type: 'object' }, presence: 'optional' },
-      spec: specField(),
+      spec: required(withNullableFields(specField().schema)),
       status: statusField(),
     },
     { description: 'OrdinalSet is a StatefulSet with more features for databases.' },
