@@ -2,26 +2,14 @@
 import { expect, test } from 'vitest';
 import { ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
 import { RESTORED_INVALID } from '../../src/core/api/ordinal/mistakes-policy.ts';
-import { CORRECT_EDITS, editedSet, MISTAKES, verdictsOn } from '../scenarios/mistaken-edits.ts';
+import { editedSet } from '../scenarios/mistaken-edits.ts';
+import { admissionSuite } from './admission-suite.ts';
 import { useCluster } from './control-plane.ts';
 
-const cluster = useCluster({ controllers: 'ordinalset' });
+const cluster = useCluster({ controllers: '*' });
 const namespace = 'default';
 
-test.each(MISTAKES)(
-  'OS-111: %s is refused, and the message names the field',
-  async (_title, edit, field) => {
-    expect(await verdictsOn(cluster.client, editedSet(namespace, edit))).toEqual({
-      StatefulSet: expect.any(String),
-      OrdinalSet: expect.stringContaining(field),
-    });
-  },
-);
-
-test.each(CORRECT_EDITS)('OS-111: %s is accepted, as in a StatefulSet', async (_title, edit) => {
-  const verdicts = await verdictsOn(cluster.client, editedSet(namespace, edit));
-  expect(verdicts).toEqual({ StatefulSet: undefined, OrdinalSet: undefined });
-});
+admissionSuite(cluster);
 
 test('OS-111: a stored invalid set can be scaled, but further invalid changes are refused', async () => {
   const api = cluster.client.resource(ordinalSets);

@@ -78,7 +78,7 @@ test('plan warns about a multi-cluster set whose Role lets it elect a leader thr
 test('adopt reports that the set is stalled if that prevents removing an unsupported field', async () => {
   const namespace = await runningSet(({ spec }) => (spec.minAvailable = 1));
   const name = { namespace, name: 'db' };
-  const { spec } = editedSet(namespace, rename);
+  const spec = { serviceName: 'No Name' };
   await cluster.client.resource(ordinalSets).patch(name, { type: 'merge', body: { spec } });
   const stalled = async () =>
     findCondition((await cluster.get(ordinalSets, name))?.status?.conditions, 'Stalled')?.status;

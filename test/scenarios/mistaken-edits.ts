@@ -14,7 +14,7 @@ interface Parts {
   readonly init: Container;
 }
 
-type Edit = (parts: Parts) => unknown;
+export type Edit = (parts: Parts) => unknown;
 
 const storage = (size: string) => ({
   accessModes: ['ReadWriteOnce'],
@@ -153,6 +153,7 @@ export const MISTAKES: [string, Edit, string][] = [
     'spec.updateStrategy.rollingUpdate',
   ],
   ['an empty image', set('main', { image: '' }), 'containers[main].image'],
+  ['a null image', set('main', { image: null }), 'containers[main].image'],
   ['a missing image', set('init', { image: undefined }), 'initContainers[init].image'],
 ];
 
@@ -184,6 +185,13 @@ export const CORRECT_EDITS: [string, Edit][] = [
     }),
   ],
   ['empty and null label values', set('labels', { empty: '', none: null })],
+  [
+    'a null value in the selector',
+    (parts) => {
+      set('labels', { tier: '' })(parts);
+      set('spec', { selector: { matchLabels: { app: 'db', tier: null } } })(parts);
+    },
+  ],
   ['a selector with an expression', selecting('NotIn', 'tier', 'web')],
   [
     'an empty value beside valueFrom',

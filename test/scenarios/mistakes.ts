@@ -1,6 +1,7 @@
 // Scenarios of a user who applies a wrong manifest.
 import { findCondition } from 'ordinalset';
 import { expect } from 'vitest';
+import { RESTORED_INVALID } from '../../src/core/api/ordinal/mistakes-policy.ts';
 import { TIMEOUT } from './backups.ts';
 import { CORRECT_EDITS, editedSet, MISTAKES, verdictsOn } from './mistaken-edits.ts';
 import type { Scenario } from './scenario.ts';
@@ -23,6 +24,20 @@ const RENAMED = {
   claims: { datadir: {} },
   container: { volumeMounts: [{ name: 'datadir', mountPath: '/data' }] },
 };
+
+/** Stores the rename as a cluster without the admission policy does. */
+async function storeRename({ namespace, name, word }: TestSet): Promise<void> {
+  const spec = JSON.stringify(namespace.set(name)?.spec).replaceAll(
+    '"name":"data"',
+    '"name":"datadir"',
+  );
+  const patch = {
+    metadata: { annotations: { [RESTORED_INVALID]: 'true' } },
+    spec: JSON.parse(spec),
+  };
+  await namespace.kubectl('patch', word, '--type=merge', '-p', JSON.stringify(patch));
+  await namespace.kubectl('annotate', word, `${RESTORED_INVALID}-`);
+}
 
 export const mistakeScenarios: readonly Scenario[] = [
   {
@@ -48,7 +63,8 @@ export const mistakeScenarios: readonly Scenario[] = [
     async run({ cluster, db, namespace, directory, otherNamespace }) {
       await db.start(2);
       const other = db.identities([1]);
-      await db.apply(RENAMED);
+      await expect(db.apply(RENAMED)).rejects.toThrow('accept-empty-volumes=data:datadir');
+      await storeRename(db);
       await db.progress('InvalidSpec');
       await cluster.restartController?.();
       await losePod(db, 0);
@@ -69,7 +85,7 @@ export const mistakeScenarios: readonly Scenario[] = [
       );
       await copy.running([0, 1]);
       await copy.expectData([0, 1]);
-      await copy.apply({ ...RENAMED, spec: { replicas: 2 } });
+      await storeRename(copy);
       await copy.progress('InvalidSpec');
       const [annotation = ''] = /\S+=data:\w+/.exec(stallOf(copy)) ?? [];
       await copy.namespace.kubectl('annotate', copy.word, annotation);

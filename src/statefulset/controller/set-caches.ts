@@ -16,6 +16,7 @@ import {
 import type { Informer, InformerFactory, Lister } from '../../core/client/informer.ts';
 import { findDependents } from '../../core/workload/dependents.ts';
 import { INFORMER_SELECTIONS_BY_SCOPE, type CacheScope } from './cache-scope.ts';
+import { originsOfClaim } from './plan/acceptance/existing-claims.ts';
 import { isProtectedFromPruning } from './plan/volumes/claim-marks.ts';
 import { isFileSystemResizePending } from './plan/volumes/held-growth.ts';
 import { parsePodName } from './plan/identity.ts';
@@ -42,6 +43,8 @@ export interface SetCaches {
   revisions(set: AnySet): ControllerRevision[];
   /** The other sets of its rollout group. */
   group(set: AnySet): AnySet[];
+  /** The PVCs that are named after an OrdinalSet, with any claim template and any ordinal. */
+  namedClaims(set: AnySet): PersistentVolumeClaim[];
   /** The temporary `-next` PVCs of the set's storage class migrations. */
   copies(set: AnySet): PersistentVolumeClaim[];
   /** PVCs of its namespace whose file systems grow when their pods are recreated. */
@@ -58,6 +61,7 @@ export interface SetCaches {
 }
 
 const GROUP = 'rollout-group';
+const SET_NAME = 'set-name';
 const UNMARKED = 'unmarked';
 const HELD_GROWTH = 'held-growth';
 
@@ -83,7 +87,10 @@ export function createSetCaches(
     isFileSystemResizePending(claim) ? [namespaceOf(claim)] : [],
   );
   const marksClaims = resource.kind === 'OrdinalSet';
-  if (marksClaims) informers.claims.addIndex(UNMARKED, unmarkedKeys);
+  if (marksClaims) {
+    informers.claims.addIndex(UNMARKED, unmarkedKeys);
+    informers.claims.addIndex(SET_NAME, setKeys);
+  }
   informers.sets.addIndex(GROUP, (set) => {
     const key = groupKeyOf(set);
     return key === undefined ? [] : [key];
@@ -102,6 +109,8 @@ export function createSetCaches(
       if (key === undefined) return [];
       return sets.byIndex(GROUP, key).filter((other) => nameOf(other) !== nameOf(set));
     },
+    namedClaims: (set) =>
+      marksClaims ? informers.claims.lister.byIndex(SET_NAME, keyOf(set)) : [],
     copies: (set) => informers.claims.lister.byIndex(MIGRATION_SET_ANNOTATION, keyOf(set)),
     heldGrowth: (set) => informers.claims.lister.byIndex(HELD_GROWTH, namespaceOf(set)),
     unmarkedClaims: (set) =>
@@ -129,6 +138,9 @@ function unmarkedKeys(claim: PersistentVolumeClaim): string[] {
   if (isProtectedFromPruning(claim)) return [];
   return [`${namespaceOf(claim)}/${parsePodName(nameOf(claim)).parent}`];
 }
+
+const setKeys = (claim: PersistentVolumeClaim) =>
+  originsOfClaim(claim).map(({ set }) => `${namespaceOf(claim)}/${set}`);
 
 function readThrough(lister: Lister<AnySet>, read: SetKind['read']): Lister<AnySet> {
   return {

@@ -21,9 +21,9 @@ import {
 import type { Controller } from '../../core/client/controller-context.ts';
 import { budgetSelectsLabels } from '../../core/workload/plan/budgets.ts';
 import { hasBudgets } from './membership/keep-budget.ts';
+import { originsOfClaim } from './plan/acceptance/existing-claims.ts';
 import { isProtectedFromPruning } from './plan/volumes/claim-marks.ts';
 import { isFileSystemResizePending } from './plan/volumes/held-growth.ts';
-import { parsePodName } from './plan/identity.ts';
 import { OTHER_BUDGET_CONDITION } from './plan/membership/other-budgets.ts';
 import { isToBeReplaced } from './plan/volumes/replacement.ts';
 import { groupKeyOf } from './plan/rollout/group.ts';
@@ -186,14 +186,18 @@ function claimEvents(
     }
   };
   const wakeUsers = (claim: PersistentVolumeClaim) => {
-    for (const set of setsThatNamed(claim, caches)) {
-      controller.enqueueAfter(keyOf(set), CLAIM_WAKE_DELAY_MS);
+    for (const { set, isInSpec, isInStatus } of namesakesOf(claim, caches)) {
+      if (isInSpec || isInStatus) controller.enqueueAfter(keyOf(set), CLAIM_WAKE_DELAY_MS);
     }
   };
   return {
     add(claim: PersistentVolumeClaim) {
       const marksClaims = caches.informers.sets.resource.kind === 'OrdinalSet';
       if (marksClaims && !isProtectedFromPruning(claim)) wakeUsers(claim);
+      // OS-113: the edit that uses a prepared PVC may follow at once.
+      for (const { set, isInStatus } of namesakesOf(claim, caches)) {
+        if (isInStatus === false) controller.enqueue(keyOf(set));
+      }
     },
     update(previous: PersistentVolumeClaim, claim: PersistentVolumeClaim) {
       wake(claim);
@@ -220,16 +224,12 @@ function claimEvents(
   };
 }
 
-/** The sets that have a claim template from which this PVC's name is derived (SS-201, SS-219). */
-function setsThatNamed(claim: PersistentVolumeClaim, { sets }: SetCaches): AnySet[] {
-  const parts = parsePodName(nameOf(claim)).parent.split('-');
-  const found: AnySet[] = [];
-  for (let at = 1; at < parts.length; at++) {
-    const template = parts.slice(0, at).join('-');
-    const name = parts.slice(at).join('-');
+/** The sets after which a PVC is named, each with the claim template that gives it this name. */
+function namesakesOf(claim: PersistentVolumeClaim, { sets }: SetCaches) {
+  return originsOfClaim(claim).flatMap(({ template, set: name }) => {
     const set = name && sets.get({ namespace: namespaceOf(claim), name });
-    const templates = (set && set.spec?.volumeClaimTemplates) || [];
-    if (set && templates.some((one) => nameOf(one) === template)) found.push(set);
-  }
-  return found;
+    if (!set) return [];
+    const isInSpec = (set.spec?.volumeClaimTemplates ?? []).some((one) => nameOf(one) === template);
+    return { set, isInSpec, isInStatus: set.status?.claimTemplatesWithPVCs?.includes(template) };
+  });
 }

@@ -35,6 +35,7 @@ import { sortRevisions } from '../../core/workload/plan/revision-data.ts';
 import { parsedSelector } from '../../core/workload/plan/selector.ts';
 import type { WriteLog } from '../../core/workload/write-log.ts';
 import { acceptSpec, type Members } from './acceptance/accept-spec.ts';
+import { retainClaims } from './acceptance/retain-claims.ts';
 import { ADOPTION_MS, awaitsAdoption } from './adopt/await-adoption.ts';
 import { applyPlan } from './apply-plan.ts';
 import type { DefinitionCheck } from './definition-check.ts';
@@ -132,6 +133,7 @@ export async function syncSet(key: string, context: SyncContext): Promise<Reconc
     if (!refusedDivision(set)) return;
   }
   const { set: accepted, stall } = await acceptSpec(set, localMembers(set, context), context);
+  if (stall) await retainClaims(accepted ?? set, context);
   const retryMs = stall && set.kind === 'OrdinalSet' ? STALLED_MS[stall.reason] : Infinity;
   if (!accepted && !isMultiClusterSet(set)) await refuseSet(set, stall, context);
   const dueMs =
@@ -259,6 +261,7 @@ async function observe(set: AnySet, selector: Selector, context: SyncContext) {
     pods,
     claim,
     claimsVersion,
+    namedClaims: caches.namedClaims(set),
     copies: caches.copies(set),
     heldGrowth: caches.heldGrowth(set),
     unmarkedClaims: caches.unmarkedClaims(set),

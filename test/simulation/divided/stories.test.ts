@@ -476,3 +476,16 @@ test('OS-109: a stalled set recreates a remote member from its old template, and
     'app:1',
   ]);
 });
+
+test('OS-114: a stalled set takes a remote member offline, and passes Retain on to its copy', async () => {
+  await startSet({ persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete' } });
+  await sites.edit('a', () => ({ serviceName: 'No Name' }));
+  await untilSaid('b', 'Stalled', 'InvalidSpec');
+  const persistentVolumeClaimRetentionPolicy = { whenDeleted: 'Retain' };
+  const later = { persistentVolumeClaimRetentionPolicy, ordinals: { offline: [2] } };
+  await sites.edit('a', () => later);
+  await untilRunning(['a/db-0', 'a/db-1']);
+  expect(sites.at('b').set?.spec).toMatchObject(later);
+  const [claim] = sites.at('b').history.objects(persistentVolumeClaims).values();
+  expect(claim!.metadata.ownerReferences).toBeUndefined();
+});

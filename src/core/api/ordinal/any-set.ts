@@ -85,6 +85,9 @@ export const HANDED_OVER_ANNOTATION = `${ORDINAL_GROUP}/handed-over`;
  */
 export const AWAITS_RESTORE = `${ORDINAL_GROUP}/awaits-restore`;
 
+/** On a copy of a divided set: its generation and its fences after the last write of the home. */
+export const LAST_COPIED = `${ORDINAL_GROUP}/last-copied`;
+
 export const ordinalSets = defineBuiltinResource<AnySet>(
   `${ORDINAL_GROUP}/v1alpha1`,
   ['ordinalsets', 'OrdinalSet'],

@@ -1,4 +1,4 @@
-// Finds the edits of an OrdinalSet that put an empty volume where a member has its data (OS-110).
+// Finds the edits of an OrdinalSet after which a member would start without its data (OS-110).
 // A StatefulSet refuses most of them, because its claim templates are immutable.
 import { nameOf } from '../meta/object.ts';
 import { ORDINAL_GROUP, type AnySet } from './any-set.ts';
@@ -8,14 +8,17 @@ import { memberClaims, memberTemplate } from './overrides.ts';
  * On a set: the accepted changes as `OLD:NEW`, separated by commas. Each names the new volume too,
  * because the annotation outlasts the edit that it was meant for.
  */
-const ACCEPT_EMPTY = `${ORDINAL_GROUP}/accept-empty-volumes`;
+export const ACCEPT_EMPTY = `${ORDINAL_GROUP}/accept-empty-volumes`;
+
+/** Stands for `NEW` if no volume follows. The name of a volume cannot have a capital letter. */
+export const NO_VOLUME = 'None';
 
 export interface EmptiedVolume {
   /** The claim template whose PVC has the data. */
   readonly from: string;
-  /** Where that PVC was mounted. */
-  readonly path: string;
-  /** The volume that takes its place. */
+  /** Where that PVC was mounted, if it was. */
+  readonly path: string | undefined;
+  /** The volume that takes its place, or NO_VOLUME. */
   readonly to: string;
   /** True if `to` is a claim template, whose PVC may already exist. */
   readonly isClaim: boolean;
@@ -35,17 +38,27 @@ function storageOf(set: AnySet, ordinal: number) {
     ],
   );
   const claims = memberClaims(set, ordinal);
-  const isClaim = (name: string) => claims.some((claim) => nameOf(claim) === name);
-  const startsEmpty = (name: string) => {
-    const volume = spec?.volumes?.find((one) => one.name === name);
+  const templates = claims.map(nameOf);
+  const isClaim = (name: string) => templates.includes(name);
+  const volumeOf = (name: string) =>
+    isClaim(name) ? undefined : spec?.volumes?.find((one) => one.name === name);
+  const hasSource = (name: string) => {
     const template =
-      claims.find((claim) => nameOf(claim) === name) ?? volume?.ephemeral?.volumeClaimTemplate;
-    if (template) return !template.spec?.dataSource && !template.spec?.dataSourceRef;
-    // A volume without a source is an emptyDir.
-    return volume !== undefined && (!!volume.emptyDir || Object.keys(volume).length === 1);
+      claims.find((claim) => nameOf(claim) === name) ??
+      volumeOf(name)?.ephemeral?.volumeClaimTemplate;
+    return Boolean(template?.spec?.dataSource ?? template?.spec?.dataSourceRef);
   };
-  return { mounts, isClaim, startsEmpty };
+  const isConfiguration = (name: string) => {
+    const { configMap, secret, projected, downwardAPI } = volumeOf(name) ?? {};
+    return Boolean(configMap ?? secret ?? projected ?? downwardAPI);
+  };
+  /** True if an ordinary volume names the member's PVC of a claim template. */
+  const namesClaimOf = (name: string, template: string) =>
+    volumeOf(name)?.persistentVolumeClaim?.claimName === `${template}-${nameOf(set)}-${ordinal}`;
+  return { mounts, templates, isClaim, hasSource, isConfiguration, namesClaimOf };
 }
+
+type Storage = ReturnType<typeof storageOf>;
 
 const asFolder = (path: string) => `/${path}/`.replaceAll(/\/+/g, '/');
 const isSame = (a: Mount, b: Mount) => a.name === b.name && asFolder(a.path) === asFolder(b.path);
@@ -54,25 +67,46 @@ const isSame = (a: Mount, b: Mount) => a.name === b.name && asFolder(a.path) ===
 export function emptiedVolumes(before: AnySet, after: AnySet, ordinal: number): EmptiedVolume[] {
   const [old, next] = [storageOf(before, ordinal), storageOf(after, ordinal)];
   const accepted = (after.metadata.annotations?.[ACCEPT_EMPTY] ?? '').split(/[\s,]+/);
-  const data = old.mounts.filter(({ name }) => old.isClaim(name));
-  const added = next.mounts.filter(
-    (mount) =>
-      next.startsEmpty(mount.name) &&
-      !(old.isClaim(mount.name) && next.isClaim(mount.name)) &&
-      (old.isClaim(mount.name) || !old.mounts.some((one) => isSame(one, mount))),
+  return old.templates.flatMap((from) =>
+    successorsOf(from, old, next)
+      .filter(({ to }) => !accepted.includes(`${from}:${to}`))
+      .map(({ path, to }) => ({ from, path, to, isClaim: next.isClaim(to) })),
   );
+}
+
+/** The volumes without data that take the place of the claim template `from`. */
+function successorsOf(
+  from: string,
+  old: Storage,
+  next: Storage,
+): Pick<EmptiedVolume, 'path' | 'to'>[] {
+  const isKept = (name: string) => old.isClaim(name) && next.isClaim(name);
+  const lacksData = (name: string) =>
+    !isKept(name) && !next.hasSource(name) && !next.namesClaimOf(name, from);
+  const added = next.mounts
+    .filter(
+      (mount) =>
+        !old.mounts.some((one) => isSame(one, mount)) || (mount.name === from && !isKept(from)),
+    )
+    .filter(({ name }) => !(isKept(from) && next.isConfiguration(name)));
+  const lost = old.mounts.filter(
+    (mount) =>
+      mount.name === from && !(isKept(from) && next.mounts.some((one) => isSame(one, mount))),
+  );
+  const inPlaceOf = ({ path }: Mount) =>
+    added.filter((one) => one.name === from || asFolder(path).startsWith(asFolder(one.path)));
+  if (lost.some((mount) => inPlaceOf(mount).length > 0)) {
+    return lost.flatMap((mount) => {
+      const empty = inPlaceOf(mount).find(({ name }) => lacksData(name));
+      return empty ? { path: mount.path, to: empty.name } : [];
+    });
+  }
+  const keepsData = isKept(from) || old.mounts.some(({ name }) => isKept(name));
+  if (keepsData || next.mounts.some(({ name }) => next.namesClaimOf(name, from))) return [];
   // A chart may rename its only claim template and move the mount in the same edit.
-  const keepsNone = !data.some(({ name }) => next.isClaim(name));
-  const renamed = keepsNone ? added.find(({ name }) => next.isClaim(name)) : undefined;
-  return data.flatMap((mount) => {
-    const isKept = next.isClaim(mount.name) && next.mounts.some((one) => isSame(one, mount));
-    if (isKept) return [];
-    const isAbove = ({ path }: Mount) => asFolder(mount.path).startsWith(asFolder(path));
-    const inPlace = added.find((one) => isAbove(one) || one.name === mount.name) ?? renamed;
-    if (!inPlace || accepted.includes(`${mount.name}:${inPlace.name}`)) return [];
-    const { name: to } = inPlace;
-    return { from: mount.name, path: mount.path, to, isClaim: next.isClaim(to) };
-  });
+  const renamed = [...added.map(({ name }) => name).filter(next.isClaim), ...next.templates];
+  const to = renamed.length > 0 ? renamed.find(lacksData) : NO_VOLUME;
+  return to === undefined ? [] : [{ path: lost[0]?.path, to }];
 }
 
 /** Names the field, the way that keeps the data, and the annotation that accepts the loss. */
@@ -80,13 +114,14 @@ export function emptiedMessage(volumes: readonly EmptiedVolume[]): string {
   const distinct = [...new Map(volumes.toReversed().map((one) => [one.from, one])).values()];
   const names = distinct.map(({ from }) => from).toSorted();
   const pairs = [...new Set(volumes.map(({ from, to }) => `${from}:${to}`))].toSorted();
-  const changes = distinct.map(
-    ({ from, path, to }) =>
-      `the empty volume "${to}" would take the place of the data that claim template "${from}" has at ${path}`,
-  );
+  const changes = distinct.map(({ from, path, to, isClaim }) => {
+    const data = `the data that claim template "${from}" has${path === undefined ? '' : ` at ${path}`}`;
+    if (to === NO_VOLUME) return `the members would restart without ${data}`;
+    return `the ${isClaim ? 'empty ' : ''}volume "${to}" would take the place of ${data}`;
+  });
   return (
     `spec.volumeClaimTemplates: ${changes.join(', and ')}. ` +
     `To keep the data, keep the claim template "${names.join('" and "')}" under that name, and mount it there. ` +
-    `To start the members on empty volumes, give the set the annotation ${ACCEPT_EMPTY}=${pairs.join(',')}; the old PVCs are then kept`
+    `To start the members without the data, give the set the annotation ${ACCEPT_EMPTY}=${pairs.join(',')}; the old PVCs are then kept`
   );
 }

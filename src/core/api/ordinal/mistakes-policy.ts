@@ -5,34 +5,28 @@ import type {
   ValidatingAdmissionPolicyBinding,
 } from '../generated/types.ts';
 import { ORDINAL_GROUP, ordinalSets } from './any-set.ts';
+import { DROPPED_CLAIMS_RULE } from './dropped-claims-rule.ts';
+import {
+  all,
+  each,
+  entryOf,
+  isSet,
+  listOf,
+  mapOf,
+  NEW,
+  OLD,
+  text,
+  textOf,
+  when,
+  type Parts,
+} from './policy-expressions.ts';
 
 export const MISTAKES_POLICY = 'ordinal-set-validation';
 
 /** The request that adds this annotation is not judged. A restore needs that for an invalid set. */
 export const RESTORED_INVALID = `${ORDINAL_GROUP}/restored-invalid`;
 
-/** The CEL expressions for the parts of the new or the old object. */
-interface Parts {
-  readonly spec: string;
-  readonly pod: string;
-}
-
 const POD = 'spec.template.spec';
-
-const listOf = (parent: string, path: string) =>
-  `${parent}.?${path.replaceAll('.', '.?')}.orValue([])`;
-const mapOf = (parent: string, path: string) =>
-  `${parent}.?${path.replaceAll('.', '.?')}.orValue({})`;
-const textOf = (parent: string, name: string) => `${parent}.?${name}.orValue('')`;
-
-/** CEL 1.30 cannot flatten lists, so each finder returns its messages as lines of one string. */
-const each = (list: string, item: string, lines: string) =>
-  `${list}.map(${item}, ${lines}).join('\\n')`;
-const all = (...finders: string[]) => `[${finders.join(', ')}].join('\\n')`;
-const when = (condition: string, message: string) => `(${condition} ? ${message} : '')`;
-
-/** Turns a text with `<<expression>>` into a CEL string. */
-const text = (template: string) => `'${template.replaceAll(/<<(.+?)>>/g, "' + $1 + '")}'`;
 
 /** Containers are named, because an update that reorders them has made no new mistake. */
 function inContainers({ pod }: Parts, find: (path: string) => string): string {
@@ -58,19 +52,19 @@ function malformedResources(owner: string, path: string): string {
 
 function malformedQuantities(parts: Parts): string {
   const { spec, pod } = parts;
-  const sizeLimit = textOf('v.?emptyDir', 'sizeLimit');
+  const sizeLimit = textOf('v', 'emptyDir.sizeLimit');
   const volume = `${POD}.volumes[<<v.name>>]`;
-  const claim = `spec.volumeClaimTemplates[<<${textOf('t.?metadata', 'name')}>>].spec`;
+  const claim = `spec.volumeClaimTemplates[<<${textOf('t', 'metadata.name')}>>].spec`;
   return all(
     inContainers(parts, (path) => malformedResources('c', path)),
     malformedResources(pod, POD),
-    each(listOf(spec, 'volumeClaimTemplates'), 't', malformedResources('t.?spec', claim)),
+    each(listOf(spec, 'volumeClaimTemplates'), 't', malformedResources(mapOf('t', 'spec'), claim)),
     each(
       listOf(pod, 'volumes'),
       'v',
       all(
         malformedResources(
-          'v.?ephemeral.?volumeClaimTemplate.?spec',
+          mapOf('v', 'ephemeral.volumeClaimTemplate.spec'),
           `${volume}.ephemeral.volumeClaimTemplate.spec`,
         ),
         when(
@@ -96,12 +90,16 @@ function requestsAboveLimits(owner: string, path: string): string {
 function missingVolumes(parts: Parts): string {
   const isDeclared =
     `${listOf(parts.pod, 'volumes')}.exists(v, v.name == m.name) || ` +
-    `${listOf(parts.spec, 'volumeClaimTemplates')}.exists(t, ${textOf('t.?metadata', 'name')} == m.name)`;
+    `${listOf(parts.spec, 'volumeClaimTemplates')}.exists(t, ${textOf('t', 'metadata.name')} == m.name)`;
   return inContainers(parts, (path) =>
     all(
       ...['volumeMounts', 'volumeDevices'].map((list) => {
         const message = `${path}.${list}: Not found: "<<m.name>>": no volume or claim template has this name`;
-        return each(listOf('c', list), 'm', when(`has(m.name) && !(${isDeclared})`, text(message)));
+        return each(
+          listOf('c', list),
+          'm',
+          when(`${isSet('m', 'name')} && !(${isDeclared})`, text(message)),
+        );
       }),
     ),
   );
@@ -132,9 +130,9 @@ function unselectedLabels({ spec }: Parts): string {
   ];
   const message = (key: string, rule: string) =>
     text(
-      `spec.template.metadata.labels.<<${key}>>: Invalid value: "<<${labels}[?${key}].orValue('')>>": spec.selector requires ${rule}`,
+      `spec.template.metadata.labels.<<${key}>>: Invalid value: "<<${entryOf(labels, key)}>>": spec.selector requires ${rule}`,
     );
-  const isListed = `(e.key in ${labels} && ${labels}[e.key] in ${listOf('e', 'values')})`;
+  const isListed = `(e.key in ${labels} && ${entryOf(labels, 'e.key')} in ${listOf('e', 'values')})`;
   const isRefused =
     `e.operator == 'In' && !${isListed} || e.operator == 'NotIn' && ${isListed} || ` +
     `e.operator == 'Exists' && !(e.key in ${labels}) || e.operator == 'DoesNotExist' && e.key in ${labels}`;
@@ -142,7 +140,10 @@ function unselectedLabels({ spec }: Parts): string {
     each(
       wanted,
       'k',
-      when(`!(k in ${labels}) || ${labels}[k] != ${wanted}[k]`, message('k', `"<<${wanted}[k]>>"`)),
+      when(
+        `!(k in ${labels}) || ${entryOf(labels, 'k')} != ${entryOf(wanted, 'k')}`,
+        message('k', `"<<${entryOf(wanted, 'k')}>>"`),
+      ),
     ),
     each(
       listOf(spec, 'selector.matchExpressions'),
@@ -163,7 +164,7 @@ const HANDLED = [
 function severalHandlers(path: string): string {
   return all(
     ...HANDLED.map((field) => {
-      const handlers = `['exec', 'httpGet', 'tcpSocket', 'grpc', 'sleep'].filter(h, h in ${mapOf('c', field)})`;
+      const handlers = `['exec', 'httpGet', 'tcpSocket', 'grpc', 'sleep'].filter(h, ${mapOf('c', field)}[?h].orValue(dyn(null)) != null)`;
       const message = `${path}.${field}: Forbidden: may have only one of <<${handlers}.join(' and ')>>`;
       return when(`size(${handlers}) > 1`, text(message));
     }),
@@ -175,7 +176,7 @@ function valuesBesideSources(path: string): string {
   return each(
     listOf('c', 'env'),
     'e',
-    when(`has(e.valueFrom) && ${textOf('e', 'value')} != ''`, text(message)),
+    when(`${isSet('e', 'valueFrom')} && ${textOf('e', 'value')} != ''`, text(message)),
   );
 }
 
@@ -183,7 +184,7 @@ function unusedRollingUpdate({ spec }: Parts): string {
   const strategy = mapOf(spec, 'updateStrategy');
   const message = `spec.updateStrategy.rollingUpdate: Forbidden: not allowed with the type <<${strategy}.type>>; set it to null to remove it`;
   return when(
-    `'rollingUpdate' in ${strategy} && ${textOf(strategy, 'type')} in ['OnDelete', 'Recreate']`,
+    `${isSet(strategy, 'rollingUpdate')} && ${textOf(strategy, 'type')} in ['OnDelete', 'Recreate']`,
     text(message),
   );
 }
@@ -214,8 +215,7 @@ const FINDERS: Readonly<Record<string, (parts: Parts) => string>> = {
 
 /** The mistakes that an update adds. A stored set with a mistake can thus be scaled and deleted. */
 function newMistakes(find: (parts: Parts) => string): string {
-  const before = find({ spec: 'variables.oldSpec', pod: 'variables.oldPod' });
-  const now = find({ spec: 'variables.spec', pod: 'variables.pod' });
+  const [before, now] = [find(OLD), find(NEW)];
   return `${now}.split('\\n').filter(line, line != '' && !(line in ${before}.split('\\n')))`;
 }
 
@@ -232,7 +232,7 @@ export function mistakesPolicy(): [ValidatingAdmissionPolicy, ValidatingAdmissio
     resources: [resource],
   };
   const isMarked = (object: string) =>
-    `'${RESTORED_INVALID}' in ${mapOf(object, 'metadata.annotations')}`;
+    `'${RESTORED_INVALID}' in ${mapOf(`dyn(${object})`, 'metadata.annotations')}`;
   const spec = {
     // An expression that fails must never refuse a set that a StatefulSet would accept.
     failurePolicy: 'Ignore',
@@ -250,12 +250,16 @@ export function mistakesPolicy(): [ValidatingAdmissionPolicy, ValidatingAdmissio
       { name: 'pod', expression: `dyn(${mapOf('variables.spec', 'template.spec')})` },
       { name: 'oldPod', expression: `dyn(${mapOf('variables.oldSpec', 'template.spec')})` },
       ...Object.entries(FINDERS).map(([name, find]) => ({ name, expression: newMistakes(find) })),
+      ...DROPPED_CLAIMS_RULE.variables,
     ],
-    validations: Object.keys(FINDERS).map((name) => ({
-      expression: `size(variables.${name}) == 0`,
-      messageExpression: `variables.${name}.join('; ')`,
-      message: `the spec has invalid ${name}`,
-    })),
+    validations: [
+      ...Object.keys(FINDERS).map((name) => ({
+        expression: `size(variables.${name}) == 0`,
+        messageExpression: `variables.${name}.join('; ')`,
+        message: `the spec has invalid ${name}`,
+      })),
+      DROPPED_CLAIMS_RULE.validation,
+    ],
   };
   return [
     { ...common, kind: 'ValidatingAdmissionPolicy', spec },

@@ -304,10 +304,28 @@ export const ordinalSetStatusFields = {
       generation: required(count('The metadata.generation that had this spec, or 0 if unknown.')),
       revision: required(text('The ControllerRevision with its pod template.')),
       spec: required(optional<object>(OPAQUE)('Its other fields.')),
-      refusedReplicas: count('The replicas of the edit that has stalled the set.'),
+      refusedReplicas: count('The replicas of the last edit of a stalled set.'),
+      lastEdit: object(
+        {
+          generation: required(count('Its metadata.generation.')),
+          hash: required(text('A hash of its templates and its errors.')),
+          offline: required(text('Its ordinals.offline.')),
+          holdsRemovals: flag('True if no member is removed until the set is scaled again.'),
+        },
+        describedOptional(
+          'The last edit of a stalled set, by which a later scaling is recognized.',
+        ),
+      ),
     },
     describedOptional(
       'The last spec that the controller accepted. A stalled set recreates lost pods from it.',
+    ),
+  ),
+  claimTemplatesWithPVCs: array(
+    text(),
+    describedOptional(
+      'The names of the claim templates whose PVCs exist or are being created, including earlier ' +
+        'and prepared ones. The admission policy reads them.',
     ),
   ),
   failedRevision: text('The revision of an update that was rolled back.'),

@@ -1,5 +1,5 @@
 // Decides which spec the planner gets (OS-109). This is the only place where a bad edit is
-// recognized: the planner then works with the last accepted spec, and changes no member.
+// recognized: the planner then works with the last accepted spec, and updates no member.
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { controllerOf, uidOf } from '../../../core/api/meta/object.ts';
 import { isAccepted, type Stall } from '../../../core/api/ordinal/accepted-spec.ts';
@@ -12,6 +12,7 @@ import {
   emptiedVolumeFault,
   removedClaimTemplates,
   replacementsToCheck,
+  emptiedVolumeFaultOfRecord,
 } from '../plan/acceptance/judge-edit.ts';
 import { lastAcceptedSpec, type SpecAcceptanceContext } from '../plan/acceptance/last-accepted.ts';
 import { stalledSet } from '../plan/acceptance/stalled-set.ts';
@@ -65,7 +66,10 @@ export async function acceptSpec(
   const pods = members.pods();
   const revisions = ownRevisions(set, context);
   const before = lastAcceptedSpec(set, { revisions, pods, claim, read: kind.read, faultsOf });
-  if (!before) return fault === undefined ? { set } : { stall: invalid(fault) };
+  if (!before) {
+    const cause = fault ?? emptiedVolumeFaultOfRecord(set, { pods, claim });
+    return cause === undefined ? { set } : { stall: invalid(cause) };
+  }
 
   const cause = fault ?? emptiedVolumeFault(before.set, set, claim);
   const stall =

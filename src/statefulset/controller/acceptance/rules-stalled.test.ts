@@ -4,7 +4,12 @@ import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import { statusError } from '../../../core/api/meta/status-error.ts';
 import { ordinalSets, type AnySetSpec } from '../../../core/api/ordinal/any-set.ts';
-import { persistentVolumeClaims, podDisruptionBudgets, pods } from '../../../core/api/resources.ts';
+import {
+  persistentVolumeClaims,
+  podDisruptionBudgets,
+  pods,
+  controllerRevisions,
+} from '../../../core/api/resources.ts';
 import { claimTemplate } from '../plan/testing/rules-test-kit.ts';
 import { DEFAULT_OPTIONS } from '../plan/testing/set-builder.ts';
 import { ordinalSetKind } from '../set-kind.ts';
@@ -62,6 +67,13 @@ async function forgetRecord() {
   const { accepted: _dropped, ...status } = set.status!;
   await kit.client.resource(ordinalSets).updateStatus({ ...set, status });
 }
+
+const isDryRun = ({ query }: { query?: object }) => JSON.stringify(query ?? {}).includes('dryRun');
+const answerWith = (reason: 'Forbidden' | 'BadRequest', message: string) => {
+  kit.api.beforeRequest = (request) => {
+    if (isDryRun(request)) throw statusError(reason, message);
+  };
+};
 
 const TOO_MUCH = templateWith(DATA, { image: 'v2', resources: { limits: { memory: '2GB' } } });
 const UNQUOTED = { spec: { containers: [{ name: 'c', env: [{ name: 'PORT', value: 5432 }] }] } };
@@ -142,15 +154,148 @@ it('OS-109: a corrected set continues, and a reverted one restarts no pod', asyn
   expect(mainOf('web-1').image).toBe('v2');
 });
 
-it('OS-109: a stalled set can be scaled up, but not down', async () => {
-  await start();
-  await edit({ template: TOO_MUCH });
-  await edit({ replicas: 3 });
-  expect(mainOf('web-2').image).toBe('v1');
-  await edit({ replicas: 1 });
-  await lose('web-2');
-  expect(kit.podNames().toSorted()).toEqual(['web-0', 'web-1', 'web-2']);
+describe('OS-114: a stalled set', () => {
+  const members = () => kit.podNames().toSorted().join().replaceAll('web-', '');
+  const owners = () =>
+    kit.api
+      .list(persistentVolumeClaims, namespace)
+      .map(({ metadata }) => metadata.ownerReferences?.[0]?.kind);
+  const retention = (policy: string) => ({
+    persistentVolumeClaimRetentionPolicy: { whenDeleted: policy, whenScaled: policy },
+  });
+
+  /** Stores an edit with the status that a build without `lastEdit` wrote, and upgrades that. */
+  const upgradeAfter = (
+    spec: Partial<AnySetSpec>,
+    record: { runs: number; refusedReplicas: number },
+  ) =>
+    kit.restart(async () => {
+      await edit({ template: TOO_MUCH, ...spec });
+      const { status, metadata } = kit.set();
+      const { runs: replicas, refusedReplicas } = record;
+      const before = status!.accepted!;
+      const accepted = { ...before, spec: { ...before.spec, replicas }, refusedReplicas };
+      const observed = { ...status!, accepted, observedGeneration: metadata.generation };
+      await kit.client.resource(ordinalSets).updateStatus({ ...kit.set(), status: observed });
+    });
+
+  it('obeys later changes of replicas and of ordinals.offline in both directions', async () => {
+    await start();
+    await edit({ template: TOO_MUCH });
+    for (const [change, expected] of [
+      [{ replicas: 3 }, '0,1,2'],
+      [{ replicas: 2 }, '0,1'],
+      [{ ordinals: { offline: [0] } }, '1'],
+      [{ ordinals: { offline: [1] } }, '0'],
+      [{ replicas: 0 }, ''],
+      [{ replicas: 2, ordinals: {} }, '0,1'],
+    ] satisfies [Partial<AnySetSpec>, string][]) {
+      await kit.restart(() => edit(change));
+      expect(members()).toBe(expected);
+    }
+    expect([mainOf('web-1').image, stalled()?.status]).toEqual(['v1', 'True']);
+  });
+
+  it('holds back the scaling that comes with a first or a second bad edit', async () => {
+    await start();
+    await edit({ template: TOO_MUCH, replicas: 3, ordinals: { offline: [0] } });
+    expect(members()).toBe('0,1');
+    await edit({ template: templateWith({ typo: '/data' }), replicas: 1 });
+    await edit({ minReadySeconds: 1 });
+    expect(members()).toBe('0,1');
+    await edit({ replicas: 3 });
+    expect(members()).toBe('0,1,2');
+  });
+
+  it.each([
+    [1, '0,1'],
+    [3, '0,1,2'],
+  ])(
+    'only adds members if the controller has missed both the bad edit and the scaling to %i',
+    async (replicas, expected) => {
+      await start();
+      await kit.restart(() => edit({ template: TOO_MUCH }).then(() => edit({ replicas })));
+      expect(members()).toBe(expected);
+    },
+  );
+
+  it('keeps its quorum when a member is taken offline', async () => {
+    await start({ minAvailable: 1 });
+    await edit({ template: TOO_MUCH });
+    await kit.phase('web-0', 'Running');
+    await edit({ ordinals: { offline: [1] } });
+    expect(members()).toBe('0,1');
+  });
+
+  it.each<[string, Partial<AnySetSpec>, Parameters<typeof upgradeAfter>[1]]>([
+    ['ignored', { replicas: 1 }, { runs: 2, refusedReplicas: 2 }],
+    ['ignored after a scale-up', { replicas: 1 }, { runs: 2, refusedReplicas: 1 }],
+    [
+      'ignored in ordinals.offline',
+      { ordinals: { offline: [1] } },
+      { runs: 2, refusedReplicas: 2 },
+    ],
+    ['accepted and then halted', { replicas: 1 }, { runs: 1, refusedReplicas: 1 }],
+  ])(
+    'holds a scale-down that an earlier build has %s, until it is scaled again',
+    async (_title, spec, record) => {
+      await start();
+      const before = uids();
+      await upgradeAfter(spec, record);
+      await edit({ minReadySeconds: 1 });
+      await kit.restart();
+      expect(uids()).toEqual(before);
+      await edit({ replicas: 0 });
+      expect(members()).toBe('');
+    },
+  );
+
+  it('carries out a held scale-down when the stall ends', async () => {
+    await start();
+    await upgradeAfter({ replicas: 1 }, { runs: 2, refusedReplicas: 2 });
+    await edit({ template: templateWith(DATA) });
+    expect(members()).toBe('0');
+  });
+
+  it('deletes no PVC in a scale-down, and obeys Retain also for members that are down', async () => {
+    await start({ ...retention('Delete'), podManagementPolicy: 'OrderedReady' });
+    await edit({ template: TOO_MUCH });
+    await edit({ replicas: 1 });
+    expect([members(), owners()]).toEqual(['0', ['OrdinalSet', 'OrdinalSet']]);
+    await kit.phase('web-0', 'Running');
+    await edit(retention('Retain'));
+    expect(owners()).toEqual([undefined, undefined]);
+  });
+
+  it('deletes no PVC when it is scaled to zero while its new pods are refused', async () => {
+    await start(retention('Delete'));
+    answerWith('Forbidden', 'violates PodSecurity');
+    await edit({ template: templateWith(DATA, { image: 'v2' }) });
+    await edit({ replicas: 0 });
+    expect([members(), owners()]).toEqual(['', ['OrdinalSet', 'OrdinalSet']]);
+  });
+
+  it('does not obey a change to Delete', async () => {
+    await start();
+    await edit({ template: TOO_MUCH });
+    await edit(retention('Delete'));
+    expect(owners()).toEqual([undefined, undefined]);
+  });
 });
+
+it.each([1, 0])(
+  'OS-337: paused members keep their revisions across a scale-down to %i',
+  async (replicas) => {
+    await start();
+    await edit({ template: templateWith(DATA, { image: 'v2' }) });
+    await edit({ paused: true });
+    await kit.ready('web-1');
+    await edit({ replicas });
+    await kit.pass(2000);
+    await edit({ replicas: 2 });
+    expect([mainOf('web-0').image, mainOf('web-1').image]).toEqual(['v1', 'v2']);
+  },
+);
 
 it('OS-109: a bad edit during a rollout halts it, and each lost pod keeps its revision', async () => {
   await start();
@@ -163,8 +308,8 @@ it('OS-109: a bad edit during a rollout halts it, and each lost pod keeps its re
 });
 
 describe('OS-110: an edit that changes the volumes', () => {
-  const inPlace = (name: string, path: string) => ({
-    template: templateWith({ [name]: path }, {}, { volumes: [{ name, emptyDir: {} }] }),
+  const inPlace = (name: string, path: string, source: object = { emptyDir: {} }) => ({
+    template: templateWith({ [name]: path }, {}, { volumes: [{ name, ...source }] }),
     volumeClaimTemplates: [],
   });
   const overridden = {
@@ -178,6 +323,16 @@ describe('OS-110: an edit that changes the volumes', () => {
     ['renames the claim template', storage({ datadir: '/data/' })],
     ['renames it and moves its mount', storage({ datadir: '/var/lib/db' })],
     ['puts an emptyDir in its place', inPlace('data', '/data')],
+    ['puts a hostPath in its place', inPlace('data', '/data', { hostPath: { path: '/srv' } })],
+    [
+      'puts another PVC in its place',
+      inPlace('own', '/data', { persistentVolumeClaim: { claimName: 'own' } }),
+    ],
+    [
+      'gives all members the PVC of one',
+      inPlace('own', '/data', { persistentVolumeClaim: { claimName: 'data-web-0' } }),
+    ],
+    ['drops the last claim template with its mount', storage({})],
     ['puts an emptyDir above it', inPlace('scratch', '/')],
     [
       'mounts an emptyDir there for one member',
@@ -193,6 +348,21 @@ describe('OS-110: an edit that changes the volumes', () => {
     await kit.change(({ metadata }) => void (metadata.annotations = { [key]: value }));
     expect([stalled()?.status, progress()?.reason]).toEqual(['False', 'Updating']);
     expect(uids()).not.toContain(before[1]);
+  });
+
+  it('is stalled while the PVCs are still Pending, as after a restore', async () => {
+    await kit.create({ replicas: 1, ...storage(DATA) });
+    await edit(storage({ datadir: '/data' }));
+    expect(stalled()?.message).toContain('=data:datadir');
+  });
+
+  it('stays stalled if the revisions are deleted', async () => {
+    await start();
+    const before = uids();
+    await edit(storage({ datadir: '/data' }));
+    const name = kit.set().status!.accepted!.revision;
+    await kit.restart(() => kit.client.resource(controllerRevisions).delete({ namespace, name }));
+    expect([stalled()?.status, uids()]).toEqual(['True', before]);
   });
 
   it('is stalled although the annotation of an earlier edit names the same claim template', async () => {
@@ -228,13 +398,6 @@ describe('OS-110: an edit that changes the volumes', () => {
 });
 
 describe('OS-607: the dry run of a replacement pod', () => {
-  const isDryRun = ({ query }: { query?: object }) =>
-    JSON.stringify(query ?? {}).includes('dryRun');
-  const answerWith = (reason: 'Forbidden' | 'BadRequest', message: string) => {
-    kit.api.beforeRequest = (request) => {
-      if (isDryRun(request)) throw statusError(reason, message);
-    };
-  };
   const NEXT = { template: templateWith(DATA, { image: 'v2' }), overrides: [ZONED] };
 
   it('if refused, keeps healthy pods, recreates lost pods with the old spec, and is retried', async () => {

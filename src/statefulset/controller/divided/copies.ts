@@ -44,11 +44,22 @@ export async function setFinalizer(
   return true;
 }
 
-/** A bad edit does not reach the copies, so that a copy can take over. Fences do reach them. */
+/**
+ * A bad edit does not reach the copies, so that a copy can take over. The fields that a stalled set
+ * obeys do reach them.
+ */
 function specWhileStalled(stalled: AnySet, copy: AnySet | undefined, division: ClusterAssignment) {
-  const { replicas, clusters, template } = specOfCopies(stalled, division) ?? {};
-  const spec = copy?.spec ?? { ...stallOf(stalled)?.record.spec, template };
-  return { ...spec, replicas, clusters } as AnySetSpec;
+  const { clusters, template } = specOfCopies(stalled, division) ?? {};
+  const accepted = { ...stallOf(stalled)?.record.spec, template } as AnySetSpec;
+  const { replicas, ordinals, persistentVolumeClaimRetentionPolicy } = accepted;
+  return {
+    ...(copy?.spec ?? accepted),
+    replicas,
+    // The copy must store exactly this spec, so it needs the default of the CRD.
+    ordinals: { start: 0, ...ordinals },
+    persistentVolumeClaimRetentionPolicy,
+    clusters,
+  };
 }
 
 /** Updates the copies in all reachable clusters. Returns the errors by cluster. */

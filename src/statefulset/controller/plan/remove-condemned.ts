@@ -1,7 +1,7 @@
 // Step 2: pods outside the range are deleted, highest ordinal first (SS-328 … SS-339).
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../core/api/meta/object.ts';
-import { stallOf } from './acceptance/stalled-set.ts';
+import { holdsRemovals } from './acceptance/stalled-set.ts';
 import { claimChanges } from './claim-changes.ts';
 import type { CreationStep } from './creation.ts';
 import type { FoundMembers } from './find-members.ts';
@@ -37,7 +37,7 @@ export function removeCondemned(
   { blocker, unhealthy }: CreationStep,
 ): ScaleDownStep {
   const { condemned } = found;
-  if (stallOf(snapshot.set) && condemned.length > 0) {
+  if (holdsRemovals(snapshot.set) && condemned.length > 0) {
     const stalled = waitForSelf('SetStalled', setWaitKey(snapshot));
     return { stages: [], waits: condemnedWaits(condemned, 'SetStalled', stalled), blocker };
   }

@@ -51,6 +51,8 @@ export interface Snapshot {
   readonly pods: readonly Pod[];
   /** Reads a claim of the set's namespace as the cache has it. */
   readonly claim: (name: string) => PersistentVolumeClaim | undefined;
+  /** The PVCs that are named after the set, with any claim template and any ordinal (OS-113). */
+  readonly namedClaims?: readonly PersistentVolumeClaim[];
   /** The target PVCs of migrations (OS-404). Absent if they are not tracked. */
   readonly copies?: readonly PersistentVolumeClaim[];
   /** PVCs of the namespace whose file systems grow when their pods are recreated (OS-410). */

@@ -50,6 +50,7 @@ export function finishStatus(
   const complete =
     rolls &&
     extra === 0 &&
+    !keepsOldRevisions(set, counted) &&
     counted.updatedReplicas === replicas &&
     counted.readyReplicas === replicas &&
     counted.replicas === replicas &&
@@ -61,6 +62,12 @@ export function finishStatus(
     currentReplicas: replicas,
     currentRevision: counted.updateRevision,
   };
+}
+
+/** OS-337: a paused rollout is not complete merely because its old members were scaled away. */
+function keepsOldRevisions({ spec }: AnySet, { rollout }: AnySetStatus): boolean {
+  const { previous = [], revision } = rollout ?? {};
+  return spec?.paused === true && previous.some((entry) => entry.revision !== revision);
 }
 
 /**
@@ -119,7 +126,14 @@ export function statusToWriteFirst(
   plan: Plan,
 ): AnySetStatus | undefined {
   if (plan.stages.length === 0) return undefined;
-  if (RECORDS.every((field) => jsonEqual(plan.status[field] ?? '', stored?.[field] ?? '')))
+  const isSameEdit = jsonEqual(
+    plan.status.accepted?.lastEdit ?? '',
+    stored?.accepted?.lastEdit ?? '',
+  );
+  if (
+    isSameEdit &&
+    RECORDS.every((field) => jsonEqual(plan.status[field] ?? '', stored?.[field] ?? ''))
+  )
     return undefined;
   const records = Object.fromEntries(RECORDS.map((field) => [field, plan.status[field]]));
   // The revisions in these records fit only the spec that they were planned with.

@@ -2,7 +2,7 @@
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
-import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
 import {
   emptiedMessage,
   emptiedVolumes,
@@ -25,22 +25,28 @@ export function emptiedVolumeFault(
   claim: SpecAcceptanceContext['claim'],
 ): string | undefined {
   if (!before.spec?.volumeClaimTemplates?.length) return undefined;
-  const byOverrides = new Map<string, readonly EmptiedVolume[]>();
   const emptied: EmptiedVolume[] = [];
   const { count, ordinalAt } = ordinalsWithOffline(set);
   // A set that is scaled to zero keeps its PVCs, so its first ordinal always counts.
   const ordinals = Array.from({ length: count }, (_, index) => ordinalAt(index));
   for (const ordinal of count > 0 ? ordinals : [ordinalStart(set)]) {
-    const key = `${overrideMark(before, ordinal)} ${overrideMark(set, ordinal)}`;
-    const volumes = byOverrides.get(key) ?? emptiedVolumes(before, set, ordinal);
-    byOverrides.set(key, volumes);
     const claimOf = (template: string) => claim(claimName(template, set, ordinal));
-    // A PVC that exists already is one that the member returns to, or that the user has prepared.
+    // A Pending PVC counts as data, because a restore may be about to fill it.
+    // A new PVC that exists already is one that the member returns to, or that was prepared.
     const losesData = ({ from, to, isClaim }: EmptiedVolume) =>
-      claimOf(from)?.spec?.volumeName && !(isClaim && claimOf(to));
-    emptied.push(...volumes.filter(losesData));
+      claimOf(from) && !(isClaim && claimOf(to));
+    emptied.push(...emptiedVolumes(before, set, ordinal).filter(losesData));
   }
   return emptied.length > 0 ? emptiedMessage(emptied) : undefined;
+}
+
+/** The same check for a set whose revisions were deleted. A pod shows the earlier mounts. */
+export function emptiedVolumeFaultOfRecord(
+  set: AnySet,
+  { pods, claim }: Pick<SpecAcceptanceContext, 'pods' | 'claim'>,
+): string | undefined {
+  const spec = { ...set.status?.accepted?.spec, template: { spec: pods[0]?.spec } } as AnySetSpec;
+  return emptiedVolumeFault({ ...set, spec }, set, claim);
 }
 
 /** The names of the claim templates that `set` no longer has. Their PVCs stay (OS-403). */
@@ -66,7 +72,9 @@ export function replacementsToCheck(
   if (jsonEqual(podInputs(before), podInputs(set)) && !set.status?.rollout) return [];
   const revision = buildRevision(set, { revision: 1, collisionCount: 0 });
   const { indexOf } = desiredOrdinals(set);
-  const members = pods.filter((pod) => indexOf(ordinalOf(pod)) >= 0);
+  // A scale-down must not end a stall while its pods run, because `whenScaled` would then apply.
+  const isStalled = set.status?.accepted?.refusedReplicas !== undefined;
+  const members = pods.filter((pod) => isStalled || indexOf(ordinalOf(pod)) >= 0);
   const distinct = new Map(
     members.map((pod) => [`${placeOf(pod)} ${overrideMark(set, ordinalOf(pod))}`, pod]),
   );

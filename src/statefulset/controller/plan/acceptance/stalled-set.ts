@@ -1,5 +1,5 @@
 // A stalled set is the one that the planner gets in place of a set with a bad edit (OS-109). It
-// has the last accepted spec and is paused, so it repairs its members and changes none.
+// has the last accepted spec and is paused, so it repairs and scales, but updates no member.
 import { setCondition } from '../../../../core/api/meta/conditions.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import {
@@ -11,7 +11,9 @@ import {
 import type { AnySet, AnySetCondition, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import type { Plan, Snapshot } from '../snapshot.ts';
+import { templatesWithClaims } from './existing-claims.ts';
 import type { AcceptedSpec, SpecAcceptanceContext } from './last-accepted.ts';
+import { laterScaling } from './later-scaling.ts';
 
 /** A symbol, so that the mark survives copies of the spec but is never sent to the API server. */
 const STALL = Symbol('stall');
@@ -30,25 +32,41 @@ export const specVersionOf = (set: AnySet) =>
 export const isPausedByStall = (set: AnySet) =>
   stallOf(set) !== undefined && !(stallOf(set)?.record.spec as AnySetSpec | undefined)?.paused;
 
+/** True for a stalled set in which it is uncertain whether the user wants a member removed. */
+export const holdsRemovals = (set: AnySet) => stallOf(set)?.record.lastEdit?.holdsRemovals === true;
+
 /** Undefined if the accepted spec cannot run either, as when the controller has lost its guard. */
 export function stalledSet(
-  { spec: present }: AnySet,
+  edited: AnySet,
   { set, record }: AcceptedSpec,
   { stall, faultsOf }: { stall: Stall } & Pick<SpecAcceptanceContext, 'faultsOf'>,
 ): AnySet | undefined {
+  const { spec: present } = edited;
   if (!set.spec || !present) return undefined;
-  const fenced = { ...set.spec, ...fencesOf(present, set.spec) };
-  // The replicas that came with the bad edit are a part of it. A later scale-up is not.
-  const { refusedReplicas = present.replicas } = record;
-  const isScaled = present.replicas !== refusedReplicas;
-  const larger = { ...fenced, ...addedMembers(present, fenced, isScaled) };
-  const spec = [larger, fenced, set.spec].find(
+  const retention = saferRetention(present, set.spec);
+  const retained = { ...set.spec, persistentVolumeClaimRetentionPolicy: retention };
+  const fenced = { ...retained, ...fencesOf(present, set.spec) };
+  const scaling = laterScaling(edited, { spec: set.spec, record }, faultsOf(edited));
+  const spec = [{ ...fenced, ...scaling.fields }, fenced, retained].find(
     (one) => faultsOf({ ...set, spec: one }).length === 0,
   );
   if (!spec) return undefined;
-  const next = { ...record, spec: withoutTemplate(spec), refusedReplicas };
-  const stalled: StalledSpec = { ...spec, paused: true, [STALL]: { ...stall, record: next } };
+  const stalled: StalledSpec = {
+    ...spec,
+    paused: true,
+    persistentVolumeClaimRetentionPolicy: { ...retention, whenScaled: 'Retain' },
+    [STALL]: { ...stall, record: { ...record, ...scaling.seen, spec: withoutTemplate(spec) } },
+  };
   return { ...set, spec: stalled };
+}
+
+/** `Retain` in either spec wins. */
+function saferRetention(...specs: AnySetSpec[]) {
+  const policy = (when: 'whenDeleted' | 'whenScaled') =>
+    specs.every((spec) => spec.persistentVolumeClaimRetentionPolicy?.[when] === 'Delete')
+      ? 'Delete'
+      : 'Retain';
+  return { whenDeleted: policy('whenDeleted'), whenScaled: policy('whenScaled') };
 }
 
 /** Fences must be obeyed whatever else is wrong with the spec. */
@@ -63,27 +81,19 @@ function fencesOf(present: AnySetSpec, { clusters }: AnySetSpec): Partial<AnySet
   };
 }
 
-/** Members may be added or brought back online, because that takes nothing away. */
-function addedMembers(present: AnySetSpec, accepted: AnySetSpec, isScaled: boolean) {
-  const { offline: wanted = [] } = present.ordinals ?? {};
-  const isOnline = wanted.length === 0 && accepted.ordinals?.offline !== undefined;
-  return {
-    replicas: Math.max(accepted.replicas ?? 1, isScaled ? (present.replicas ?? 1) : 0),
-    ...(isOnline && { ordinals: { ...accepted.ordinals, offline: undefined } }),
-  };
-}
-
 /** Adds the record of the accepted spec to the plan's status, and the stall if there is one. */
-export function withAcceptance({ set, revisions, nowMs }: Snapshot, plan: Plan): Plan {
+export function withAcceptance(snapshot: Snapshot, plan: Plan): Plan {
+  const { set, revisions, nowMs } = snapshot;
   if (set.kind !== 'OrdinalSet') return plan;
+  const status = { ...plan.status, claimTemplatesWithPVCs: templatesWithClaims(snapshot) };
   const stall = stallOf(set);
   if (!stall) {
-    const accepted = (isAccepted(set) && set.status?.accepted) || {
+    const { generation, spec } = (isAccepted(set) && set.status?.accepted) || {
       generation: set.metadata.generation ?? 0,
       spec: withoutTemplate(set.spec),
     };
     const revision = revisions.failed ?? nameOf(revisions.update);
-    return { ...plan, status: { ...plan.status, accepted: { ...accepted, revision } } };
+    return { ...plan, status: { ...status, accepted: { generation, spec, revision } } };
   }
   const { record: accepted, reason, message } = stall;
   const progressing = { type: 'Progressing', status: 'False', reason, message };
@@ -97,7 +107,7 @@ export function withAcceptance({ set, revisions, nowMs }: Snapshot, plan: Plan):
   return {
     ...plan,
     status: {
-      ...plan.status,
+      ...status,
       accepted,
       conditions: [...conditions],
       ...(clusters && { cluster, clusters }),

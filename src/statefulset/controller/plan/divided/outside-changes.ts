@@ -10,6 +10,7 @@ import {
   AWAITS_RESTORE,
   type ClusterAssignment,
   ORDINAL_GROUP,
+  LAST_COPIED,
 } from '../../../../core/api/ordinal/any-set.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import { annotatedFences, FENCED_CLUSTERS_ANNOTATION, isMarkedFenced } from './fence-marks.ts';
@@ -17,8 +18,6 @@ import type { ClusterObservation } from './observation.ts';
 
 export const CHANGED_OUTSIDE_HOME = 'ChangedOutsideHome';
 
-/** The generation and the fences that the copy had after the last write of the home. */
-const LAST_COPIED = `${ORDINAL_GROUP}/last-copied`;
 /** The UID and the generation of the set that the copy was last made from. */
 const HOME_VERSION = `${ORDINAL_GROUP}/home-version`;
 /** Stays on a reverted copy until the home changes the spec, or a user removes it. */

@@ -74,7 +74,9 @@ export function planMembers(
   const admitted = heldPods(placement).filter(
     (pod) => isGated(pod) && !isTerminating(pod) && mayStart(placement, ordinalOf(pod)),
   );
-  return { snapshot, plan: withAcceptance(snapshot, { ...decided, stages }), admitted, floors };
+  const namedClaims = [...placement.observation.seen.values()].flatMap(({ claims }) => claims);
+  const accepted = withAcceptance({ ...snapshot, namedClaims }, { ...decided, stages });
+  return { snapshot, plan: accepted, admitted, floors };
 }
 
 function answeringHolder(

@@ -53,7 +53,7 @@ export function budgetWrites(
   const mayHaveLabel = ofLeader !== undefined || set.spec?.leader !== undefined;
   const labelled = mayHaveLabel ? pods.filter((pod) => hasLabel(set, pod)) : [];
   const wanted = pods.find((pod) => nameOf(pod) === protectedLeader);
-  // Version 0.1.0 selected the leader by its name. That pod gets the label first.
+  // An early build selected the leader by its name. That pod gets the label first.
   const { selector: ofOwn } = (ofLeader && isBudgetOf(set, ofLeader) && ofLeader.spec) || {};
   const earlier = ofOwn?.matchLabels?.[POD_NAME_LABEL];
   const named = pods.filter((pod) => nameOf(pod) === earlier && !labelled.includes(pod));

@@ -95,6 +95,7 @@ function mayBeUpdated(snapshot: Snapshot, member: Member): boolean {
 function isRolling(snapshot: Snapshot, members: readonly Member[]): boolean {
   const { set, revisions } = snapshot;
   if (set.kind !== 'OrdinalSet' || set.spec?.updateStrategy?.type !== 'RollingUpdate') return false;
+  if (set.spec.paused === true && set.status?.rollout) return true;
   const update = internedNameOf(revisions.update);
   const isUnfinished = ({ revisionName, pod }: Member) =>
     pod ? revisionName !== update : set.status?.rollout !== undefined;

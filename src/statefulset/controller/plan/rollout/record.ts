@@ -3,6 +3,7 @@ import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
 import { formatOrdinals } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
+import { claimsOf } from '../claim-changes.ts';
 import type { FoundMembers } from '../find-members.ts';
 import { ordinalOf, revisionOf } from '../identity.ts';
 import { startedMembersOf } from '../membership/started-members.ts';
@@ -32,9 +33,14 @@ export function rolloutRecord(
       .map(({ ordinal }) => ordinal),
   ]);
   const started = startedMembersOf(set);
-  const mayReturn = (ordinal: number) =>
-    desiredOrdinals(set).isMember(ordinal) || started.has(ordinal);
-  const revisions = new Map([...history.revisions].filter(([ordinal]) => mayReturn(ordinal)));
+  // A member that was scaled away may return to its PVCs during a pause, also one that begins later.
+  const isPaused = set.spec?.paused === true;
+  const mayReturn = ([ordinal, revision]: [number, string]) =>
+    desiredOrdinals(set).isMember(ordinal) ||
+    started.has(ordinal) ||
+    ((isPaused || revision === nameOf(snapshot.revisions.update)) &&
+      claimsOf(snapshot, ordinal).length > 0);
+  const revisions = new Map([...history.revisions].filter(mayReturn));
   const working: number[] = [];
   for (const { pod, ordinal } of members) {
     const revision = pod ? revisionOf(pod) : lastRevisionOf(snapshot, ordinal)?.metadata.name;
@@ -49,8 +55,9 @@ export function rolloutRecord(
   // failed.
   for (const pod of condemned) {
     const hasFailed = !isTerminating(pod) && isBroken(pod, snapshot.nowMs);
-    if (hasFailed && !desiredOrdinals(set).isMember(ordinalOf(pod)))
-      revisions.delete(ordinalOf(pod));
+    const ordinal = ordinalOf(pod);
+    if (hasFailed && started.has(ordinal) && !desiredOrdinals(set).isMember(ordinal))
+      revisions.delete(ordinal);
   }
   const starting = startingMembers(snapshot, members);
   return {

@@ -30,7 +30,7 @@ export const GATES = {
     rule: 'OS-109',
     field: 'status.conditions[Progressing].status',
     wanted: 'True',
-    why: 'No member is removed while the last edit of the set is stalled.',
+    why: 'No member is removed until the stalled set is corrected or scaled again.',
   },
   RecreateGateOff: {
     rule: 'SS-500',
