@@ -289,6 +289,7 @@ export class PodRunner {
         report({ type: 'container-resized', containerId, container });
         this.#failures.delete(containerId);
       } catch (error) {
+        report({ type: 'resize-failed', containerId, container, message: errorMessage(error) });
         const message = `Pod resize error: ${errorMessage(error)}`;
         events.about(pod, container.name).warning('ResizeError', message);
         retryAtMs = monotonicMs(clock) + this.#retryDelay(containerId, SANDBOX_RETRY);

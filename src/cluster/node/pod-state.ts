@@ -10,6 +10,7 @@ import {
   type PodSnapshot,
   type StartFailure,
   type VolumesView,
+  type ResizeFailure,
 } from './plan/pod-snapshot.ts';
 import type { RestartBackoff } from './plan/restart-backoff.ts';
 import type { PodDirectories } from './pod-directories.ts';
@@ -44,6 +45,7 @@ export type PodResult =
       readonly containerId: string;
       readonly container: Container;
     }
+  | ({ readonly type: 'resize-failed'; readonly containerId: string } & ResizeFailure)
   | {
       readonly type: 'volumes-mounted';
       readonly pod: Pod;
@@ -83,6 +85,7 @@ export class PodState {
   readonly #images = new Map<string, string>();
   /** Resources that running containers have, by container id. */
   readonly #resources = new Map<string, ResourceRequirements>();
+  readonly #resizeFailures = new Map<string, ResizeFailure>();
   /** Termination messages by container id. */
   readonly #messages = new Map<string, string>();
   /** When containers have ended, by the steady clock and by container id. */
@@ -154,7 +157,10 @@ export class PodState {
       }
       case 'start-failed':
         return void this.#startFailures.set(result.name, result.failure);
+      case 'resize-failed':
+        return void this.#resizeFailures.set(result.containerId, result);
       case 'container-resized':
+        this.#resizeFailures.delete(result.containerId);
         return void this.#resources.set(result.containerId, result.container.resources ?? {});
       case 'volumes-mounted': {
         const { pod, mounted, nextMs } = result;
@@ -189,7 +195,13 @@ export class PodState {
   /** Drops the state of containers that no longer exist. */
   #prune(podUid: string): void {
     const ids = new Set(this.containers(podUid).map(({ id }) => id));
-    for (const map of [this.#images, this.#resources, this.#messages, this.#endedMs]) {
+    for (const map of [
+      this.#images,
+      this.#resources,
+      this.#resizeFailures,
+      this.#messages,
+      this.#endedMs,
+    ]) {
       for (const id of map.keys()) if (!ids.has(id)) map.delete(id);
     }
   }
@@ -235,6 +247,13 @@ export class PodState {
     const endedMs = this.#endedMs.get(id);
     const message = status.message ?? this.#messages.get(status.id);
     const [image, resources] = [this.#images.get(status.id), this.#resources.get(status.id)];
-    return { ...status, message, image, resources, endedMs };
+    return {
+      ...status,
+      message,
+      image,
+      resources,
+      endedMs,
+      resizeFailure: this.#resizeFailures.get(id),
+    };
   }
 }

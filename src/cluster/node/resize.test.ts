@@ -1,5 +1,5 @@
 // Pods are resized in place: the kubelet against the fake API and a runtime in memory.
-import { afterEach, expect, test } from 'vitest';
+import { afterEach, expect, test, vi } from 'vitest';
 import type { Container, Pod } from '../../core/api/generated/types.ts';
 import { pods } from '../../core/api/resources.ts';
 import {
@@ -50,6 +50,21 @@ test('API-706: the resources of a running container are resized in place', async
   expect(status(after)).toMatchObject({ restartCount: 0, allocatedResources: { cpu: '2' } });
   expect(status(after)?.containerID).toBe(status(before)?.containerID);
   await harness.untilPod('web-0', 'done', (one) => !isPodConditionTrue(one, 'PodResizeInProgress'));
+});
+
+test('API-706: a resize that the runtime refuses is reported with the reason Error', async () => {
+  await start();
+  await startPod('web-0');
+  const progress = (pod: Pod) => condition(pod, 'PodResizeInProgress');
+  const update = vi
+    .spyOn(harness.runtime, 'updateContainer')
+    .mockRejectedValue(new Error('in use'));
+  await resize('web-0', '2');
+  const failed = await harness.untilPod('web-0', 'failed', (one) => !!progress(one)?.reason);
+  expect(progress(failed)).toMatchObject({ reason: 'Error', message: 'in use' });
+  update.mockRestore();
+  await resize('web-0', '3');
+  await harness.untilPod('web-0', 'resized', (one) => hasCpu('3')(one) && !progress(one));
 });
 
 test('API-706: a container is restarted if its resizePolicy requires it', async () => {

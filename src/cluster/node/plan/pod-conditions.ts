@@ -26,6 +26,8 @@ export interface ConditionsInput {
   readonly resizePending: PodFailure | undefined;
   /** A running container does not have its new resources yet. */
   readonly resizing: boolean;
+  /** Why the runtime could not give it those resources. */
+  readonly resizeError?: string | undefined;
   /** Containers are being stopped because one has exited with a code that restarts them all. */
   readonly restartsAll?: boolean;
   /** Why the node has evicted the pod. */
@@ -100,7 +102,7 @@ function ready({ spec, previous }: ConditionsInput, containers: Verdict): Verdic
 
 /** The pod's conditions, the kubelet's first; lastTransitionTime changes only with the status. */
 export function podConditions(input: ConditionsInput): PodCondition[] {
-  const { previous, generation, nowMs, resizePending, resizing } = input;
+  const { previous, generation, nowMs, resizePending, resizing, resizeError } = input;
   const containers = containersReady(input);
   const verdicts: [string, Verdict][] = [
     ['PodReadyToStartContainers', { status: input.sandboxReady ? 'True' : 'False' }],
@@ -110,7 +112,8 @@ export function podConditions(input: ConditionsInput): PodCondition[] {
     ['PodScheduled', TRUE],
   ];
   if (resizePending) verdicts.push(['PodResizePending', { ...TRUE, ...resizePending }]);
-  if (resizing) verdicts.push(['PodResizeInProgress', TRUE]);
+  const failure = resizeError !== undefined && { reason: 'Error', message: resizeError };
+  if (resizing) verdicts.push(['PodResizeInProgress', { ...TRUE, ...failure }]);
   if (containersThatRestartAll(input.spec).length > 0) {
     const restarting = { ...TRUE, reason: 'RestartAllContainersStarted' };
     verdicts.push([

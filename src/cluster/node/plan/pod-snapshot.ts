@@ -10,6 +10,12 @@ export interface SandboxView {
   readonly ready: boolean;
 }
 
+export interface ResizeFailure {
+  /** The container with the resources that it could not get. */
+  readonly container: Container;
+  readonly message: string;
+}
+
 export interface ContainerView {
   readonly id: string;
   readonly sandboxId: string;
@@ -31,6 +37,7 @@ export interface ContainerView {
   readonly imageDigest?: string | undefined;
   /** The resources it runs with; undefined if that is no longer known. */
   readonly resources?: ResourceRequirements | undefined;
+  readonly resizeFailure?: ResizeFailure | undefined;
   /**
    * True if all containers of the pod have been restarted since this attempt began, or are about to
    * be.

@@ -1,5 +1,6 @@
 // The whole status of a pod as its node reports it (upstream: generateAPIPodStatus).
 import type { PodStatus } from '../../../core/api/generated/types.ts';
+import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
 import { containerStatuses } from './container-statuses.ts';
 import type { StatusInput } from './container-statuses.ts';
@@ -63,6 +64,16 @@ function isResizing(snapshot: PodSnapshot): boolean {
   });
 }
 
+/** A failure counts only while the pod still asks for the resources that caused it. */
+function resizeErrorOf(snapshot: PodSnapshot): string | undefined {
+  const { initContainers = [], containers = [] } = snapshot.pod.spec ?? {};
+  const messages = [...initContainers, ...containers].flatMap(({ name, resources }) => {
+    const failure = newestContainer(snapshot, name)?.resizeFailure;
+    return failure && jsonEqual(failure.container.resources, resources) ? failure.message : [];
+  });
+  return messages.join('; ') || undefined;
+}
+
 /** The new status; fields that others own (`qosClass`, foreign conditions …) are kept. */
 export function podStatus(seen: StatusInput): PodStatus {
   const input = { ...seen, snapshot: withSupersededAttempts(seen.snapshot) };
@@ -93,6 +104,7 @@ export function podStatus(seen: StatusInput): PodStatus {
     generation,
     resizePending: snapshot.resizePending,
     resizing: isResizing(snapshot),
+    resizeError: resizeErrorOf(snapshot),
     restartsAll: supersededRunningContainers(snapshot).length > 0,
     eviction: snapshot.verdict?.reason === EVICTED ? snapshot.verdict.message : undefined,
     nowMs,
