@@ -50,6 +50,12 @@ describe('a search finds a planner that', () => {
       withSpec({ podManagementPolicy: 'Parallel' }),
     ],
     [
+      'creates all pods of an OrdinalSet at once',
+      `OrdinalSet ${ordered} 0: 2 replicas, faults`,
+      'SS-320',
+      withSpec({ podManagementPolicy: 'Parallel' }),
+    ],
+    [
       'takes two pods where one is allowed',
       '1.36 gate OrderedReady Rolling partition 0 max 1: 3 replicas, old caches',
       'SS-453',
