@@ -75,6 +75,12 @@ const ALERTS: Readonly<Record<string, Alert>> = {
     severity: 'warning',
     summary: `${SET} cannot continue without a change: {{ $labels.reason }}.`,
   },
+  OrdinalSetNoLeader: {
+    expr: `${perSet('status_condition{condition="NoLeader"}')} == 1`,
+    for: '1m',
+    severity: 'warning',
+    summary: `${SET} has ready members, but none matches its leader selector.`,
+  },
   OrdinalBackupTooOld: {
     expr: `time() - (${LAST_AGE_CHECK}) > 2 * 3600`,
     for: '5m',

@@ -353,6 +353,7 @@ export const ordinalSetStatusFields = {
     },
     describedOptional('What the controller has seen of spec.leader.'),
   ),
+  leaderlessTime: text('Since when members have been ready while no pod matches spec.leader.'),
   cluster: text('In a set over several clusters, the name of this one.'),
   division,
   clusters: array(

@@ -45,6 +45,22 @@ it('OS-338: a set is not ready once it has had two leaders for ten seconds', asy
   expect(ready()).toBe('Ready');
 });
 
+it('OS-339: ready members without a leader get a condition after a minute, and the set stays ready', async () => {
+  const condition = (wanted: string) =>
+    kit.set().status?.conditions?.find(({ type }) => type === wanted);
+  await kit.create({ leader, replicas: 1 });
+  await kit.ready('web-0');
+  await label('web-0', 'master');
+  await kit.pass(55_000);
+  await kit.restart();
+  expect(condition('NoLeader')).toBeUndefined();
+  await kit.pass(5000);
+  expect(condition('NoLeader')?.message).toContain('(role=primary)');
+  expect(condition('Ready')?.status).toBe('True');
+  await label('web-0', 'primary');
+  expect([condition('NoLeader'), kit.set().status?.leaderlessTime]).toEqual([undefined, undefined]);
+});
+
 it('OS-305: an update is not undone because the leader fails to hand over', async () => {
   const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { onFailure: 'Undo' } };
   await kit.create({ leader, hooks, replicas: 2, updateStrategy, progressDeadlineSeconds: 5 });

@@ -6,6 +6,7 @@ import { withOverduePodReleases } from './fencing/fence.ts';
 import type { FoundMembers } from './find-members.ts';
 import { planDrain } from './leader/drain.ts';
 import { rivalLeadersDueMs } from './leader/leader-record.ts';
+import { noLeaderDueMs } from './leader/no-leader.ts';
 import {
   planReleasedClaims,
   ordinalsNeededForLeader,
@@ -87,14 +88,14 @@ export function withOrdinalSetSteps(
     verification,
     waits: wanted.waits,
   });
-  const rivalsMs = rivalLeadersDueMs(snapshot.leader) ?? 0;
+  const leaderMs = rivalLeadersDueMs(snapshot.leader) ?? noLeaderDueMs(counted) ?? 0;
   const dueAtMs = earliest(
     nextMigrationPollMs(snapshot, stages) ?? progress.dueAtMs,
     wanted.dueAtMs,
     creation.dueAtMs,
     quorumMs,
     drainMs,
-    rivalsMs > snapshot.nowMs ? rivalsMs : undefined,
+    leaderMs > snapshot.nowMs ? leaderMs : undefined,
     growth.dueAtMs,
     nextHealthChangeMs(
       found.downMembers || snapshot.set.spec?.hooks?.leave ? snapshot.pods : [],

@@ -6,6 +6,7 @@ import type { AnySet, AnySetStatus } from '../../../core/api/ordinal/any-set.ts'
 import { ordinalSetStatusFields } from '../../../core/api/ordinal/ordinalset-fields.ts';
 import { availableInMs, isRunningReady } from '../../../core/workload/plan/pod-state.ts';
 import type { FoundMembers } from './find-members.ts';
+import { leaderlessTimeOf } from './leader/no-leader.ts';
 import { desiredOrdinals } from './ordinals.ts';
 import { withStoredMessage } from './rollout/awaited-pod.ts';
 import type { EngineOptions, Plan, Snapshot } from './snapshot.ts';
@@ -15,6 +16,7 @@ export function countStatus(snapshot: Snapshot, { counts }: FoundMembers): AnySe
   const { set, revisions } = snapshot;
   const currentRevision = nameOf(revisions.current);
   const updateRevision = nameOf(revisions.update);
+  const leaderlessTime = leaderlessTimeOf(snapshot);
   return {
     observedGeneration: set.metadata.generation ?? 0,
     replicas: counts.replicas,
@@ -26,6 +28,7 @@ export function countStatus(snapshot: Snapshot, { counts }: FoundMembers): AnySe
     updateRevision,
     collisionCount: revisions.collisionCount,
     ...(snapshot.leader && { leader: snapshot.leader }),
+    ...(leaderlessTime && { leaderlessTime }),
   };
 }
 

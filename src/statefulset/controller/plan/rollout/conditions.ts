@@ -1,5 +1,5 @@
 // The conditions that summarize a set for other tools: `Ready`, `Reconciling` and `Stalled` of an
-// OrdinalSet (OS-104), `SyncFailed` (OS-105), `UnknownFields` (OS-206) and
+// OrdinalSet (OS-104), `SyncFailed` (OS-105), `UnknownFields` (OS-206), `NoLeader` (OS-339) and
 // `OtherDisruptionBudget` (OS-333).
 import {
   findCondition,
@@ -19,6 +19,7 @@ import { formatTime } from '../../../../core/base/pure/time.ts';
 import { CHANGED_OUTSIDE_HOME } from '../divided/outside-changes.ts';
 import { rivalLeadersDueMs } from '../leader/leader-record.ts';
 import { podNameOf } from '../identity.ts';
+import { NO_LEADER, noLeaderDueMs, noLeaderMessage } from '../leader/no-leader.ts';
 import { OTHER_BUDGET_CONDITION, type BudgetReport } from '../membership/other-budgets.ts';
 import { desiredOrdinals, isRemoved, listedOrdinals } from '../ordinals.ts';
 
@@ -32,6 +33,7 @@ const SUMMARY = [
   'Stalled',
   SYNC_FAILED,
   UNKNOWN_FIELDS,
+  NO_LEADER,
   OTHER_BUDGET_CONDITION,
 ];
 
@@ -83,6 +85,7 @@ export function withReadiness(
   for (const [type, message] of [
     [SYNC_FAILED, failure],
     [UNKNOWN_FIELDS, unknown || undefined],
+    [NO_LEADER, nowMs >= (noLeaderDueMs(status) ?? Infinity) ? noLeaderMessage(set) : undefined],
   ] as const) {
     summary =
       message === undefined
