@@ -13,6 +13,7 @@ import { ordinalOf, podNameOf, revisionOf } from '../identity.ts';
 import type { Member } from '../member.ts';
 import { buildPod, matchesOverridesAndVolumes } from '../new-pod.ts';
 import { desiredOrdinals, isRemoved } from '../ordinals.ts';
+import { failsToStart } from '../rollout/failed-revision.ts';
 import { historyOf, revisionNamed } from '../rollout/history.ts';
 import { isBroken, isFlapping, problemOf } from '../rollout/pod-health.ts';
 import type {
@@ -149,7 +150,7 @@ function restartOf(
   const mayBeLeaving = isLeaving(set, pod) && !isPending(pod) && leaveFailure(pod) === undefined;
   const isOutdated =
     revisionOf(pod) !== nameOf(working) || !matchesOverridesAndVolumes(set, pod, ordinalOf(pod));
-  const needsRestart = isTerminal(pod) || (isOutdated && isBroken(pod, nowMs) && !mayBeLeaving);
+  const needsRestart = isTerminal(pod) || (isOutdated && failsToStart(pod, nowMs) && !mayBeLeaving);
   if (!needsRestart || isTerminating(pod)) return undefined;
   return { type: 'delete-pod', name: nameOf(pod), uid: uidOf(pod), why: 'condemned' };
 }

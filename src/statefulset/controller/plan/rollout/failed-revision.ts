@@ -7,6 +7,7 @@ import { RESIZING_ANNOTATION } from '../identity.ts';
 import type { Member } from '../member.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { historyOf } from './history.ts';
+import { isBroken } from './pod-health.ts';
 
 /** True while a container's first run is an init container's work, or within its startupProbe. */
 export function isStarting({ spec, status }: Pod): boolean {
@@ -20,6 +21,10 @@ export function isStarting({ spec, status }: Pod): boolean {
     return runsToItsEnd || (container.startupProbe !== undefined && started !== true);
   });
 }
+
+/** A pod that is broken, unless it may still be converting its data within its startupProbe. */
+export const failsToStart = (pod: Pod, nowMs: number) =>
+  isBroken(pod, nowMs) && !(pod.status?.phase === 'Running' && isStarting(pod));
 
 /** The members that have the update revision, and are starting with it. */
 export function startingMembers({ revisions }: Snapshot, members: readonly Member[]): number[] {

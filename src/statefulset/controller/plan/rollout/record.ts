@@ -9,9 +9,9 @@ import { ordinalOf, revisionOf } from '../identity.ts';
 import { startedMembersOf } from '../membership/started-members.ts';
 import { desiredOrdinals } from '../ordinals.ts';
 import type { Snapshot, PlanStage, MemberTask } from '../snapshot.ts';
-import { startingMembers } from './failed-revision.ts';
+import { startingMembers, failsToStart } from './failed-revision.ts';
 import { historyOf, lastRevisionOf } from './history.ts';
-import { isBroken, isFlapping } from './pod-health.ts';
+import { isFlapping } from './pod-health.ts';
 import { isUpdated } from './down-members.ts';
 
 /**
@@ -54,7 +54,7 @@ export function rolloutRecord(
   // A removed member that is restarted in order to leave must not return with a revision that has
   // failed.
   for (const pod of condemned) {
-    const hasFailed = !isTerminating(pod) && isBroken(pod, snapshot.nowMs);
+    const hasFailed = !isTerminating(pod) && failsToStart(pod, snapshot.nowMs);
     const ordinal = ordinalOf(pod);
     if (hasFailed && started.has(ordinal) && !desiredOrdinals(set).isMember(ordinal))
       revisions.delete(ordinal);
