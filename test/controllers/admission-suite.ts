@@ -4,7 +4,13 @@ import { describe, expect, test } from 'vitest';
 import type { JSONSchemaProps } from '../../src/core/api/generated/types.ts';
 import { findCondition } from '../../src/core/api/meta/conditions.ts';
 import { isJsonObject, isObserved } from '../../src/core/api/meta/object.ts';
-import { LAST_COPIED, ordinalSets, type AnySet } from '../../src/core/api/ordinal/any-set.ts';
+import { ignoring, isInvalid } from '../../src/core/api/meta/status-error.ts';
+import {
+  LAST_COPIED,
+  ordinalSets,
+  type AnySet,
+  type AnySetSpec,
+} from '../../src/core/api/ordinal/any-set.ts';
 import { RESTORED_INVALID } from '../../src/core/api/ordinal/mistakes-policy.ts';
 import { ordinalSetDefinition } from '../../src/core/api/ordinal/ordinalset-definition.ts';
 import { persistentVolumeClaims } from '../../src/core/api/resources.ts';
@@ -35,8 +41,11 @@ function filledWithNulls(value: unknown, { properties, items }: JSONSchemaProps)
   );
 }
 
-/** The set with a null in each field that it leaves out. */
-const withNulls = (set: AnySet) => ({ ...set, spec: filledWithNulls(set.spec, SPEC) }) as AnySet;
+/** The set with a null in each field that it leaves out, except for the two that refuse it. */
+function withNulls(set: AnySet): AnySet {
+  const spec = filledWithNulls(set.spec, SPEC) as AnySetSpec;
+  return { ...set, spec: { ...spec, fencing: undefined, volumeMigration: undefined } };
+}
 
 const STORAGE = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
 const CLONE = { ...STORAGE, dataSource: { kind: 'PersistentVolumeClaim', name: 'origin' } };
@@ -151,6 +160,23 @@ function mistakesSuite(server: Server): void {
     const after = await db.read();
     expect(after.spec).toEqual(before.spec);
     expect(after.status?.updateRevision).toBe(before.status?.updateRevision);
+  });
+
+  test('OS-112: an apply that empties a block never switches its feature off', async () => {
+    const namespace = await server.namespace('emptied');
+    const apply = (blocks: object) =>
+      server.client.resource(ordinalSets).apply(
+        editedSet(namespace, ({ spec }) => Object.assign(spec, blocks)),
+        APPLY,
+      );
+    await apply({ fencing: { leaseDurationSeconds: 20 }, volumeMigration: { image: 'copy' } });
+    // Kubernetes makes nulls of these blocks, and must then refuse them.
+    await apply({ fencing: {}, volumeMigration: {} }).catch(ignoring(isInvalid));
+    const { spec } = await server.client.resource(ordinalSets).get({ namespace, name: 'db' });
+    expect([spec?.fencing, spec?.volumeMigration]).toEqual([
+      expect.any(Object),
+      expect.any(Object),
+    ]);
   });
 
   test('API-1004: a null in a field that is not nullable is dropped, but an apply refuses it', async () => {
