@@ -17,6 +17,7 @@ import { hookScenarios } from './hooks.ts';
 import { installedApplicationScenarios } from './installed-applications.ts';
 import { killedOperatorRestoreScenario } from './killed-operator-restore.ts';
 import { memberScenarios } from './members.ts';
+import { missingControllerScenario } from './missing-controller.ts';
 import { mistakeScenarios } from './mistakes.ts';
 import { mongodbScenario } from './mongodb.ts';
 import { namespaceVerificationScenarios } from './namespace-verification.ts';
@@ -69,6 +70,7 @@ const written: readonly Scenario[] = [
   ...chartUpgradeScenarios,
   ...databaseRecoveryScenarios,
   argoCdScenario,
+  missingControllerScenario,
   controllerUpgradeScenario,
   retainedCopiesScenario,
   auditScenario,

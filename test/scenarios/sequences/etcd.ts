@@ -165,13 +165,16 @@ export const etcdRestoreSequences = sequenceScenarios({
 });
 
 const UNQUOTED = { spec: { containers: [{ name: 'main', env: [{ name: 'PORT', value: 2379 }] }] } };
+const EMPTIED = {
+  spec: {
+    containers: [{ name: 'main', volumeMounts: [{ name: 'empty', mountPath: '/data' }] }],
+    volumes: [{ name: 'empty', emptyDir: {} }],
+  },
+};
 
 /** The API server stores each of these. The next update corrects it. */
 const MISTAKES: Readonly<Record<string, SetOptions>> = {
-  'renamed-template': {
-    claims: { datadir: sized('300Mi') },
-    container: { ...SET.container, volumeMounts: [{ name: 'datadir', mountPath: '/data' }] },
-  },
+  'emptied-volume': { spec: { overrides: [{ ordinals: ['0-4'], template: EMPTIED }] } },
   'unquoted-override': { spec: { overrides: [{ ordinals: ['0-4'], template: UNQUOTED }] } },
   'invalid-port': { container: { ...SET.container, ports: [{ containerPort: 70_000 }] } },
   'privileged-container': {

@@ -1,0 +1,71 @@
+// Follows the production guide's advice for a drain while no controller runs.
+import { readFileSync } from 'node:fs';
+import { podDisruptionBudgets, pods } from 'ordinalset';
+import { expect } from 'vitest';
+import { paste } from './advice/user.ts';
+import type { Scenario } from './scenario.ts';
+
+const GUIDE = new URL('../../docs/guides/production.md', import.meta.url);
+
+function adviceOfGuide(): string[] {
+  const [, block = ''] =
+    /### Removing the leader's PDB.*?```console\n(.*?)```/s.exec(readFileSync(GUIDE, 'utf8')) ?? [];
+  return block.trim().split('\n');
+}
+
+export const missingControllerScenario: Scenario = {
+  name: 'missing-controller',
+  profiles: ['hardened'],
+  runsAlone: true,
+  needsRealCluster: true,
+  onlyInFullRun: true,
+  async run(stage) {
+    const { cluster, db, namespace, afterwards } = stage;
+    const inSystem = (...words: string[]) =>
+      cluster.api.kubectl([...words, '-n', 'ordinal-system']);
+    const scaleController = (replicas: number) =>
+      inSystem('scale', 'deployment/ordinal-controller', `--replicas=${replicas}`);
+    const untilBudget = (wanted: { desiredHealthy: number; currentHealthy: number }) =>
+      namespace.until(`the PDB has ${JSON.stringify(wanted)}`, async () => {
+        const { status } = await namespace.client
+          .resource(podDisruptionBudgets)
+          .get({ namespace: namespace.name, name: db.name });
+        return (
+          status?.desiredHealthy === wanted.desiredHealthy &&
+          status.currentHealthy === wanted.currentHealthy
+        );
+      });
+    const evict = (ordinal: number) => {
+      const metadata = { namespace: namespace.name, name: db.podName(ordinal) };
+      const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata };
+      return namespace.client
+        .resource(pods)
+        .createSubresource({ ...metadata, subresource: 'eviction' }, eviction);
+    };
+
+    const leader = { selector: { matchLabels: { role: 'primary' } } };
+    const spec = { minAvailable: 'Majority', leader, hooks: { handOver: { command: ['true'] } } };
+    await db.start(3, { kind: 'OrdinalSet', spec });
+    await namespace.kubectl('label', 'pod', db.podName(0), 'role=primary');
+    await untilBudget({ desiredHealthy: 1, currentHealthy: 2 });
+    afterwards(async () => void (await scaleController(2)));
+    await scaleController(0);
+    await namespace.until(
+      'no controller runs',
+      async () => !(await inSystem('get', 'pods', '-o', 'name')).includes('ordinal-controller'),
+    );
+    await expect(evict(0)).rejects.toThrow('disruption budget');
+
+    await paste(
+      stage,
+      adviceOfGuide().map((command) => `${command} -n ${namespace.name}`),
+    );
+    await untilBudget({ desiredHealthy: 2, currentHealthy: 3 });
+    await evict(0);
+    await expect(evict(1)).rejects.toThrow('disruption budget');
+
+    await scaleController(2);
+    await namespace.kubectl('label', 'pod', db.podName(1), 'role=primary');
+    await untilBudget({ desiredHealthy: 1, currentHealthy: 2 });
+  },
+};
