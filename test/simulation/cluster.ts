@@ -84,6 +84,7 @@ export class Cluster {
       historyLimit,
       emulatedVersion,
       featureGates,
+      hasPolicy: scenario.hasPolicy,
     });
     this.users = new Users(world, this.#link('kubectl'));
     this.database = scenario.isDatabase ? new Database(this) : undefined;

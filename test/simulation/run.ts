@@ -1,5 +1,6 @@
 // One run of one scenario: a time of faults, then a time in which everything must come right.
 import { createHash } from 'node:crypto';
+import { whenExpressionsLoad } from '../../src/cluster/apiserver/admission/expressions.ts';
 import { seededRandom } from '../../src/core/base/random.ts';
 import { appsWorkloads, createApps, healApps } from './apps/apps-workloads.ts';
 import { Cluster } from './cluster.ts';
@@ -8,6 +9,7 @@ import { databaseWorkloads, replaceDamaged, tidyUp } from './database-workloads.
 import { faults } from './faults.ts';
 import { unfinished } from './liveness.ts';
 import { applyCorrectManifest, settle, twinOf, worseThan } from './mistakes/ending.ts';
+import { finishRotation } from './mistakes/finish-rotation.ts';
 import { protectTwin } from './mistakes/story.ts';
 import { adopt, userEdits } from './mistakes/story.ts';
 import { Operator } from './operator.ts';
@@ -51,6 +53,8 @@ const LOOK_EVERY_MS = 10_000;
 
 /** Runs the schedule until the faults end. */
 async function runFaults(scenario: Scenario, bug?: PlantedBug) {
+  // An import takes real time, so it must not happen within a simulated request.
+  if (scenario.hasPolicy) await whenExpressionsLoad();
   const cluster = new Cluster(scenario, bug);
   const { world } = cluster;
   await cluster.start();
@@ -96,7 +100,7 @@ function createSets(cluster: Cluster, { seed, sets }: Scenario): void {
   if (cluster.shards ?? cluster.quorum) users.createClass(OTHER_CLASS).catch(refused);
   if (cluster.quorum) users.allowLeases().catch(refused);
   for (const set of sets) users.createSet(set).catch(refused);
-  if (cluster.scenario.hasMistakes) protectTwin(cluster, sets[0]!).catch(refused);
+  if (cluster.scenario.hasMistakes) protectTwin(cluster, sets[0]!.spec!.replicas!).catch(refused);
   if (cluster.apps) createApps(cluster, seededRandom(seed)).catch(refused);
 }
 
@@ -193,13 +197,15 @@ async function comeRightWithQuorum(cluster: Cluster): Promise<void> {
   if (!world.violation) await correctAndConverge(cluster);
 }
 
-/** Unaided, each member does as well as in a StatefulSet. With a correct manifest, it converges. */
+/** Each member does as well as in a StatefulSet. With a correct manifest, it converges. */
 async function comeRightAfterMistakes(cluster: Cluster): Promise<void> {
   const { world, scenario } = cluster;
   await settle(cluster);
+  await finishRotation(cluster);
   if (world.violation) return;
   const { cluster: twin } = await runFaults(twinOf(scenario));
   await settle(twin);
+  await finishRotation(twin);
   const { violation } = twin.world;
   const worse = worseThan(twin, cluster);
   if (violation) world.fail(violation.invariant, `with a StatefulSet: ${violation.message}`);

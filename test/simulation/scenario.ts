@@ -56,6 +56,10 @@ export interface Scenario {
   readonly hasQuorum?: boolean;
   /** Its user mistypes, pauses, adopts and upgrades one way (mistakes/). */
   readonly hasMistakes?: boolean;
+  /** The API server has the admission policy, so it stores only some of the mistakes. */
+  readonly hasPolicy?: boolean;
+  /** After a rotation, the user keeps the old Secret instead of pruning it. */
+  readonly keepsSecrets?: boolean;
   readonly steps: readonly Step[];
 }
 
@@ -147,17 +151,21 @@ export function mistakeScenario(seed: number): Scenario {
     Array.from({ length: 1 + random.integer(most) }, () => drawStep(oneOf(names, random), random));
   const steps = [
     ...draw(prunes ? WITH_PRUNING : WITH_HOLDS, 4),
-    ...(isAdopted
-      ? draw(['adopt'], 1)
-      : draw(prunes ? ['rotate-and-prune'] : ['mistake', 'pause'], 1)),
+    ...(isAdopted ? draw(['adopt'], 1) : draw(prunes ? ['rotate'] : ['mistake', 'pause'], 1)),
     ...draw(['pod-is-deleted', 'pod-is-evicted', 'pod-fails'], 5),
     ...draw(['engine-crash', 'engine-crash-after-effect'], 2),
   ];
+  const set = randomUserSet(random, { isAdopted, isCanary });
+  if (prunes) steps.push(...draw(['mistake', 'rotate-with-mistake'], 2));
+  // Without hooks.leave, which an adopted set lacks, a removed member would stay a voter.
+  if (!isAdopted && random.integer(2) === 0) steps.push(...draw(['mistake-then-scale'], 1));
   return {
     ...quorumScenario(seed),
     hasMistakes: true,
+    hasPolicy: prunes || random.integer(2) === 0,
+    keepsSecrets: random.integer(2) === 0,
     maxUnavailable: false,
-    sets: [randomUserSet(random, { isAdopted, isCanary }) as StatefulSet],
+    sets: [set as StatefulSet],
     steps: numbered(steps),
   };
 }

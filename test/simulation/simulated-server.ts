@@ -5,6 +5,7 @@ import { createApiHandler } from '../../src/cluster/apiserver/api-handler.ts';
 import type { ApiHandler } from '../../src/cluster/apiserver/api-request.ts';
 import { MASTERS_GROUP } from '../../src/cluster/apiserver/api-request.ts';
 import { bootstrapObjects } from '../../src/cluster/apiserver/bootstrap.ts';
+import { mistakesPolicy } from '../../src/core/api/ordinal/mistakes-policy.ts';
 import type { Random } from '../../src/core/base/random.ts';
 import type {
   Transport,
@@ -29,6 +30,8 @@ export interface ServerOptions {
   readonly historyLimit: number;
   readonly emulatedVersion: '1.36' | '1.37';
   readonly featureGates: ReadonlyMap<string, boolean>;
+  /** Whether it has the admission policy for OrdinalSets. */
+  readonly hasPolicy?: boolean | undefined;
 }
 
 /** What a client sees of a server that is not there. */
@@ -45,6 +48,7 @@ interface Life {
 }
 
 const RESTART_MS = 400;
+const POLICY = mistakesPolicy();
 
 export class SimulatedServer {
   readonly #options: ServerOptions;
@@ -78,7 +82,9 @@ export class SimulatedServer {
     const dialNode = () => {
       throw new Error('nobody dials nodes here');
     };
-    const settings = { emulatedVersion, featureGates, dialNode };
+    const builtInPolicy = ({ kind }: { kind: string }) =>
+      this.#options.hasPolicy && kind === 'OrdinalSet' ? POLICY : undefined;
+    const settings = { emulatedVersion, featureGates, dialNode, builtInPolicy };
     const handler = createApiHandler({ store, clock, random, logger, ...settings });
     this.#life = { process, store, handler, breakers: new Set() };
     world.log('server', `up at revision ${store.revision}`);

@@ -22,10 +22,12 @@ import {
   secrets,
   statefulSets,
   storageClasses,
+  configMaps,
 } from '../../core/api/resources.ts';
 import type { Client, ListSelection } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
 import type { ExplainedKind } from './plan/explain-any.ts';
+import { neededObjectKey, objectsNeededForUndo } from './plan/sets/undo-step.ts';
 import { isFull } from './plan/volumes/explain-full-volume.ts';
 import type { ClusterFacts } from './plan/facts.ts';
 import { readFacts, readRoles, readServerFacts, unlessForbidden } from './read-facts.ts';
@@ -85,7 +87,9 @@ export async function readFactsForKind(question: FactsRequest): Promise<FactsRes
   const { daemonSets = [], ingresses = [] } = lists;
   const asked = base.facts.pods.filter(isWanted);
   const fills = readClaimUsage(client, asked.length > 0 ? asked : base.facts.pods);
+  const sets = [...(plain ?? []), ...ordinal];
   const more = await allOf({
+    existsForUndo: readNeededForUndo(client, sets, base.facts),
     fills,
     roles: ordinal.some(isMultiClusterSet) ? readRoles(client, selection) : undefined,
     storageClasses: base.facts.storageClasses ?? fills.then((all) => readClasses(client, all)),
@@ -99,7 +103,7 @@ export async function readFactsForKind(question: FactsRequest): Promise<FactsRes
     definitions: namespace === undefined ? read(others.customResourceDefinitions) : undefined,
   });
   return {
-    facts: { ...base.facts, ...lists, ...more, sets: [...(plain ?? []), ...ordinal] },
+    facts: { ...base.facts, ...lists, ...more, sets },
     unread: [...new Set([...base.unread, ...unread])].toSorted(),
   };
 }
@@ -124,6 +128,19 @@ async function readReleased({ client, kind }: FactsRequest, { claims, volumes }:
     ({ spec, status }) =>
       status?.phase === 'Released' && spec?.persistentVolumeReclaimPolicy === 'Retain',
   );
+}
+
+/** An object that the user may not read is left out, and the advice then names it as a condition. */
+async function readNeededForUndo(client: Client, sets: readonly AnySet[], facts: ClusterFacts) {
+  const exists = new Map<string, boolean>();
+  for (const needed of sets.flatMap((set) => objectsNeededForUndo(set, facts))) {
+    const resource: ResourceDefinition = needed.kind === 'Secret' ? secrets : configMaps;
+    await unlessForbidden([], resource, async () => {
+      const found = await client.resource(resource).get(needed).catch(ignoring(isNotFound));
+      exists.set(neededObjectKey(needed), found !== undefined);
+    });
+  }
+  return exists;
 }
 
 /** StorageClasses show whether a full volume can be expanded. Without them, that is assumed. */

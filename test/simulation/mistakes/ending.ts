@@ -1,6 +1,6 @@
 // How the story of an ordinary user ends: each member is compared with its twin in a StatefulSet,
 // and then the user applies a correct manifest.
-import { pods } from '../../../src/core/api/resources.ts';
+import { pods, persistentVolumeClaims } from '../../../src/core/api/resources.ts';
 import type { Cluster } from '../cluster.ts';
 import { describeState, waitsInOrder, withStatefulSet } from '../quorum/ending.ts';
 import { isReadyAndComplete } from '../quorum/outcomes.ts';
@@ -30,11 +30,30 @@ export function worseThan(twin: Cluster, cluster: Cluster): string | undefined {
     (name) => !theirs.containers.downgraded.has(name),
   );
   if (downgraded.length > 0) return `${downgraded.join()} met data of a later version`;
+  const ignored = ignoredEdit(twin, cluster);
+  if (ignored !== undefined) return ignored;
   if (ours.serving.length >= theirs.serving.length) return undefined;
   const price = theirs.quorumGivenUp
     ? `; that set gave up its quorum: ${theirs.quorumGivenUp}`
     : '';
   return `${describeState(cluster)}; in a StatefulSet ${describeState(twin)}${price}`;
+}
+
+/** A change of the retention policy or a scale-down that only the twin has obeyed. */
+function ignoredEdit(twin: Cluster, cluster: Cluster): string | undefined {
+  for (const [key, { metadata }] of twin.history.objects(persistentVolumeClaims)) {
+    const ours = cluster.history.objects(persistentVolumeClaims).get(key);
+    const isAtRisk = ours
+      ? ours.metadata.ownerReferences?.length
+      : cluster.quorum!.hasRun(Number(key.split('-').at(-1)));
+    if (isAtRisk && !metadata.ownerReferences?.length)
+      return `only a StatefulSet retains PVC ${key}`;
+  }
+  const hasSurplus = ({ history, quorum }: Cluster) =>
+    history.objects(pods).size > quorum!.set.spec!.replicas!;
+  return hasSurplus(cluster) && !hasSurplus(twin)
+    ? `only a StatefulSet has scaled down; ${describeState(cluster)}`
+    : undefined;
 }
 
 export async function applyCorrectManifest(cluster: Cluster): Promise<void> {
@@ -54,22 +73,6 @@ export async function applyCorrectManifest(cluster: Cluster): Promise<void> {
     database.serving.length === database.set.spec?.replicas &&
     all().every((pod) => formatOf(pod) === format && secretOf(pod) === `key-${key}`);
   await world.run(world.elapsedMs + 5_000);
-  if (all().some((pod) => secretOf(pod) !== `key-${key}`)) await restartOldKeys(cluster);
   await world.run(world.elapsedMs + CORRECTED_MS, hasConverged);
   if (!hasConverged()) world.fail('correctionWorks', describeState(cluster));
-}
-
-/** The first member with a new key cannot join the others, so the user deletes their pods. */
-async function restartOldKeys(cluster: Cluster): Promise<void> {
-  const { world, history, users } = cluster;
-  await world.run(world.elapsedMs + 120_000);
-  void changeSpec(cluster, { podManagementPolicy: 'Parallel' });
-  for (const pod of history.objects(pods).values()) {
-    if (secretOf(pod) === `key-${releaseOf(cluster).key}`) continue;
-    const { namespace = '', name = '' } = pod.metadata;
-    users.client
-      .resource(pods)
-      .delete({ namespace, name })
-      .catch(() => {});
-  }
 }

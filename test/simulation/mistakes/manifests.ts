@@ -49,8 +49,10 @@ export const secretOf = (pod: Pod) => variableOf(pod, 'KEY')?.valueFrom?.secretK
 const inContainer = (fields: Partial<Container>) => (manifest: Manifest) =>
   void Object.assign(manifest.template.spec.containers[0]!, fields);
 
-/** Edits that a StatefulSet refuses. */
-export const MISTAKES: readonly ((manifest: Manifest) => void)[] = [
+export type Mistake = (manifest: Manifest) => void;
+
+/** Edits that both a StatefulSet and the admission policy refuse. */
+export const REFUSED_MISTAKES: readonly Mistake[] = [
   inContainer({ resources: { limits: { memory: '2GB' } } }),
   inContainer({ resources: { requests: { memory: '2Gi' }, limits: { memory: '1Gi' } } }),
   inContainer({ volumeMounts: [{ name: 'dat', mountPath: '/data' }] }),
@@ -64,4 +66,14 @@ export const MISTAKES: readonly ((manifest: Manifest) => void)[] = [
     manifest.volumeClaimTemplates = [];
     manifest.template.spec.volumes = [{ name: 'data', emptyDir: {} }];
   },
+  (manifest) => {
+    manifest.volumeClaimTemplates = [];
+    inContainer({ volumeMounts: [] })(manifest);
+  },
+];
+
+/** Edits that a StatefulSet refuses, and that only the controller of an OrdinalSet can judge. */
+export const STORED_MISTAKES: readonly Mistake[] = [
+  inContainer({ imagePullPolicy: 'always' }),
+  inContainer({ ports: [{ containerPort: 543_210 }] }),
 ];

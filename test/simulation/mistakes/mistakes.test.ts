@@ -20,6 +20,8 @@ function story(spec: Partial<AnySetSpec>, ...happenings: Happening[]): Scenario 
   const whole = { serviceName, selector, ...manifestOf(FIRST_RELEASE), ...own, ...spec };
   return {
     ...drawn,
+    hasPolicy: false,
+    keepsSecrets: false,
     leaderElection: false,
     latencyMs: 5,
     paceMs: 3000,
@@ -63,9 +65,30 @@ test.each(
     ),
     'OS-302: members whose Secret was pruned follow the new template': story(
       {},
-      [1, 'rotate-and-prune'],
+      [1, 'rotate'],
       [30, 'pod-is-deleted', 0],
       [30, 'pod-is-deleted', 1],
+    ),
+    'the steps of why end a rotation whose old Secret is kept': {
+      ...story({ podManagementPolicy: 'OrderedReady', replicas: 5 }, [1, 'rotate']),
+      keepsSecrets: true,
+    },
+    'OS-113: a refused rename prunes no Secret': {
+      ...story({}, [1, 'rotate-with-mistake', 5], [10, 'pod-is-deleted']),
+      hasPolicy: true,
+    },
+    'OS-114: a stalled set obeys Retain, and scales down with hooks.leave': story(
+      {
+        replicas: 5,
+        hooks: { leave: { command: ['leave'] } },
+        persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete', whenScaled: 'Delete' },
+      },
+      [1, 'mistake-then-scale'],
+    ),
+    'OS-307: a member that is removed while it converts its data is not moved backwards': story(
+      { replicas: 5, hooks: { leave: { command: ['leave'] } } },
+      [1, 'one-way-upgrade'],
+      [20, 'scale-to-three'],
     ),
     'OS-506: a pod that is lost after the adoption of a canary keeps its revision': story(
       rolling({ partition: 2 }),

@@ -1,5 +1,6 @@
 // What an ordinary user does to a database with a quorum. A StatefulSet gets the same commands.
-import { nameOf } from '../../../src/core/api/meta/object.ts';
+import { nameOf, isObserved } from '../../../src/core/api/meta/object.ts';
+import { ignoring, isInvalid } from '../../../src/core/api/meta/status-error.ts';
 import type { AnySet } from '../../../src/core/api/ordinal/any-set.ts';
 import { groupVersion } from '../../../src/core/api/resource-definition.ts';
 import { podDisruptionBudgets, statefulSets } from '../../../src/core/api/resources.ts';
@@ -11,7 +12,14 @@ import { changeSpec } from '../quorum/story.ts';
 import { claimTemplates } from '../random-database.ts';
 import { NAMESPACE } from '../random-set.ts';
 import { setResource, type Step } from '../scenario.ts';
-import { FIRST_RELEASE, manifestOf, MISTAKES, type Release } from './manifests.ts';
+import {
+  FIRST_RELEASE,
+  manifestOf,
+  REFUSED_MISTAKES,
+  STORED_MISTAKES,
+  type Mistake,
+  type Release,
+} from './manifests.ts';
 
 type Workload = (cluster: Cluster, step: Step) => Promise<unknown>;
 
@@ -30,6 +38,39 @@ function patchSet(cluster: Cluster, patchOf: typeof pausePatch): Promise<void> {
   return cluster.users.patch<AnySet>(setResource(set), set, patchOf(set).body as object);
 }
 
+function applyMistake(
+  cluster: Cluster,
+  mistakes: readonly Mistake[],
+  { pick, ...change }: Pick<Step, 'pick'> & Partial<Release>,
+) {
+  const manifest = manifestOf({ ...releaseOf(cluster), ...change });
+  mistakes[pick % mistakes.length]!(manifest);
+  return changeSpec(cluster, manifest);
+}
+
+/** As Helm does, the user prunes the old Secret only after an apply that has succeeded. */
+async function rotate(cluster: Cluster, apply: (key: number) => Promise<void>): Promise<void> {
+  const { key } = releaseOf(cluster);
+  await apply(key + 1);
+  if (!cluster.scenario.keepsSecrets) cluster.quorum!.containers.prunedSecrets.add(`key-${key}`);
+}
+
+/** After a mistake, the user changes the retention policy, and then scales between 3 and 5. */
+const mistakeThenScale: Workload = async (cluster, { pick, strength, durationMs }) => {
+  const { users, quorum } = cluster;
+  await applyMistake(cluster, STORED_MISTAKES, { pick }).catch(ignoring(isInvalid));
+  // The user looks at the result before the next command.
+  do await users.pause(durationMs);
+  while (!isObserved(quorum!.set));
+  const whenScaled = strength < 5 ? 'Retain' : 'Delete';
+  await changeSpec(cluster, {
+    persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain', whenScaled },
+  });
+  const replicas = quorum!.set.spec?.replicas === 3 ? 5 : 3;
+  await changeSpec(cluster, { replicas });
+  await protectTwin(cluster, replicas);
+};
+
 export const userEdits: Readonly<Record<string, Workload>> = {
   'new-image': (cluster, { index }) => release(cluster, { image: `app:good-${index}` }),
   'one-way-upgrade': (cluster, { strength }) =>
@@ -37,16 +78,13 @@ export const userEdits: Readonly<Record<string, Workload>> = {
       format: releaseOf(cluster).format + 1,
       convertsMs: strength < 3 ? 70_000 : 0,
     }),
-  'rotate-and-prune': async (cluster) => {
-    const { key } = releaseOf(cluster);
-    await release(cluster, { key: key + 1 });
-    cluster.quorum!.containers.prunedSecrets.add(`key-${key}`);
-  },
-  mistake: (cluster, { pick }) => {
-    const manifest = manifestOf(releaseOf(cluster));
-    MISTAKES[pick % MISTAKES.length]!(manifest);
-    return changeSpec(cluster, manifest);
-  },
+  rotate: (cluster) => rotate(cluster, (key) => release(cluster, { key })),
+  // A stored mistake would let the user prune, which the guide names as an exception.
+  'rotate-with-mistake': (cluster, { pick }) =>
+    rotate(cluster, (key) => applyMistake(cluster, REFUSED_MISTAKES, { pick, key })),
+  mistake: (cluster, { pick }) =>
+    applyMistake(cluster, [...REFUSED_MISTAKES, ...STORED_MISTAKES], { pick }),
+  'mistake-then-scale': mistakeThenScale,
   'larger-volumes': (cluster) =>
     changeSpec(cluster, {
       ...manifestOf(releaseOf(cluster)),
@@ -73,7 +111,7 @@ export const userEdits: Readonly<Record<string, Workload>> = {
  */
 const RELEASES = ['new-image', 'one-way-upgrade', 'larger-volumes'];
 export const WITH_HOLDS = [...RELEASES, 'mistake', 'pause', 'canary-is-promoted'];
-export const WITH_PRUNING = [...RELEASES, 'rotate-and-prune', 'rotate-and-prune'];
+export const WITH_PRUNING = [...RELEASES, 'rotate', 'rotate'];
 
 /** The user repeats the command if it found no controller, because all of them had crashed. */
 export const adopt: Workload = async (cluster, step) => {
@@ -100,17 +138,20 @@ export function randomUserSet(
     serviceName: 'db',
     selector: { matchLabels: { app: 'db' } },
     ...manifestOf(FIRST_RELEASE),
+    persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete', whenScaled: 'Delete' },
     ...mostly({ podManagementPolicy: 'Parallel' }),
     ...(isCanary && { updateStrategy: { type: 'RollingUpdate', rollingUpdate: { partition: 2 } } }),
   } as AnySet['spec'] & {};
   const metadata = { name: 'db', namespace: NAMESPACE };
   if (isAdopted)
     return { apiVersion: groupVersion(statefulSets), kind: 'StatefulSet', metadata, spec };
+  const leave = { command: ['leave'] };
   const own = {
+    hooks: { leave },
     ...mostly({ minAvailable: 'Majority' }),
     ...mostly({
       leader: { selector: { matchLabels: { role: 'primary' } } },
-      hooks: { handOver: { command: ['hand-over'] } },
+      hooks: { leave, handOver: { command: ['hand-over'] } },
     }),
   };
   const apiVersion = groupVersion(setResource({ kind: 'OrdinalSet' }));
@@ -121,12 +162,18 @@ export function randomUserSet(
  * The user of a StatefulSet writes the PDB that `minAvailable` asks for. Without it, an eviction
  * that costs the twin its quorum could also happen to end a stuck rollout.
  */
-export async function protectTwin({ users }: Cluster, { kind, metadata, spec }: AnySet) {
+export async function protectTwin({ users, scenario }: Cluster, replicas: number) {
+  const { kind, metadata, spec }: AnySet = scenario.sets[0]!;
   if (kind !== 'StatefulSet' || spec?.minAvailable === undefined) return;
-  await users.client.resource(podDisruptionBudgets).create({
-    apiVersion: 'policy/v1',
-    kind: 'PodDisruptionBudget',
-    metadata,
-    spec: { selector: spec.selector, minAvailable: Math.floor(spec.replicas! / 2) + 1 },
-  });
+  const budget = {
+    selector: spec.selector,
+    minAvailable: Math.floor(replicas / 2) + 1,
+    unhealthyPodEvictionPolicy: 'AlwaysAllow',
+  };
+  await users.client
+    .resource(podDisruptionBudgets)
+    .apply(
+      { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', metadata, spec: budget },
+      { fieldManager: 'user' },
+    );
 }

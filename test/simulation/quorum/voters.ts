@@ -89,6 +89,10 @@ export class Voters {
     return [...this.#volumes].flatMap(([ordinal, volumes]) => (volumes.size > 1 ? ordinal : []));
   }
 
+  hasRun(ordinal: number): boolean {
+    return this.#volumes.has(ordinal);
+  }
+
   #servers(): Server[] {
     const { history, reality } = this.#cluster;
     return [...history.objects(pods).values()].flatMap((pod) => {

@@ -60,11 +60,19 @@ export interface ClusterFacts {
   readonly ingressClasses?: readonly IngressClass[] | undefined;
   /** The unusable TLS Secrets of Ingresses, by `namespace/name`. */
   readonly unfitSecrets?: ReadonlyMap<string, UnusableSecret> | undefined;
+  /** Whether the objects that a rollback needs exist, by `neededObjectKey`, as far as is known. */
+  readonly existsForUndo?: ReadonlyMap<string, boolean> | undefined;
   readonly definitions?: readonly CustomResourceDefinition[] | undefined;
   /** How full the volumes of claims are, by `namespace/claim`. */
   readonly fills?: ReadonlyMap<string, ClaimUsageStats> | undefined;
   /** The log tails of crashed containers, by `logKey`. */
   readonly logs?: ReadonlyMap<string, string> | undefined;
+}
+
+export interface NeededObject {
+  readonly kind: 'Secret' | 'ConfigMap';
+  readonly namespace: string;
+  readonly name: string;
 }
 
 export interface ClaimUsageStats extends FileSystem {

@@ -1,0 +1,66 @@
+// Members with different keys cannot communicate, so a rotation needs the user. The user of an
+// OrdinalSet runs the commands that `why` prints, and that of a StatefulSet deletes the old pods.
+import { findCondition } from '../../../src/core/api/meta/conditions.ts';
+import { isObserved, nameOf } from '../../../src/core/api/meta/object.ts';
+import { reportedStall } from '../../../src/core/api/ordinal/accepted-spec.ts';
+import { controllerRevisions, pods } from '../../../src/core/api/resources.ts';
+import { DEFAULT_OPTIONS } from '../../../src/statefulset/controller/plan/testing/set-builder.ts';
+import type { Command } from '../../../src/tools/explain/plan/command.ts';
+import { snapshotOf } from '../../../src/tools/explain/plan/sets/engine-view.ts';
+import { forcedRolloutSteps } from '../../../src/tools/explain/plan/sets/forced-rollout.ts';
+import { withSetDefaults } from '../../../src/tools/explain/read-for-kind.ts';
+import type { Cluster } from '../cluster.ts';
+import { changeSpec } from '../quorum/story.ts';
+import { NAMESPACE } from '../random-set.ts';
+import { settle } from './ending.ts';
+import { secretOf } from './manifests.ts';
+import { release, releaseOf } from './story.ts';
+
+const COMMAND_MS = 1000;
+const WAIT_MS = 600_000;
+
+const podsOf = ({ history }: Cluster) => [...history.objects(pods).values()];
+
+export async function finishRotation(cluster: Cluster): Promise<void> {
+  const old = podsOf(cluster).filter((pod) => secretOf(pod) !== `key-${releaseOf(cluster).key}`);
+  if (old.length === 0) return;
+  if (cluster.quorum!.set.kind === 'StatefulSet') deletePods(cluster, old.map(nameOf));
+  else await followWhy(cluster);
+  await settle(cluster);
+}
+
+async function followWhy(cluster: Cluster): Promise<void> {
+  const { world, history, quorum } = cluster;
+  // For a stalled set, `why` first asks for a correct spec.
+  if (reportedStall(quorum!.set)) {
+    void release(cluster, {});
+    await settle(cluster);
+  }
+  const snapshot = snapshotOf(withSetDefaults(quorum!.set), {
+    nowMs: world.nowMs,
+    options: DEFAULT_OPTIONS,
+    pods: podsOf(cluster),
+    revisions: [...history.objects(controllerRevisions).values()],
+  });
+  const steps = snapshot.pods.flatMap((pod) => forcedRolloutSteps(pod, snapshot));
+  for (const command of steps.flatMap(({ commands }) => commands))
+    await runCommand(cluster, command);
+}
+
+async function runCommand(cluster: Cluster, { program, args }: Command): Promise<void> {
+  const { world, quorum } = cluster;
+  const isReady = () =>
+    isObserved(quorum!.set) &&
+    findCondition(quorum!.set.status?.conditions, 'Ready')?.status === 'True';
+  world.log('users', [program, ...args].join(' '));
+  const [verb] = args;
+  if (verb === 'patch') void changeSpec(cluster, JSON.parse(args.at(-1)!).spec);
+  else if (verb === 'delete') deletePods(cluster, args.slice(2, args.indexOf('-n')));
+  else if (verb === 'wait') await world.run(world.elapsedMs + WAIT_MS, isReady);
+  else if (verb !== 'backup') throw new Error(`the simulated user cannot run ${verb}`);
+  await world.run(world.elapsedMs + COMMAND_MS);
+}
+
+function deletePods({ users }: Cluster, names: readonly string[]): void {
+  for (const name of names) void users.client.resource(pods).delete({ namespace: NAMESPACE, name });
+}
