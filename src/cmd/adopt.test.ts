@@ -1,6 +1,6 @@
 // Whom `ordinal adopt` warns of helm.
 import { expect, it } from 'vitest';
-import { helmWarning } from './adopt.ts';
+import { followUpText, helmWarning } from './adopt.ts';
 
 const set = (metadata: object) => ({
   apiVersion: 'apps.ordinal.dev/v1alpha1',
@@ -11,7 +11,7 @@ const set = (metadata: object) => ({
 it('adopt warns how to change the Helm chart, and names the release if it is known', () => {
   const annotations = { 'meta.helm.sh/release-name': 'shop' };
   expect(helmWarning(set({ annotations }), 'StatefulSet')).toMatch(
-    /^Helm release shop still describes a StatefulSet.*v1alpha1 and kind: OrdinalSet.*--post-renderer ordinal.*resource-policy=keep/,
+    /^Helm release shop still describes a StatefulSet.*v1alpha1 and kind: OrdinalSet.*--post-renderer ordinal.*unchanged values.*resource-policy=keep/,
   );
   const labels = { 'app.kubernetes.io/managed-by': 'Helm' };
   expect(helmWarning(set({ labels }), 'StatefulSet')).toContain('The Helm release still');
@@ -20,4 +20,11 @@ it('adopt warns how to change the Helm chart, and names the release if it is kno
 it('adopt prints no Helm warning for a set that Helm does not manage', () => {
   const labels = { 'app.kubernetes.io/managed-by': 'Kustomize' };
   expect(helmWarning(set({ labels }), 'StatefulSet')).toBeUndefined();
+});
+
+it('adopt says what else must follow the new kind', () => {
+  expect(followUpText(set({}))).toMatch(
+    /manifest.*kind: OrdinalSet.*autoscaler.*oset\/web.*Reloader/s,
+  );
+  expect(followUpText({ ...set({}), kind: 'StatefulSet' })).not.toContain('Reloader');
 });

@@ -26,12 +26,25 @@ export async function adopt(set: string, options: ClusterOptions): Promise<void>
   const onWarning = (text: string) => warn(`warning: ${text}`);
   const adopted = await adoptSet({ client, clock: systemClock, namespace, name, from, onWarning });
   process.stdout.write(`${name} is now of kind ${adopted.kind}; its pods keep running\n`);
-  const [before, after] = from === 'StatefulSet' ? ['sts', 'oset'] : ['oset', 'sts'];
-  process.stdout.write(
-    `Change ${before}/${name} to ${after}/${name} in scripts and CronJobs, such as backups.\n`,
-  );
+  process.stdout.write(followUpText(adopted));
   const warning = helmWarning(adopted, from);
   if (warning !== undefined) onWarning(warning);
+}
+
+/** What else names the old kind, and does not follow by itself. */
+export function followUpText({ apiVersion, kind, metadata: { name } }: AnySet): string {
+  const [before, after] = kind === 'OrdinalSet' ? ['sts', 'oset'] : ['oset', 'sts'];
+  const reloader =
+    'Reloader ignores an OrdinalSet, so use a checksum annotation in the pod template instead.';
+  const lines = [
+    `Change your manifest to apiVersion: ${apiVersion} and kind: ${kind}.`,
+    'Make the same change in the target of each autoscaler (HPA, VPA or KEDA), which does nothing until then.',
+    `Change ${before}/${name} to ${after}/${name} in scripts and CronJobs, such as backups.`,
+    ...(kind === 'OrdinalSet'
+      ? [reloader, 'The guide "Integrations" lists the other tools that need a change.']
+      : []),
+  ];
+  return `${lines.join('\n')}\n`;
 }
 
 /**
@@ -57,7 +70,9 @@ export function helmWarning(set: AnySet, from: AdoptOptions['from']): string | u
       : 'The set now has the annotation helm.sh/resource-policy=keep, so that such a mistake does not delete it.';
   return (
     `${whose} still describes a StatefulSet. ${change}, or pass \`--post-renderer ordinal\` to ` +
-    `every later upgrade. Do not roll back to an earlier revision. ${protection}`
+    'every later upgrade. Make the first upgrade now, with the installed chart and unchanged values, ' +
+    'because Helm 3 silently drops any other change in it. ' +
+    `Do not roll back to an earlier revision. ${protection}`
   );
 }
 
