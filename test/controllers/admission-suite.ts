@@ -1,5 +1,5 @@
-// What the API server accepts and refuses of OrdinalSets. The embedded API server and Kubernetes run
-// the same suite, each with the controller.
+// What the API server accepts and refuses of OrdinalSets. The embedded API server and Kubernetes
+// run the same suite, each with the controller.
 import { describe, expect, test } from 'vitest';
 import type { JSONSchemaProps } from '../../src/core/api/generated/types.ts';
 import { findCondition } from '../../src/core/api/meta/conditions.ts';

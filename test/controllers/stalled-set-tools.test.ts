@@ -4,13 +4,16 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { findCondition } from '../../src/core/api/meta/conditions.ts';
+import { isObserved } from '../../src/core/api/meta/object.ts';
 import { ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
 import { RESTORED_INVALID } from '../../src/core/api/ordinal/mistakes-policy.ts';
 import { namespaces, persistentVolumeClaims, pods } from '../../src/core/api/resources.ts';
 import { systemClock as clock } from '../../src/core/base/clock.ts';
 import { backup, openCluster, restore } from '../../src/index.ts';
 import { adoptSet } from '../../src/statefulset/controller/adopt/adopt-set.ts';
+import { undo } from '../../src/statefulset/rollout/rollout.ts';
 import { forecast } from '../../src/tools/explain/forecast.ts';
+import { why } from '../../src/tools/explain/why.ts';
 import { editedSet } from '../scenarios/mistaken-edits.ts';
 import { claimOf, useCluster } from './control-plane.ts';
 
@@ -85,6 +88,43 @@ test('adopt reports that the set is stalled if that prevents removing an unsuppo
   await cluster.eventually(stalled, 'True');
   const adopting = adoptSet({ client: cluster.client, clock, ...name, from: 'OrdinalSet' });
   await expect(adopting).rejects.toMatchObject({ action: expect.stringContaining('is stalled') });
+});
+
+test('for a stored rename, why names each held field, and undo names the remedy', async () => {
+  const namespace = await runningSet();
+  const name = { namespace, name: 'db' };
+  const { spec } = editedSet(namespace, (parts) => {
+    rename(parts);
+    parts.main.resources = { limits: { memory: '2GB' } };
+    Object.assign(parts.spec, { replicas: 0, minReadySeconds: 5 });
+  });
+  const isSeen = async () => isObserved((await cluster.get(ordinalSets, name))!);
+  await cluster.eventually(isSeen, true);
+  const body = { metadata: { annotations: { [RESTORED_INVALID]: 'true' } }, spec };
+  await cluster.client.resource(ordinalSets).patch(name, { type: 'merge', body });
+  await cluster.eventually(isSeen, true);
+
+  const [explained] = await why(cluster.client, { clock, namespace });
+  const [scaling, others = ''] = explained?.notes ?? [];
+  expect(scaling).toContain('spec.replicas is stored as 0, but 1 stays in effect');
+  expect(others.match(/spec\.[^,]+/g)?.toSorted()).toEqual([
+    'spec.minReadySeconds',
+    'spec.template',
+    'spec.volumeClaimTemplates[data]',
+    'spec.volumeClaimTemplates[datadir]',
+  ]);
+  const { signal } = new AbortController();
+  const target = {
+    client: cluster.client,
+    clock,
+    resource: ordinalSets,
+    ...name,
+    signal,
+    warn() {},
+  };
+  await expect(undo(target, undefined)).rejects.toMatchObject({
+    action: expect.stringContaining('apply the earlier manifest'),
+  });
 });
 
 test('the admission policy does not block restoring a set that has never been valid', async () => {

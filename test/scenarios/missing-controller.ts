@@ -15,7 +15,8 @@ function adviceOfGuide(): string[] {
 
 export const missingControllerScenario: Scenario = {
   name: 'missing-controller',
-  profiles: ['hardened'],
+  // The leader has a PDB only while another member runs on another node.
+  profiles: ['production'],
   runsAlone: true,
   needsRealCluster: true,
   onlyInFullRun: true,

@@ -3,6 +3,7 @@ import type { ControllerRevision } from '../../core/api/generated/types.ts';
 import { helmReleaseOf, helmRollbackText } from '../../core/api/meta/helm-release.ts';
 import { controllerOf, nameOf, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
 import { StatusError } from '../../core/api/meta/status-error.ts';
+import { podTemplateOfRevision } from '../../core/api/ordinal/accepted-spec.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { controllerRevisions } from '../../core/api/resources.ts';
@@ -11,6 +12,7 @@ import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
 import { retryOnConflict } from '../../core/client/retry-on-conflict.ts';
 import { quotedCommand } from '../../core/base/pure/command.ts';
+import { undeclaredVolumes } from '../controller/plan/claims.ts';
 import { recordedFailure } from '../controller/plan/rollout/revision-failure.ts';
 import { verifiedRolloutState } from './checked-state.ts';
 import {
@@ -162,9 +164,31 @@ export function undo(
     if (hasTemplateOf(set, wanted)) {
       return { report: `already has the template of ${revision}`, warnings: [warning] };
     }
+    assertHasClaimTemplates(target, set, wanted);
     const report = `rollback to ${revision} requested${manualNote(set)}`;
     return { patch: undoPatch(set, wanted), report, warnings: [warning, helmWarning(set)] };
   });
+}
+
+/** An undo restores only the pod template, which may mount a claim template that is gone. */
+function assertHasClaimTemplates(
+  target: RolloutTarget,
+  set: AnySet,
+  revision: ControllerRevision,
+): void {
+  const present = (set.spec?.volumeClaimTemplates ?? []).map(nameOf);
+  const missing = undeclaredVolumes(podTemplateOfRevision(revision).spec).filter(
+    (name) => !present.includes(name),
+  );
+  if (set.kind !== 'OrdinalSet' || missing.length === 0) return;
+  const release = helmReleaseOf(set);
+  throw refusal(
+    target,
+    `revision ${revision.revision} mounts the claim template "${missing.join('" and "')}", which spec.volumeClaimTemplates no longer has, and an undo restores only the pod template`,
+    release
+      ? `run ${helmRollbackText(set, release)}`
+      : 'apply the earlier manifest, which restores the claim template too',
+  );
 }
 
 function failureText(set: AnySet, revision: ControllerRevision): string | undefined {

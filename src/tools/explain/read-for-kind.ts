@@ -130,7 +130,9 @@ async function readReleased({ client, kind }: FactsRequest, { claims, volumes }:
   );
 }
 
-/** An object that the user may not read is left out, and the advice then names it as a condition. */
+/**
+ * An object that the user may not read is left out, and the advice then names it as a condition.
+ */
 async function readNeededForUndo(client: Client, sets: readonly AnySet[], facts: ClusterFacts) {
   const exists = new Map<string, boolean>();
   for (const needed of sets.flatMap((set) => objectsNeededForUndo(set, facts))) {

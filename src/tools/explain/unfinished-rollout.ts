@@ -7,6 +7,7 @@ import { ignoring, isNotFoundOrForbidden } from '../../core/api/meta/status-erro
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import type { Clock } from '../../core/base/clock.ts';
 import type { Client } from '../../core/client/client.ts';
+import { NO_LEADER } from '../../statefulset/controller/plan/leader/no-leader.ts';
 import { OTHER_BUDGET_CONDITION } from '../../statefulset/controller/plan/membership/other-budgets.ts';
 import { desiredOrdinals } from '../../statefulset/controller/plan/ordinals.ts';
 import { whyCommand } from './plan/command.ts';
@@ -24,10 +25,18 @@ interface Context {
 export async function notesOnRollout(set: AnySet, context: Context): Promise<string[]> {
   const problem = failureOf(set) ?? (await obstacleOf(set, context));
   const budget = findCondition(set.status?.conditions, OTHER_BUDGET_CONDITION);
-  const weak = budget && budget.reason !== 'ProtectsQuorum' ? [`warning: ${budget.message}`] : [];
-  if (problem === undefined) return weak;
+  const risks = [
+    budget?.reason !== 'ProtectsQuorum' && budget,
+    findCondition(set.status?.conditions, NO_LEADER),
+  ];
+  const warnings = risks.flatMap((risk) => (risk ? `warning: ${risk.message}` : []));
+  if (problem === undefined) return warnings;
   const [command] = context.write({ how: '', commands: [whyCommand(set)] }).commands;
-  return [problem, `applying the manifest again does not fix this; see \`${command}\``, ...weak];
+  return [
+    problem,
+    `applying the manifest again does not fix this; see \`${command}\``,
+    ...warnings,
+  ];
 }
 
 function failureOf(set: AnySet): string | undefined {

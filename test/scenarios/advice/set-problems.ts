@@ -3,6 +3,7 @@ import { expect } from 'vitest';
 import { ON_POOL } from '../profiles.ts';
 import type { Stage } from '../scenario.ts';
 import { manifestOf } from '../test-set.ts';
+import { rotationProblems } from './rotation-problems.ts';
 import {
   breakUpdate,
   IN_ORDER,
@@ -46,6 +47,7 @@ const rollouts: readonly Problem[] = [
     name: `undo-${kind.toLowerCase()}`,
     reasons: ['ProbeFails'],
     says: [/roll back/],
+    declines: /outage|the strategy/,
     async cause(stage) {
       await stage.db.start(2, { kind, spec: IN_ORDER });
       await stage.db.settled([0, 1]);
@@ -53,6 +55,7 @@ const rollouts: readonly Problem[] = [
     },
     solved: allRun('1'),
   })),
+  ...rotationProblems,
   {
     name: 'partition',
     reasons: ['Partition'],

@@ -14,6 +14,7 @@ const FILES = [
   'pods/explain-placement',
   'pods/explain-pod',
   'sets/explain-creation',
+  'sets/explain-leader',
   'sets/explain-leaving',
   'sets/explain-rollback',
   'sets/explain-set',

@@ -43,7 +43,9 @@ function mountsOf({ pod }: Parts): string {
   return `${linesOf(all(...ofPod))}.map(line, line.split(' ', 2))`;
 }
 
-/** Without the list in the status, the templates that the members run with are assumed to have PVCs. */
+/**
+ * Without the list in the status, the templates that the members run with are assumed to have PVCs.
+ */
 const WITH_CLAIMS =
   `${isSet(STATUS, 'claimTemplatesWithPVCs')} ? ${listOf(STATUS, 'claimTemplatesWithPVCs')} : ` +
   `${isSet(STATUS, 'accepted')} ? ${namesOf(templatesOf(mapOf(STATUS, 'accepted.spec')))} : variables.oldNames`;

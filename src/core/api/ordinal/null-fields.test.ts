@@ -8,7 +8,9 @@ const { spec: schema = {} } =
 const read = (spec: unknown) =>
   withoutNullFields({ apiVersion: 'apps.ordinal.dev/v1alpha1', spec }).spec;
 
-/** For each place where the schema lets a null stand: a value with that null, and how it is read. */
+/**
+ * For each place where the schema lets a null stand: a value with that null, and how it is read.
+ */
 function nullsIn({ type, properties, items }: JSONSchemaProps): [unknown, unknown][] {
   if (items)
     return [

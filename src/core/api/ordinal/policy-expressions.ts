@@ -1,5 +1,6 @@
-// Builds the CEL expressions of the admission policy for OrdinalSets. A policy reads objects without
-// their schema, so these expressions themselves must treat a null as an absent field (OS-112).
+// Builds the CEL expressions of the admission policy for OrdinalSets. A policy reads objects
+// without their schema, so these expressions themselves must treat a null as an absent field
+// (OS-112).
 
 /** The CEL expressions for the parts of the new or the old object. */
 export interface Parts {

@@ -1,5 +1,6 @@
-// Tells the scaling of a stalled set from a change that is a part of a bad edit (OS-114). The stored
-// spec shows only the sum of all edits, so each edit is compared with a record of the previous one.
+// Tells the scaling of a stalled set from a change that is a part of a bad edit (OS-114). The
+// stored spec shows only the sum of all edits, so each edit is compared with a record of the
+// previous one.
 import { canonicalJson } from '../../../../core/api/meta/canonical-json.ts';
 import { fnv32 } from '../../../../core/api/meta/fnv.ts';
 import type { AcceptedSpecRecord } from '../../../../core/api/ordinal/accepted-spec.ts';
@@ -57,7 +58,9 @@ export function laterScaling(
   };
 }
 
-/** An edit that changes a template or the errors, and leaves the set stalled, is another bad edit. */
+/**
+ * An edit that changes a template or the errors, and leaves the set stalled, is another bad edit.
+ */
 function hashOf({ spec }: AnySet, faults: readonly string[]): string {
   const { template, overrides = [], volumeClaimTemplates = [] } = spec ?? {};
   return fnv32(canonicalJson([template, overrides, volumeClaimTemplates, faults])).toString(16);

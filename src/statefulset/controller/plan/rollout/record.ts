@@ -33,7 +33,8 @@ export function rolloutRecord(
       .map(({ ordinal }) => ordinal),
   ]);
   const started = startedMembersOf(set);
-  // A member that was scaled away may return to its PVCs during a pause, also one that begins later.
+  // A member that was scaled away may return to its PVCs during a pause, also one that begins
+  // later.
   const isPaused = set.spec?.paused === true;
   const mayReturn = ([ordinal, revision]: [number, string]) =>
     desiredOrdinals(set).isMember(ordinal) ||

@@ -14,6 +14,10 @@ import {
   podNameOf,
   revisionOf,
 } from '../../../../statefulset/controller/plan/identity.ts';
+import {
+  isLeaderless,
+  noLeaderMessage,
+} from '../../../../statefulset/controller/plan/leader/no-leader.ts';
 import { retentionPolicy } from '../../../../statefulset/controller/plan/retention.ts';
 import { explainWait } from '../sets/explain-gate.ts';
 import {
@@ -116,6 +120,7 @@ export function forecastSet({ live, wanted, given }: SetChange, facts: ClusterFa
   const ofMembers = [
     ...(rollout.reachesEnd ? notesOnLeaving(snapshot, []) : []),
     ...notesOnBudgets(snapshot),
+    ...(isLeaderless(snapshot) ? [`warning: ${noLeaderMessage(next)}`] : []),
   ];
   const stopped = effect.stopsPods ? members : stoppedBy(rollout, facts);
   const released = (describe: typeof terminatingClaimWarnings) =>

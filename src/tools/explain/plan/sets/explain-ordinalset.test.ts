@@ -93,3 +93,18 @@ it.each([
   const { stuck } = forecastSet({ live: undefined, wanted: set }, buildFacts()).rollout;
   expect(stuck).toMatchObject([{ how: expect.stringContaining('at most 100000 members') }]);
 });
+
+it('OS-339: why reports the condition NoLeader, and plan warns of a selector that matches no pod', () => {
+  const conditions = [{ type: 'NoLeader', status: 'True', message: 'no leader' }];
+  const set = setOf({ replicas: 1, leader }, { conditions });
+  const factsWith = (role: string) =>
+    buildFacts({ pods: [marked(memberOf(set, 0), { labels: { role } })] });
+  expect(explainSet(set, factsWith('master'))).toMatchObject({
+    severity: 'degraded',
+    waits: [{ reason: 'NoLeader' }],
+  });
+  const notesWith = (role: string) =>
+    forecastSet({ live: set, wanted: set }, factsWith(role)).notes;
+  expect(notesWith('master')).toEqual([expect.stringContaining('(role=primary)')]);
+  expect(notesWith('primary')).toEqual([]);
+});

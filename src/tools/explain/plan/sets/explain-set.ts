@@ -20,15 +20,15 @@ import {
   nameCollisionsOf,
   sharedClaims,
 } from '../../../../statefulset/controller/plan/volumes/same-claims.ts';
-import { multipleLeadersProblem } from '../../../../statefulset/controller/plan/rollout/conditions.ts';
 import { podWaitKey } from '../../../../statefulset/controller/plan/waits/waits.ts';
 import { quoted } from '../../../../core/base/pure/command.ts';
-import { kubectl, rolloutCommand } from '../command.ts';
+import { kubectl } from '../command.ts';
 import { isClaimOfSet, notesOnReleasedVolumes } from '../volumes/deleted-claims.ts';
 import { membersOf, setWithRunningSpec, snapshotOf } from './engine-view.ts';
 import { notesOnBudgets } from './explain-budgets.ts';
 import { explainCreation } from './explain-creation.ts';
 import { explainWait, blocksOnlyOwnPod } from './explain-gate.ts';
+import { explainLeader } from './explain-leader.ts';
 import { explainOldData, notesOnLeaving } from './explain-leaving.ts';
 import { explainMove } from './explain-move.ts';
 import { explainPeerDnsWait } from '../network/explain-peers.ts';
@@ -39,6 +39,7 @@ import { explainSetWaits } from './explain-whole.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { withHelmRemedies } from '../helm-remedies.ts';
 import { explainMultiClusterSet } from '../kinds/explain-divided.ts';
+import { notesOnHeldFields } from './held-fields.ts';
 import { mergeMembers } from './merge-members.ts';
 import { explainOutdated } from './outdated-pods.ts';
 import {
@@ -49,27 +50,27 @@ import {
   type Reason,
 } from '../reason.ts';
 import { explainReplacement, isStuck } from './replacement.ts';
+import { undoStep } from './undo-step.ts';
 
 /** Explains what each member of a set waits for. The function is pure. */
 export function explainSet(set: AnySet, facts: ClusterFacts): ExplainedSet {
-  return withHelmRemedies(set, withRivals(set, facts, explainMembers(set, facts)));
+  return withHelmRemedies(set, withLeaderProblem(set, facts, explainMembers(set, facts)));
 }
 
-function withRivals(
-  { status = { replicas: 0 } }: AnySet,
+function withLeaderProblem(
+  set: AnySet,
   { nowMs }: ClusterFacts,
   explained: ExplainedSet,
 ): ExplainedSet {
-  const rivals = multipleLeadersProblem(status, nowMs);
-  if (!rivals) return explained;
-  const reason = makeReason(rivals.reason, {
-    message: rivals.message,
-    since: status.leader?.rivalsTime,
-    opens:
-      'stop the clients, and ask the database which member has the data to keep; if only one member leads, correct spec.leader.selector',
-  });
+  const reason = explainLeader(set, nowMs);
+  if (!reason) return explained;
   const severity = explained.severity === 'down' ? 'down' : 'degraded';
   return { ...explained, severity, waits: [reason, ...explained.waits], isSettled: false };
+}
+
+function withHeldFields(set: AnySet, facts: ClusterFacts, explained: ExplainedSet): ExplainedSet {
+  const notes = [...notesOnHeldFields(set, facts), ...(explained.notes ?? [])];
+  return notes.length > 0 ? { ...explained, notes } : explained;
 }
 
 type ExplainedSet = DerivedExplanation & { readonly isSettled: boolean };
@@ -85,8 +86,8 @@ function explainMembers(set: AnySet, facts: ClusterFacts): ExplainedSet {
       : reportedStall(set);
   // A divided set explains a missing link better, together with its clusters.
   if (stall && (faults.length > 0 || !isMultiClusterSet(set)))
-    return explainStalled(set, stall, facts);
-  if (isMultiClusterSet(set)) return explainMultiClusterSet(set, facts);
+    return withHeldFields(set, facts, explainStalled(set, stall, facts));
+  if (isMultiClusterSet(set)) return withHeldFields(set, facts, explainMultiClusterSet(set, facts));
   const snapshot = snapshotOf(set, facts);
   const decided = plan(snapshot);
   const pods = new Map(snapshot.pods.map((pod) => [ordinalOf(pod), pod]));
@@ -125,7 +126,7 @@ function explainMembers(set: AnySet, facts: ClusterFacts): ExplainedSet {
     (name) => isClaimOfSet(set, name),
     facts,
   );
-  const notes = [...notesOnFailure(set), ...peers.notes, ...released];
+  const notes = [...notesOnFailure(set, facts), ...peers.notes, ...released];
   notes.push(...notesOnLeaving(snapshot, decided.waits), ...notesOnBudgets(snapshot));
   const waits = [...(move ? [move] : []), ...whole, ...(service ? [service] : []), ...peers.waits];
   return {
@@ -144,12 +145,13 @@ function explainMembers(set: AnySet, facts: ClusterFacts): ExplainedSet {
  * Reports an exceeded progress deadline. It is only a note, because the members' reasons name the
  * cause.
  */
-function notesOnFailure(set: AnySet): string[] {
+function notesOnFailure(set: AnySet, facts: ClusterFacts): string[] {
   const progress = findCondition(set.status?.conditions, 'Progressing');
   if (progress?.reason !== 'ProgressDeadlineExceeded') return [];
   const release = helmReleaseOf(set);
-  const rollback = release ? helmRollbackText(set, release) : quoted(rolloutCommand('undo', set));
-  const remedy = `fix the cause, or roll back with ${rollback}`;
+  const [undo] = undoStep(set, facts).commands;
+  const rollback = release ? helmRollbackText(set, release) : undo && quoted(undo);
+  const remedy = rollback ? `fix the cause, or roll back with ${rollback}` : 'fix the cause';
   return [`the rollout has failed, because ${progress.message}; ${remedy}`];
 }
 
@@ -167,7 +169,7 @@ function claimFaults(set: AnySet, { sets = [] }: ClusterFacts): string[] {
   );
 }
 
-/** The controller only repairs a set whose last edit it has not accepted (OS-109). */
+/** The controller only repairs and scales a set whose last edit it has not accepted (OS-109). */
 function explainStalled(set: AnySet, stall: Stall, facts: ClusterFacts) {
   const reports = membersOf(set, facts.pods).map((pod): MemberReport => {
     const ordinal = ordinalOf(pod);
@@ -216,7 +218,8 @@ function ordinalsOf(set: AnySet, others: readonly number[]): number[] {
 function explainMember(pod: Pod, snapshot: Snapshot, facts: ClusterFacts): Reason[] {
   const reasons = [...explainOldData(pod, snapshot), ...explainPod(pod, facts)];
   return (
-    explainRollback(pod, reasons, { snapshot, facts }) ?? explainReplacement(pod, reasons, snapshot)
+    explainRollback(pod, reasons, { snapshot, facts }) ??
+    explainReplacement(pod, reasons, { snapshot, facts })
   );
 }
 

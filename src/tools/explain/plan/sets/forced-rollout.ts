@@ -36,7 +36,7 @@ export function forcedRolloutSteps(pod: Pod, { set, pods, revisions, nowMs }: Sn
   return [
     {
       how:
-        'or replace all old members at once. This causes an outage, and helps only if old and new members cannot communicate, ' +
+        'or replace all old members at once. This causes an outage in which all members are down. It helps only if old and new members cannot communicate, ' +
         'as after a new shared key; with a broken template, all members stay down. First take a backup to TARGET:',
       commands: [{ program: 'ordinal', args: ['backup', 'TARGET', ...objectArguments(set)] }],
     },

@@ -8,8 +8,11 @@ import { ordinalOf, revisionOf } from '../../../../statefulset/controller/plan/i
 import { plan } from '../../../../statefulset/controller/plan/plan.ts';
 import type { Snapshot, Wait } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { podWaitKey } from '../../../../statefulset/controller/plan/waits/waits.ts';
-import { kubectl, rolloutCommand } from '../command.ts';
+import { kubectl } from '../command.ts';
+import type { ClusterFacts } from '../facts.ts';
 import { makeReason, type Reason, type Step } from '../reason.ts';
+import { forcedRolloutSteps } from './forced-rollout.ts';
+import { undoStep } from './undo-step.ts';
 
 const STUCK = 'StuckRollout';
 
@@ -17,7 +20,7 @@ const STUCK = 'StuckRollout';
 export function explainReplacement(
   pod: Pod,
   reasons: readonly Reason[],
-  snapshot: Snapshot,
+  { snapshot, facts }: { snapshot: Snapshot; facts: ClusterFacts },
 ): Reason[] {
   const broken = reasons.find(({ ofTemplate, byItself }) => ofTemplate === true && !byItself);
   if (!broken) return [...reasons];
@@ -32,7 +35,7 @@ export function explainReplacement(
     const opens = [{ how: 'the new template may already fix this', commands: [] }];
     return [stuck, ...reasons.map((reason) => (reason === broken ? { ...reason, opens } : reason))];
   }
-  const steps = stepsAfter(pod, snapshot);
+  const steps = [...stepsAfter(pod, snapshot, facts), ...forcedRolloutSteps(pod, snapshot)];
   return reasons.map((reason) =>
     reason === broken ? { ...reason, opens: [...reason.opens, ...steps] } : reason,
   );
@@ -41,14 +44,10 @@ export function explainReplacement(
 export const isStuck = ({ reason }: Reason) => reason === STUCK;
 
 /** Suggests a rollback if possible, and the pod deletion that a corrected template requires. */
-function stepsAfter(pod: Pod, snapshot: Snapshot): Step[] {
+function stepsAfter(pod: Pod, snapshot: Snapshot, facts: ClusterFacts): Step[] {
   const { set, revisions } = snapshot;
   const { current, update } = revisions;
   const isRolling = nameOf(current) !== nameOf(update) && revisionOf(pod) === nameOf(update);
-  const undo: Step = {
-    how: 'or roll back to the previous template:',
-    commands: [rolloutCommand('undo', set)],
-  };
   const deletion = {
     how:
       'after you fix the template, delete this pod, because the set ' +
@@ -57,7 +56,10 @@ function stepsAfter(pod: Pod, snapshot: Snapshot): Step[] {
   };
   // An operator would restore its template.
   const canUndo = isRolling && !controllerOf(set);
-  return [...(canUndo ? [undo] : []), ...(needsDeletion(pod, snapshot) ? [deletion] : [])];
+  return [
+    ...(canUndo ? [undoStep(set, facts)] : []),
+    ...(needsDeletion(pod, snapshot) ? [deletion] : []),
+  ];
 }
 
 /** True if the set would not replace this broken pod after a change of its template. */

@@ -3,13 +3,10 @@
 import { podReferences } from '../../../../core/api/core/pod/pod-references.ts';
 import type { PodTemplateSpec } from '../../../../core/api/generated/types.ts';
 import { helmReleaseOf } from '../../../../core/api/meta/helm-release.ts';
-import { namespaceOf } from '../../../../core/api/meta/object.ts';
+import { namespaceOf, isControlledBy, nameOf } from '../../../../core/api/meta/object.ts';
 import { podTemplateOfRevision } from '../../../../core/api/ordinal/accepted-spec.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import {
-  historyOf,
-  previousRevision,
-} from '../../../../statefulset/rollout/plan/rollout-changes.ts';
+import { sortRevisions } from '../../../../core/workload/plan/revision-data.ts';
 import { rolloutCommand } from '../command.ts';
 import type { ClusterFacts, NeededObject } from '../facts.ts';
 import { truncatedListText, type Step } from '../reason.ts';
@@ -24,7 +21,9 @@ export function objectsNeededForUndo(
 ): NeededObject[] {
   // `helm rollback` creates the objects of its revision again.
   if (set.status?.currentRevision === set.status?.updateRevision || helmReleaseOf(set)) return [];
-  const previous = previousRevision(set, historyOf(set, revisions));
+  const previous = sortRevisions(revisions).findLast(
+    (one) => isControlledBy(one, set) && nameOf(one) !== set.status?.updateRevision,
+  );
   if (!previous) return [];
   const [old, now] = [
     referencesOf(podTemplateOfRevision(previous)),

@@ -1,0 +1,31 @@
+// Explains a set that has several leaders (OS-338), or none (OS-339).
+import { findCondition } from '../../../../core/api/meta/conditions.ts';
+import { namespaceOf } from '../../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { NO_LEADER } from '../../../../statefulset/controller/plan/leader/no-leader.ts';
+import { multipleLeadersProblem } from '../../../../statefulset/controller/plan/rollout/conditions.ts';
+import { plainKubectl } from '../command.ts';
+import { makeReason, type Reason } from '../reason.ts';
+
+export function explainLeader(set: AnySet, nowMs: number): Reason | undefined {
+  const { status = { replicas: 0 } } = set;
+  const rivals = multipleLeadersProblem(status, nowMs);
+  if (rivals) {
+    return makeReason(rivals.reason, {
+      message: rivals.message,
+      since: status.leader?.rivalsTime,
+      opens:
+        'stop the clients, and ask the database which member has the data to keep; if only one member leads, correct spec.leader.selector',
+    });
+  }
+  const { message } = findCondition(status.conditions, NO_LEADER) ?? {};
+  if (message === undefined) return undefined;
+  const members = status.selector ? [`--selector=${status.selector}`] : [];
+  return makeReason(NO_LEADER, {
+    message,
+    since: status.leaderlessTime,
+    opens:
+      'ask the database which member leads; if one does, make spec.leader.selector match its labels:',
+    commands: [plainKubectl('get', 'pods', '-n', namespaceOf(set), ...members, '--show-labels')],
+  });
+}
