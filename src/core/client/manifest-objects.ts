@@ -1,4 +1,5 @@
 // The objects of a manifest: several documents, and lists.
+import { contentStart, parseJsonSequence } from '../api/meta/json-sequence.ts';
 import { isJsonObject, type Json, type KubernetesObject } from '../api/meta/object.ts';
 import { parseYaml } from '../api/meta/parse-yaml.ts';
 import { errorMessage, OrdinalError } from '../base/errors.ts';
@@ -20,18 +21,24 @@ export function objectsOf(
   const documents = text.split(/^---(?=\s|$)/m);
   return documents.flatMap((document, index) => {
     try {
-      return flatten(parseYaml(document).value, generatesNames);
+      return valuesOf(document).flatMap((value) => flatten(value, generatesNames));
     } catch (cause) {
       // The parser counts lines from the start of the document.
       const linesBefore = documents.slice(0, index).join('').split('\n').length - 1;
       const problem = errorMessage(cause).replace(
-        /(?<=^yaml: line )\d+/,
+        /(?<=^(?:yaml|json): line )\d+/,
         (line) => `${Number(line) + linesBefore}`,
       );
       const action = yamlHint(problem, document);
       throw new OrdinalError('ORD_MANIFEST', `${file}: ${problem}`, { action, cause });
     }
   });
+}
+
+/** Like the API server's, the parser of YAML would ignore whatever follows a closing brace. */
+function valuesOf(document: string): Json[] {
+  const refusesRest = document[contentStart(document, 0)] === '{';
+  return parseJsonSequence(document) ?? [parseYaml(document, { refusesRest }).value];
 }
 
 function flatten(value: Json, generatesNames: boolean): KubernetesObject[] {
@@ -59,6 +66,7 @@ function flatten(value: Json, generatesNames: boolean): KubernetesObject[] {
 export function yamlHint(problem: string, text: string): string {
   if (problem.includes('aliasing')) return 'use fewer YAML aliases';
   if (problem.includes('max depth')) return 'nest the values less deeply';
+  if (problem.startsWith('json: ')) return 'correct the JSON object that begins in that line';
   if (HELM_ACTION.test(text)) return 'this looks like a Helm template; render it first';
   if (problem.includes('apiVersion and kind')) {
     return 'pass only Kubernetes manifests, without values or other YAML files';

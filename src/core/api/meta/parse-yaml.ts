@@ -19,13 +19,14 @@ export interface ParsedYaml {
 const FORBIDDEN = /[^\t\n\r -~\x85\xa0-\ufefe\uff00-\ufffd]/;
 
 /** The first document of a YAML text, or of its bytes. Throws YamlSyntaxError. */
-export function parseYaml(source: string | Uint8Array): ParsedYaml {
+export function parseYaml(source: string | Uint8Array, { refusesRest = false } = {}): ParsedYaml {
   const text = typeof source === 'string' ? source : decodeSource(source);
   const content = text.startsWith('\ufeff') ? text.slice(1) : text;
   if (FORBIDDEN.test(content))
     throw new YamlSyntaxError('yaml: control characters are not allowed');
   const composer = new Composer(content);
   const value = composer.document();
+  if (refusesRest) composer.assertEnd();
   return { value, duplicates: composer.duplicates };
 }
 

@@ -66,6 +66,12 @@ export class Composer {
     return value;
   }
 
+  /** Throws if there is more in the document than the value that was read. */
+  assertEnd(): void {
+    if (this.#atOneOf(['end', 'document start', 'document end', 'directive'])) return;
+    throw orderFault(this.#tokens.peek(), 'did not find expected <document start>');
+  }
+
   /**
    * Calls `read` to interpret a value. If that fails, returns `otherwise` and defers the error
    * until the whole text has been parsed.
