@@ -92,7 +92,7 @@ export { peerCertificates } from './operator/framework/peer-certificates.ts';
 export { scheduleFault as scheduleError } from './core/api/batch/cron-schedule.ts';
 export { cronTimes, type CronTimes } from './core/api/batch/cron-times.ts';
 export { connectToPod, type PodPort } from './core/client/connect-to-pod.ts';
-export { openCluster } from './cluster/host/connection/open-cluster.ts';
+export { openClusterAsController as openCluster } from './cluster/host/connection/open-cluster.ts';
 export type { ClusterOptions, OpenCluster } from './core/client/open-cluster.ts';
 export { backup, restore } from './tools/backup/from-programs.ts';
 export type { BackupOptions, BackupResult } from './tools/backup/create/backup.ts';

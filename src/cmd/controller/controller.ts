@@ -5,7 +5,7 @@ import { OrdinalError } from '../../core/base/errors.ts';
 import type { Logger } from '../../core/base/logger.ts';
 import { BUILD, VERSION } from '../../core/base/version.ts';
 import { loadOperators } from '../../cluster/host/bundled-operators.ts';
-import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
+import { openClusterAsController } from '../../cluster/host/connection/open-cluster.ts';
 import { untilStopped } from '../../core/base/until-stopped.ts';
 import {
   createOperator,
@@ -48,7 +48,10 @@ export async function controller(
   if (options.operator) return await runDatabaseOperator(options.operator, options, logger);
   const { metricsAddress, leaderElectResourceName: name } = options;
   const definition = defineSetOperator({ ...options, environment: process.env });
-  const { client, connection } = openCluster({ ...options, userAgent: definition.name }, logger);
+  const { client, connection } = openClusterAsController(
+    { ...options, userAgent: definition.name },
+    logger,
+  );
   logBuild(definition.name, options);
   const running = createOperator({
     ...definition,
@@ -73,7 +76,7 @@ export async function controller(
  */
 interface Bundle {
   readonly createOperator: typeof createOperator;
-  readonly openCluster: typeof openCluster;
+  readonly openCluster: typeof openClusterAsController;
   readonly operators: Record<
     OperatorName,
     { define(settings: { openshift: boolean }): OperatorDefinition }

@@ -3,7 +3,7 @@ import { Command, InvalidArgumentError } from 'commander';
 import { formatBytes } from '../../core/api/meta/byte-size.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import { applyManifests } from '../../core/client/apply-manifests.ts';
-import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
+import { openClusterAsController } from '../../cluster/host/connection/open-cluster.ts';
 import { type LogLevel, loggerAt } from '../../core/base/console-logger.ts';
 import { writeProgramImage } from '../../cluster/host/image/program-image.ts';
 import { createOperator } from '../../operator/framework/create-operator.ts';
@@ -104,7 +104,10 @@ function runCommand(operator: OperatorDefinition): Command {
 
 async function run(operator: OperatorDefinition, options: RunOptions): Promise<void> {
   const { inCluster, webhookUrl, leaseDuration: leaseDurationMs, ...rest } = options;
-  const { client, connection, namespace } = openCluster({ ...rest, userAgent: operator.name });
+  const { client, connection, namespace } = openClusterAsController({
+    ...rest,
+    userAgent: operator.name,
+  });
   const logger = loggerAt(options.logLevel);
   if (!inCluster) {
     announceChange(`running ${operator.name}`, { connection });

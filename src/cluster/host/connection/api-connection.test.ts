@@ -1,8 +1,9 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import { afterAll, expect, test } from 'vitest';
+import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { findConnection } from './api-connection.ts';
+import { openCluster } from './open-cluster.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ordinal-connection-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -52,9 +53,23 @@ test('a failing or missing credential plugin is reported, with its installHint',
   });
 });
 
-test('in a pod, the in-cluster configuration is used unless a kubeconfig is given', () => {
+test('in a pod, the in-cluster configuration is used unless a kubeconfig is given, or a person has one at home', () => {
+  vi.stubEnv('HOME', folder);
+  onTestFinished(() => void vi.unstubAllEnvs());
   const pod = { KUBERNETES_SERVICE_HOST: '10.0.0.1', KUBERNETES_SERVICE_PORT: '443' };
   expect(() => findConnection(undefined, pod)).toThrow('/var/run/secrets/kubernetes.io');
   const path = kubeconfig('named', 'https://named:1', { token: 't' });
   expect(findConnection(path, pod).server).toBe('https://named:1');
+  mkdirSync(join(folder, '.kube'));
+  kubeconfig('.kube/config', 'https://home:1', { token: 't' });
+  expect(findConnection(undefined, pod).server).toBe('https://home:1');
+  expect(() => findConnection(undefined, pod, { isController: true })).toThrow('/var/run/secrets');
+});
+
+test('a request starts a failing login only once', async () => {
+  const runs = join(folder, 'runs');
+  const login = managed(`fs.appendFileSync(${JSON.stringify(runs)}, 'x'); process.exit(1)`);
+  const { client } = openCluster({ kubeconfig: kubeconfig('c', 'https://127.0.0.1:1', login) });
+  await expect(client.transport.request({ method: 'GET', path: '/' })).rejects.toThrow('plugin');
+  expect(readFileSync(runs, 'utf8')).toBe('x');
 });

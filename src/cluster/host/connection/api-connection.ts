@@ -2,6 +2,7 @@
 import { delimiter } from 'node:path';
 import { systemClock } from '../../../core/base/clock.ts';
 import {
+  homeSelectsCluster,
   loadInClusterConfig,
   loadKubeconfig,
   type KubeconfigConnection,
@@ -9,17 +10,23 @@ import {
 import { proxyFor } from '../../../core/client/connection/proxy.ts';
 import { runCredentialProgram } from './credential-program.ts';
 
+interface Choice {
+  readonly context?: string | undefined;
+  /** In a pod, a controller uses the ServiceAccount even if `~/.kube/config` selects a cluster. */
+  readonly isController?: boolean | undefined;
+}
+
 /**
- * The given kubeconfig, else those of KUBECONFIG, else the service account of the pod we run in,
- * else `~/.kube/config`. Includes the proxy settings. Throws OrdinalError `ORD_KUBECONFIG`, and
+ * The given kubeconfig, else those of KUBECONFIG, else `~/.kube/config`, else the service account
+ * of the pod we run in. Includes the proxy settings. Throws OrdinalError `ORD_KUBECONFIG`, and
  * `ORD_PROXY` for an invalid proxy.
  */
 export function findConnection(
   kubeconfig: string | undefined,
   env: NodeJS.ProcessEnv,
-  context?: string,
+  choice: Choice = {},
 ): KubeconfigConnection {
-  const connection = loadConnection(kubeconfig, env, context);
+  const connection = loadConnection(kubeconfig, env, choice);
   const proxy = connection.proxyUrl ?? proxyFor(new URL(connection.server), env)?.href;
   return proxy === undefined ? connection : { ...connection, proxyUrl: proxy };
 }
@@ -27,7 +34,7 @@ export function findConnection(
 function loadConnection(
   kubeconfig: string | undefined,
   env: NodeJS.ProcessEnv,
-  context: string | undefined,
+  { context, isController }: Choice,
 ): KubeconfigConnection {
   const exec = { run: runCredentialProgram, clock: systemClock };
   const chosen = { exec, ...(context === undefined ? {} : { context }) };
@@ -35,5 +42,6 @@ function loadConnection(
   const listed = (env['KUBECONFIG'] ?? '').split(delimiter).filter((path) => path !== '');
   if (listed.length > 0) return loadKubeconfig({ path: listed, ...chosen });
   const isInPod = (env['KUBERNETES_SERVICE_HOST'] ?? '') !== '';
-  return isInPod && context === undefined ? loadInClusterConfig(env) : loadKubeconfig(chosen);
+  const usesAccount = isInPod && context === undefined && (isController || !homeSelectsCluster());
+  return usesAccount ? loadInClusterConfig(env) : loadKubeconfig(chosen);
 }

@@ -4,8 +4,8 @@ import { OrdinalError, systemErrorCode } from '../../../core/base/errors.ts';
 import type { CredentialProgram } from '../../../core/client/connection/exec-credential.ts';
 import { isNotInstalled } from '../../node/runtime/command-runner.ts';
 
-/** Some credential plugins call a remote service first. */
-const TIMEOUT_MS = 60_000;
+/** A person may have to log in through a browser. The codes for that last up to 15 minutes. */
+const TIMEOUT_MINUTES = 15;
 const OUTPUT_LENGTH_MAX = 1024 * 1024;
 
 /** Returns the plugin's stdout and passes its stderr through. Throws OrdinalError. */
@@ -14,7 +14,7 @@ export async function runCredentialProgram(program: CredentialProgram): Promise<
   const child = spawn(command, args, {
     env: { ...process.env, ...env },
     stdio: ['ignore', 'pipe', 'inherit'],
-    timeout: TIMEOUT_MS,
+    timeout: TIMEOUT_MINUTES * 60_000,
     killSignal: 'SIGKILL',
   });
   let output = '';
@@ -26,7 +26,10 @@ export async function runCredentialProgram(program: CredentialProgram): Promise<
     child.on('close', resolve);
   });
   if (exitCode === 0) return output;
-  const why = exitCode === null ? 'was killed by a signal' : `exited with code ${exitCode}`;
+  const killed = child.killed
+    ? `did not finish within ${TIMEOUT_MINUTES} minutes`
+    : 'was killed by a signal';
+  const why = exitCode === null ? killed : `exited with code ${exitCode}`;
   throw new OrdinalError('ORD_CREDENTIALS', `the credential plugin ${command} ${why}`, {
     action: 'Run the command yourself; you may have to log in again.',
   });

@@ -11,12 +11,28 @@ interface OpenedCluster extends OpenCluster {
   readonly client: NamedClient;
 }
 
-/** Throws OrdinalError `ORD_KUBECONFIG`. */
-export function openCluster(
+/** For the commands that people run. Throws OrdinalError `ORD_KUBECONFIG`. */
+export function openCluster(options: ClusterOptions = {}): OpenedCluster {
+  return open(options, { logger: silentLogger, isController: false });
+}
+
+/**
+ * For controllers and other programs: in a pod, its ServiceAccount comes before `~/.kube/config`.
+ * Throws OrdinalError `ORD_KUBECONFIG`.
+ */
+export function openClusterAsController(
   options: ClusterOptions = {},
   logger: Logger = silentLogger,
 ): OpenedCluster {
-  const connection = findConnection(options.kubeconfig, process.env, options.context);
+  return open(options, { logger, isController: true });
+}
+
+function open(
+  options: ClusterOptions,
+  { logger, isController }: { logger: Logger; isController: boolean },
+) {
+  const { kubeconfig, context } = options;
+  const connection = findConnection(kubeconfig, process.env, { context, isController });
   const transport = createHttpTransport({
     ...connection,
     userAgent: options.userAgent ?? 'ordinal',

@@ -53,13 +53,27 @@ export interface KubeconfigOptions {
   readonly exec?: ExecTools;
 }
 
+const homeKubeconfig = () => join(homedir(), '.kube', 'config');
+
+/** Whether `~/.kube/config` has a current context. Throws OrdinalError if the file is malformed. */
+export function homeSelectsCluster(): boolean {
+  let path: string;
+  try {
+    path = homeKubeconfig();
+  } catch {
+    // A pod may run with a user ID that has no home.
+    return false;
+  }
+  return existsSync(path) && readFiles([path]).currentContext !== '';
+}
+
 /**
  * Loads the connection of a context (default: the current one) from kubeconfig files (default:
  * `~/.kube/config`). As with KUBECONFIG, the first file that has an entry wins, and some of the
  * files may be missing. Throws OrdinalError `ORD_KUBECONFIG`.
  */
 export function loadKubeconfig({
-  path = join(homedir(), '.kube', 'config'),
+  path = homeKubeconfig(),
   context,
   exec,
 }: KubeconfigOptions = {}): KubeconfigConnection {

@@ -1,6 +1,7 @@
 // Replaces the HTTP agent when its client certificate is rotated on disk.
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import type { Dispatcher } from 'undici';
+import { OrdinalError } from '../../base/errors.ts';
 
 /** A client certificate and its key, as PEM. */
 export interface ClientIdentity {
@@ -36,8 +37,12 @@ export function renewableAgent(
   };
   return {
     async get() {
-      // A file may be missing briefly during a rotation.
-      const next = await renewed?.().catch(() => undefined);
+      // A file may be missing briefly during a rotation. But a login that has failed must not be
+      // started again for the token.
+      const next = await renewed?.().catch((error: unknown) => {
+        if (error instanceof OrdinalError && error.code === 'ORD_CREDENTIALS') throw error;
+        return undefined;
+      });
       if (next === undefined) return await (agent ?? replace());
       if (agent && (isSame(next, identity) || !isPair(next))) return await agent;
       return await replace(next);
