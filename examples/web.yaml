@@ -42,7 +42,7 @@ spec:
               const page = '/usr/share/nginx/html/index.html';
               // As plain processes, pods share the machine's ports: each takes its own address.
               const address = process.env.POD_IP.startsWith('127.') ? process.env.POD_IP : undefined;
-              appendFileSync(page, `started on ${require('node:os').hostname()}\n`);
+              appendFileSync(page, `started on ${process.env.HOSTNAME}\n`);
               createServer((request, response) => response.end(readFileSync(page)))
                 .listen(8080, address, () => console.log('serving'));
               process.on('SIGTERM', () => process.exit(0));

@@ -33,6 +33,7 @@ import { hasStore, memoryStoreError, containerUnsupportedError } from './local-c
 import { optionsAfterLoad, savedOptions } from './plan/saved-options.ts';
 import { removeTree, withStaging, type Staging } from './staging.ts';
 import { unpackDisks } from './unpack-disks.ts';
+import { markNewCluster } from '../host/directory/working-directories.ts';
 
 export interface LoadOptions {
   readonly dataDir: string;
@@ -59,6 +60,7 @@ export async function loadCheckpoint(file: string, asked: UpOptions & LoadOption
   createDataDirectory(directory);
   assertNoForeignFiles(directory);
   markDirectory(directory);
+  markNewCluster(directory);
   try {
     await withStaging(directory, async (staging) => {
       await unpackCheckpoint(checkpoint, { directory, staging, warn });

@@ -108,7 +108,9 @@ async function volumeMounts(input: ContainerConfigInput): Promise<ContainerMount
     const containerPath = mountPath.startsWith('/') ? mountPath : `/${mountPath}`;
     const readOnly = mount.readOnly === true || volume.readOnly;
     const source = await sourceOf(volume, subPath, mount.name);
-    mounts.push({ ...source, containerPath, readOnly, propagation: propagationOf(mount) });
+    const declared = input.pod.spec?.volumes?.find(({ name }) => name === mount.name);
+    const claim = declared?.persistentVolumeClaim?.claimName;
+    mounts.push({ ...source, containerPath, readOnly, claim, propagation: propagationOf(mount) });
     for (const [name, hostPath] of subPath ? [] : (volume.entries ?? [])) {
       // Skips an entry that no longer exists, such as a log that rotation has removed.
       if (!existsSync(hostPath)) continue;

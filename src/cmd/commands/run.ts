@@ -9,6 +9,10 @@ import {
 export function runCommand(): Command {
   return new Command('run')
     .description("run a program of this machine inside the cluster's network")
+    .addHelpText(
+      'after',
+      '\nWhere pods run as plain processes, only `getent hosts` resolves their DNS names. Give other programs the address that it prints.',
+    )
     .usage('[options] -- PROGRAM [ARGUMENT...]')
     .argument('<program...>', 'the program and its arguments')
     .addOption(nameOption())

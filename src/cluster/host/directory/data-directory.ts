@@ -31,6 +31,8 @@ export interface DataDirectory {
   readonly containerFile: string;
   /** The port forwarder and its ports: see container/port-carrier.ts. */
   readonly portsFile: string;
+  /** See working-directories.ts. */
+  readonly workingDirectoriesFile: string;
 }
 
 /** The name of the cluster, its context and its directory when none is given. */
@@ -103,6 +105,7 @@ export function dataDirectory(path: string): DataDirectory {
     contextsFile: join(root, 'contexts.json'),
     containerFile: join(root, 'container.json'),
     portsFile: join(root, 'container-ports.json'),
+    workingDirectoriesFile: join(root, 'own-working-directories'),
   };
 }
 

@@ -24,6 +24,7 @@ import {
   reserveLoopbackNetwork,
 } from '../../node/runtime/process/loopback-network.ts';
 import { runningPods } from '../../node/runtime/records.ts';
+import { worksInMachineRoot } from '../directory/working-directories.ts';
 
 /**
  * Reserves loopback addresses for pods that run as plain processes. Call this before a server
@@ -99,6 +100,7 @@ async function createRuntime(
         ...base,
         podNetwork: plan.podNetwork,
         dnsFile: dnsFile(directory.runtime),
+        worksInMachineRoot: worksInMachineRoot(directory),
       });
     }
     case 'sandbox': {

@@ -51,6 +51,7 @@ import { isOwnedBySudoCaller, sudoCaller } from '../directory/sudo-caller.ts';
 import { takeDirectory } from './take-directory.ts';
 import { untilStopped } from '../../../core/base/until-stopped.ts';
 import type { UpOptions } from './up-options.ts';
+import { markNewCluster } from '../directory/working-directories.ts';
 
 const LOOPBACK = '127.0.0.1';
 
@@ -65,6 +66,7 @@ export async function up(asked: UpOptions, logger: Logger): Promise<number> {
   if (!isRunning) assertSameNetwork(options, directory);
   const found = await takeDirectory(directory, options);
   if ('running' in found) return await reportRunning(found.running, options, directory);
+  markNewCluster(directory);
   return await start({ options, directory, held: found.held, logger });
 }
 

@@ -77,6 +77,8 @@ export interface ContainerMount {
   readonly layers?: readonly string[];
   readonly containerPath: string;
   readonly readOnly: boolean;
+  /** The name of the PVC behind the volume, if there is one. */
+  readonly claim?: string | undefined;
   /** `hostPath` is a block device: the container may use it, also below /dev. */
   readonly isDevice?: boolean;
   /**

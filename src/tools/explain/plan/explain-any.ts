@@ -27,6 +27,7 @@ import { explainSet } from './sets/explain-set.ts';
 import type { ClusterFacts } from './facts.ts';
 import { withHelmRemedies } from './helm-remedies.ts';
 import { SEVERITIES, type DerivedExplanation } from './reason.ts';
+import { withNotesOnVolumePaths } from './pods/plain-processes.ts';
 
 /**
  * Causes come before their effects. Objects with equally bad problems are reported in this order.
@@ -59,7 +60,8 @@ const row = <T extends KubernetesObject>(
   explain: (object: T, facts: ClusterFacts) => DerivedExplanation,
 ): KindRow => ({
   objects,
-  explain: (object: T, facts) => withHelmRemedies(object, explain(object, facts)),
+  explain: (object: T, facts) =>
+    withHelmRemedies(object, withNotesOnVolumePaths(object, explain(object, facts), facts)),
 });
 
 const setRow = (kind: AnySet['kind']) =>

@@ -6,7 +6,7 @@
 // - A pod has no host name, hosts file or resolv.conf of its own. Replacements for `hostname` and
 //   `getent` give scripts the pod's name and the cluster's DNS instead (pod-programs.ts).
 // - Processes are not isolated, and the runtime enforces no resource limits.
-import { chmodSync, mkdirSync, symlinkSync } from 'node:fs';
+import { chmodSync, mkdirSync, statSync, symlinkSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { readTextOrEmpty } from '../../../../core/base/read-or-empty.ts';
@@ -42,6 +42,8 @@ export interface ProcessRuntimeOptions extends PodRuntimeOptions {
    * server is running.
    */
   readonly dnsFile: string;
+  /** A container without a `workingDir` works in the machine's `/`, as in earlier releases. */
+  readonly worksInMachineRoot?: boolean;
 }
 
 /** Marks every process of a container, also those that left its session. */
@@ -115,9 +117,10 @@ function processDriver(options: ProcessRuntimeOptions): RuntimeDriver {
       const { hostname, fullyQualifiedName, dns } = pod.config;
       const names = { hostname, fullyQualifiedName, ip: pod.ip, searches: dns.searches };
       writePodPrograms(join(dir, PROGRAMS), names, dnsFile);
-      return prepare(abilities, { pod, container, dir });
+      const of = { pod, container, dir };
+      return prepare(abilities, of, programConfig(of, container.config.argv, options));
     },
-    programConfig,
+    programConfig: (of, argv) => programConfig(of, argv, options),
     killContainer: (container, init) => killAll(container, init),
     // Dials the pod's address, because localhost is shared by all programs of the machine.
     dial: ({ ip }, port) => connectTo(ip, port),
@@ -134,6 +137,7 @@ function processDriver(options: ProcessRuntimeOptions): RuntimeDriver {
 function prepare(
   abilities: RuntimeAbilities,
   of: Pick<ExecRequest, 'pod' | 'container' | 'dir'>,
+  told: ContainerConfig,
 ): ContainerPlan {
   const { dir } = of;
   const { config } = of.container;
@@ -152,7 +156,6 @@ function prepare(
       throw new OrdinalError('ORD_CONTAINER_START', message, { cause });
     }
   }
-  const told = programConfig(of, config.argv);
   const cwd = told.workingDir ?? '/';
   const view = new RootView();
   view.add({ at: '/', writable: undefined, lowers: ['/'] });
@@ -168,6 +171,7 @@ const PROGRAMS = 'programs';
 function programConfig(
   { pod, container, dir }: Pick<ExecRequest, 'pod' | 'container' | 'dir'>,
   argv: readonly string[],
+  { worksInMachineRoot }: ProcessRuntimeOptions,
 ): ContainerConfig {
   const { id, config } = container;
   const root = join(dir, 'rootfs');
@@ -178,7 +182,21 @@ function programConfig(
     { name: MARKER, value: id },
   ];
   const name = { name: 'HOSTNAME', value: pod.config.hostname };
-  return { ...told, env: [name, ...told.env, ...own] };
+  const workingDir =
+    told.workingDir ?? (worksInMachineRoot ? '/' : join(root, onlyClaimPath(config) ?? ''));
+  return { ...told, workingDir, env: [name, ...told.env, ...own] };
+}
+
+/**
+ * Where the container mounts its PVC, if it has exactly one. Images such as that of Redis work in
+ * their data directory, so manifests often do not name it.
+ */
+function onlyClaimPath({ mounts }: ContainerConfig): string | undefined {
+  const ofClaims = mounts.filter(({ claim }) => claim !== undefined);
+  if (new Set(ofClaims.map(({ claim }) => claim)).size !== 1) return undefined;
+  const isFolder = (path: string) => statSync(path, { throwIfNoEntry: false })?.isDirectory();
+  const mount = ofClaims.find(({ hostPath }) => isFolder(hostPath));
+  return mount && normalize(mount.containerPath);
 }
 
 function planExec(abilities: RuntimeAbilities, request: ExecRequest): ProcessPlan {

@@ -1,13 +1,11 @@
 // Plain processes find their volumes below $ORDINAL_ROOT, but manifests name the mount paths. So
 // the paths in a container's arguments, variables and working directory are translated.
+import {
+  mountPathPattern,
+  ROOT_VARIABLE,
+} from '../../../../core/api/core/volume/mount-path-pattern.ts';
 import type { ContainerConfig } from '../runtime.ts';
 
-/** A container that mentions this variable handles its paths itself, so none is translated. */
-const ROOT_VARIABLE = 'ORDINAL_ROOT';
-
-/** Matches the delimiter before the start of a path in a command, script or list. */
-const BEFORE = String.raw`(?<=^|[\s"'\`=:,;(<>|&{[])`;
-const AFTER = String.raw`(?=$|[/\s"'\`:,;)<>|&}\]])`;
 /**
  * Matches paths that are safe to insert into a command. Other characters would need quoting, whose
  * syntax depends on the unknown program.
@@ -18,8 +16,6 @@ type Invocation = Pick<ContainerConfig, 'argv' | 'env' | 'mounts'> & {
   readonly workingDir?: string | undefined;
 };
 
-const escapePattern = (text: string) => text.replace(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`);
-
 /**
  * Prefixes the mount paths in `config` with `root`. Also used for other commands that run in the
  * container.
@@ -28,10 +24,8 @@ export function withVolumePaths<Config extends Invocation>(config: Config, root:
   const { argv, env, workingDir, mounts } = config;
   const texts = [...argv, ...env.map(({ value }) => value)];
   const isOwnWork = texts.some((text) => text.includes(ROOT_VARIABLE));
-  const paths = mounts.map(({ containerPath }) => containerPath.replace(/\/+$/, ''));
-  const known = paths.filter((path) => path !== '').map(escapePattern);
-  if (isOwnWork || known.length === 0 || !PLAIN_PATH.test(root)) return config;
-  const pattern = new RegExp(`${BEFORE}(?:${known.join('|')})${AFTER}`, 'g');
+  const pattern = mountPathPattern(mounts.map(({ containerPath }) => containerPath));
+  if (isOwnWork || !pattern || !PLAIN_PATH.test(root)) return config;
   const translate = (text: string) => text.replace(pattern, (path) => `${root}${path}`);
   return {
     ...config,

@@ -18,6 +18,7 @@ import {
 import { logKey, type ClusterFacts } from '../facts.ts';
 import { kubectl, logsCommand } from '../command.ts';
 import { makeReason, type Reason } from '../reason.ts';
+import { runsAsPlainProcesses } from './plain-processes.ts';
 
 /**
  * The length at which a line is cut. A kubelet keeps this much of a probe's output, so only log
@@ -204,6 +205,12 @@ function remedyOf(pod: Pod, status: ContainerStatus, facts: ClusterFacts): { ope
   const outside = OUTSIDE.find(([pattern]) => pattern.test(said));
   if (outside) return { opens: outside[1](() => possiblyFullClaims(pod, said, facts)) };
   const logged = LOGGED_CAUSES.find(({ sign }) => sign.test(said));
+  if (logged?.cause === 'owner' && runsAsPlainProcesses(pod)) {
+    return {
+      opens:
+        'as a plain process, it may be writing to a folder of the machine instead of its volume; see the logs:',
+    };
+  }
   if (logged) return { opens: `${logged.advice} See the logs:` };
   const deadly = killingProbe(pod, status, facts);
   if (deadly) {

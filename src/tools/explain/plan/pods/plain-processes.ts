@@ -1,0 +1,61 @@
+// Warns of volumes that a program may not find, because its pod runs as plain processes.
+import { claimNameOf } from '../../../../core/api/core/volume/claims-of-pod.ts';
+import {
+  mountPathPattern,
+  ROOT_VARIABLE,
+} from '../../../../core/api/core/volume/mount-path-pattern.ts';
+import type { Container, Deployment, Pod } from '../../../../core/api/generated/types.ts';
+import { matches, selectorFromObject } from '../../../../core/api/meta/labels.ts';
+import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import type { ClusterFacts } from '../facts.ts';
+import type { DerivedExplanation } from '../reason.ts';
+
+/** False until one of its containers has started. */
+export const runsAsPlainProcesses = ({ status }: Pod) =>
+  [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].some(
+    ({ containerID }) => containerID?.startsWith('process://'),
+  );
+
+export function withNotesOnVolumePaths(
+  object: KubernetesObject,
+  explanation: DerivedExplanation,
+  facts: ClusterFacts,
+): DerivedExplanation {
+  const own = new Set(plainPodsOf(object, facts).flatMap(notesOnPod));
+  return own.size === 0
+    ? explanation
+    : { ...explanation, notes: [...(explanation.notes ?? []), ...own] };
+}
+
+function plainPodsOf(object: KubernetesObject, { pods }: ClusterFacts): Pod[] {
+  if (object.kind === 'Pod') return [object].filter(runsAsPlainProcesses);
+  const { spec } = object as Deployment;
+  if (!spec?.template) return [];
+  const plain = pods.filter(runsAsPlainProcesses);
+  return plain.filter(({ metadata }) =>
+    matches(selectorFromObject(spec.selector), metadata.labels),
+  );
+}
+
+function notesOnPod(pod: Pod): string[] {
+  const { initContainers = [], containers = [], volumes = [] } = pod.spec ?? {};
+  const claims = volumes.filter((one) => claimNameOf(pod, one)).map(({ name }) => name);
+  return [...initContainers, ...containers].flatMap((container) =>
+    (container.volumeMounts ?? [])
+      .filter(({ name, mountPath }) => claims.includes(name) && !leadsTo(container, mountPath))
+      .map(
+        ({ name, mountPath }) =>
+          `the program in container ${container.name} may not find its volume ${name}, and may write outside the PVC: ` +
+          `it runs as a plain process, without a mount at ${mountPath}. Pass ${mountPath} to it in an argument or a variable, ` +
+          `where Ordinal replaces the path, or set workingDir: ${mountPath} if it uses relative paths`,
+      ),
+  );
+}
+
+function leadsTo(
+  { command = [], args = [], env = [], workingDir = '' }: Container,
+  mountPath: string,
+) {
+  const text = [...command, ...args, ...env.map(({ value }) => value), workingDir].join('\n');
+  return text.includes(ROOT_VARIABLE) || mountPathPattern([mountPath])?.test(text);
+}
