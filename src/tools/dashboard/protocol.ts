@@ -113,6 +113,7 @@ export interface MemberView {
   readonly cluster: string | undefined;
   readonly node: string | undefined;
   readonly address: string | undefined;
+  readonly dnsName: string | undefined;
   readonly restarts: number;
   readonly containers: readonly string[];
   readonly ports: readonly number[];

@@ -1,8 +1,9 @@
 // Samples the recent resource usage of pods and volumes from the kubelets, without Prometheus.
-import { keyOf, nameOf } from '../../../core/api/meta/object.ts';
+import { keyOf, nameOf, splitKey } from '../../../core/api/meta/object.ts';
 import { parseQuantity, quantityToNumber } from '../../../core/api/meta/quantity.ts';
 import { isNotFound } from '../../../core/api/meta/status-error.ts';
 import { podMetrics } from '../../../core/api/metrics/metrics-resources.ts';
+import { sharesFileSystem } from '../../../core/api/storage/volume-usage.ts';
 import { sleep, type Clock } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
@@ -62,8 +63,9 @@ export class UsageHistory implements Usage {
       const summaries = await this.#measure((figure, key, value) => {
         if (value !== undefined) sample.set(`${figure} ${key}`, Number(value));
       });
-      this.#add(sample);
       this.fills = claimUsageIn(summaries);
+      this.#dropSharedVolumes(sample);
+      this.#add(sample);
       cache.changed();
       const rounds = Math.ceil(Math.min(cache.kinds.nodes.list().length, NODES_MAX) / 25);
       await sleep(clock, PERIOD_MS * Math.max(rounds, 1), signal);
@@ -114,6 +116,16 @@ export class UsageHistory implements Usage {
         const parts = pod.containers.map(({ usage }) => amountOf(usage[figure]));
         note(figure, keyOf(pod), sum(parts));
       }
+    }
+  }
+
+  /** Their figures are those of a whole disk, which nothing shows once their pods are gone. */
+  #dropSharedVolumes(sample: Map<string, number>): void {
+    for (const [key, fill] of this.fills) {
+      const claim = this.#tools.cache.kinds.claims.lister.get(splitKey(key));
+      if (claim && !sharesFileSystem(claim, fill)) continue;
+      sample.delete(`disk ${key}`);
+      sample.delete(`room ${key}`);
     }
   }
 

@@ -1,4 +1,5 @@
 // The page of one workload: what it waits for, and one page of its members.
+import { podDnsName } from '../../../core/api/core/pod-dns-name.ts';
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import { type AnySet, isMultiClusterSet } from '../../../core/api/ordinal/any-set.ts';
@@ -92,6 +93,7 @@ function memberView(box: ReplicaCard, { set, facts }: Workload, { usage, write }
     cluster,
     node: nodeName,
     address: pod?.status?.podIP,
+    dnsName: pod && podDnsName(pod, facts.services),
     restarts: sum((pod?.status?.containerStatuses ?? []).map(({ restartCount }) => restartCount)),
     containers: [...containers, ...initContainers].map((container) => container.name),
     ports: containers

@@ -91,6 +91,11 @@ function ReplicaCard(props: { member: MemberView; isChosen: boolean } & Pick<Pro
         <b class="name" title={name}>
           {name}
         </b>
+        {member.dnsName && (
+          <span class="soft dns-name" title="Its DNS name in the cluster">
+            {member.dnsName}
+          </span>
+        )}
         <span class="facts">
           {facts.flatMap(([label, value]) =>
             value ? [<span key={label}>{label}</span>, <span key={`${label}.`}>{value}</span>] : [],
