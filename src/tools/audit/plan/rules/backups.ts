@@ -38,6 +38,9 @@ function withExclusion(finding: AuditFinding, volume: AuditedVolume): AuditFindi
   };
 }
 
+const BY_HAND =
+  'A backup that you took by hand leaves no record in the cluster, and is not counted.';
+
 /** An error means that nothing covers the data, or that its backup is known to be unusable. */
 function findingOf(volume: AuditedVolume, { search, nowMs, maxAgeMs }: AuditInput): AuditFinding {
   const { last, copies, doubts, proof, repairs, untried } = volume.backups;
@@ -57,7 +60,9 @@ function findingOf(volume: AuditedVolume, { search, nowMs, maxAgeMs }: AuditInpu
       rule: 'no-backup',
       severity: isGap ? 'error' : 'warning',
       ...common,
-      message: [start, ...stopped, ...doubts, ...caveat].join(' '),
+      message: [start, ...stopped, ...(doubts.length > 0 ? doubts : [BY_HAND]), ...caveat].join(
+        ' ',
+      ),
       steps:
         untried && proof !== 'unread' && !isUnusable
           ? trialSteps(untried, nowMs)
