@@ -1,23 +1,23 @@
 // `ordinal apply`: checks manifests as `plan` does, and then creates or updates their objects.
 import { namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
-import { StatusError } from '../../core/api/meta/status-error.ts';
 import { systemClock } from '../../core/base/clock.ts';
-import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
+import { OrdinalError } from '../../core/base/errors.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
-import type { KubeconfigConnection } from '../../core/client/connection/kubeconfig.ts';
+import { KindFinder } from '../../core/client/kind-finder.ts';
 import type { ClusterOptions, OpenCluster } from '../../core/client/open-cluster.ts';
 import type { ManifestFile } from '../../core/user-files/read-manifests.ts';
-import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
 import { applyObjects } from '../../tools/apply/apply-objects.ts';
 import { manifestLineOfProblem } from '../../tools/apply/line-of.ts';
 import { inOrderOfApply, reviewApply, type ApplyReview } from '../../tools/apply/review.ts';
-import { readServerFacts } from '../../tools/explain/read-facts.ts';
 import { stepWriter } from '../../tools/explain/write-step.ts';
 import { kindAndNameOf } from '../../tools/lint/plan/object-names.ts';
-import { readFilesBesideOptions } from '../../tools/lint/render/resolve-sources.ts';
 import { forecastOperatorObjects } from '../explain/foresee.ts';
+import { contextText } from '../chosen-cluster.ts';
+import { printStartMessage } from '../first-line.ts';
+import { reachCluster } from '../reach-cluster.ts';
 import { warn } from '../until-interrupted.ts';
 import { followApply } from './follow-apply.ts';
+import { readGivenManifests } from './given-manifests.ts';
 
 export interface ApplyCommandOptions extends ClusterOptions {
   readonly filename: readonly string[];
@@ -32,15 +32,12 @@ type PlaceOf = (manifest: KubernetesObject, problem: string) => string;
 const say = (line: string) => void process.stdout.write(`${terminalLine(line)}\n`);
 
 export async function apply(options: ApplyCommandOptions): Promise<void> {
-  const files = readFilesBesideOptions(options.filename, options);
+  const files = readGivenManifests(options.filename, options);
   const manifests = inOrderOfApply(files.flatMap(({ objects }) => objects));
-  if (manifests.length === 0) {
-    const action = 'pass files, directories or - (standard input) with -f';
-    throw new OrdinalError('ORD_MANIFEST', 'no manifests were found', { action });
-  }
   const placeOf: PlaceOf = (manifest, problem) => placeIn(files, manifest, problem);
-  assertNamespace(manifests, options.namespace, placeOf);
-  const cluster = await connect(options);
+  const cluster = await reachCluster(options, 'ORD_APPLY_NO_CLUSTER');
+  printStartMessage(`applying to ${contextText(cluster)}`);
+  if (options.namespace) await assertNamespace(cluster, manifests, placeOf);
   const writeStep = stepWriter(options);
   const review = await reviewApply(cluster, manifests, {
     clock: systemClock,
@@ -48,22 +45,15 @@ export async function apply(options: ApplyCommandOptions): Promise<void> {
     foresee: forecastOperatorObjects,
   });
   assertAccepted(review, placeOf);
-  for (const { object, message } of [...review.warnings, ...review.losses]) {
+  for (const { object, message } of [...review.warnings, ...review.losses, ...review.unchecked]) {
     warn(terminalLine(`warning: ${object}: ${message.replace(/^warning: /, '')}`));
   }
-  if (review.losses.length > 0 && !options.allowDataLoss) {
-    throw new OrdinalError(
-      'ORD_APPLY_DATA_LOSS',
-      'nothing was applied, because data would be lost',
-      {
-        action:
-          '`ordinal plan` with the same files shows how to keep it; to accept the loss, add --allow-data-loss',
-      },
-    );
-  }
+  if (!options.allowDataLoss) assertKeepsData(review);
   const change = () =>
     applyObjects(cluster, manifests, {
       placeOf,
+      onWarning: (manifest, text) =>
+        warn(terminalLine(`warning: ${kindAndNameOf(manifest)}: ${text}`)),
       onApplied: ({ object, outcome }) => say(`${kindAndNameOf(object)} ${outcome}`),
     });
   if (!options.wait) return void (await change());
@@ -76,32 +66,40 @@ function placeIn(files: readonly ManifestFile[], manifest: KubernetesObject, pro
 }
 
 /** As kubectl does, so that `-n test` never changes an object in another namespace. */
-function assertNamespace(
+async function assertNamespace(
+  { client, namespace }: OpenCluster,
   manifests: readonly KubernetesObject[],
-  wanted: string | undefined,
   placeOf: PlaceOf,
-): void {
-  const other = manifests.find((one) => !['', wanted].includes(namespaceOf(one)));
-  if (wanted === undefined || !other) return;
-  const message = `${placeOf(other, '')}: ${kindAndNameOf(other)} is in the namespace ${namespaceOf(other)}, not in ${wanted}; nothing was applied`;
-  const action = 'omit --namespace, or remove the namespace from the manifest';
-  throw new OrdinalError('ORD_APPLY_REFUSED', message, { action });
+): Promise<void> {
+  const kinds = new KindFinder(client);
+  for (const other of manifests.filter((one) => !['', namespace].includes(namespaceOf(one)))) {
+    if ((await kinds.find(other))?.namespaced === false) continue;
+    const message = `${placeOf(other, '')}: ${kindAndNameOf(other)} is in the namespace ${namespaceOf(other)}, not in ${namespace}; nothing was applied`;
+    const action = 'omit --namespace, or remove the namespace from the manifest';
+    throw new OrdinalError('ORD_APPLY_REFUSED', message, { action });
+  }
 }
 
-/** Names the cluster before anything is changed in it. */
-async function connect(options: ClusterOptions): Promise<OpenCluster> {
-  const cluster = openCluster(options);
-  const { context, server } = cluster.connection as KubeconfigConnection;
-  const name = context === undefined ? server : `context ${context} (${server})`;
-  await readServerFacts(cluster.client).catch((cause: unknown) => {
-    if (cause instanceof StatusError) throw cause;
-    const action =
-      'start a local cluster with `ordinal up --detach`, or choose another with --context';
-    const message = `cannot reach ${name}: ${errorMessage(cause)}`;
-    throw new OrdinalError('ORD_APPLY_NO_CLUSTER', message, { action, cause });
-  });
-  say(`applying to ${name}`);
-  return cluster;
+function assertKeepsData({ losses, unchecked }: ApplyReview): void {
+  if (losses.length > 0) {
+    throw new OrdinalError(
+      'ORD_APPLY_DATA_LOSS',
+      'nothing was applied, because data would be lost',
+      {
+        action:
+          '`ordinal plan` with the same files shows how to keep it; to accept the loss, add --allow-data-loss',
+      },
+    );
+  }
+  if (unchecked.length === 0) return;
+  throw new OrdinalError(
+    'ORD_APPLY_DATA_LOSS',
+    'nothing was applied, because it is not known whether data would be lost',
+    {
+      action:
+        'correct the cause above, and run the same command again; to apply without the check, add --allow-data-loss',
+    },
+  );
 }
 
 function assertAccepted({ refused }: ApplyReview, placeOf: PlaceOf): void {

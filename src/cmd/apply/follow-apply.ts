@@ -1,22 +1,19 @@
 // `ordinal apply --wait`: prints what happens to the pods, and then where the members are found.
-import { nameOf, namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
+import type { DaemonSet, Deployment } from '../../core/api/generated/types.ts';
+import { nameOf, namespaceOf, uidOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { systemClock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import { systemRandom } from '../../core/base/random.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import type { AppliedObject } from '../../tools/apply/apply-objects.ts';
-import {
-  awaitRollouts,
-  hasRollout,
-  isDatabase,
-  type RolloutOutcome,
-} from '../../tools/apply/await-rollouts.ts';
-import { readMembers } from '../../tools/apply/read-members.ts';
+import { awaitRollouts, type RolloutOutcome } from '../../tools/apply/await-rollouts.ts';
+import { hasRollout, isDatabase, mayRunPods } from '../../tools/apply/plan/workload-kinds.ts';
+import { readMembers, type Member } from '../../tools/apply/read-members.ts';
 import { durationText, explanationText } from '../../tools/explain/explanation-text.ts';
 import type { ClusterEvent } from '../../tools/explain/plan/events/cluster-event.ts';
 import { watch } from '../../tools/explain/watch.ts';
-import type { WriteStep } from '../../tools/explain/written.ts';
+import type { Explanation, WriteStep } from '../../tools/explain/written.ts';
 import { kindAndNameOf } from '../../tools/lint/plan/object-names.ts';
 import { eventLine } from '../explain/watch.ts';
 import { textTable } from '../text-table.ts';
@@ -48,15 +45,27 @@ export async function followApply(
       return printEvents({ ...cluster, namespace }, own, signal);
     }),
   );
+  const onCause = (explanations: readonly Explanation[]) =>
+    write(
+      `\n${explanationText(explanations, systemClock.now())}This may pass, so the wait continues for up to ${durationText(timeoutMs)} in all. Ctrl-C ends it, and the objects stay applied.\n\n`,
+    );
+  let applied: AppliedObject[];
   let outcomes: RolloutOutcome[];
   try {
-    const waiting = { client, clock: systemClock, signal, timeoutMs, writeStep };
-    outcomes = await awaitRollouts(await change(), waiting);
+    const waiting = { client, clock: systemClock, signal, timeoutMs, writeStep, onCause };
+    applied = await change();
+    outcomes = await awaitRollouts(applied, waiting);
   } finally {
     stopping.abort();
     await Promise.all(watches.map(({ ended }) => ended));
   }
   for (const outcome of outcomes) await printOutcome(cluster, outcome);
+  const awaited = new Set(outcomes.map(({ object }) => uidOf(object)));
+  const others = applied
+    .map(({ object }) => object)
+    .filter((one) => mayRunPods(one) && !awaited.has(uidOf(one)));
+  if (others.length > 0)
+    write(`\n${terminalLine(`--wait did not wait for ${others.map(kindAndNameOf).join(', ')}`)}\n`);
   assertFinished(outcomes, timeoutMs);
 }
 
@@ -86,18 +95,35 @@ async function printEvents(
 }
 
 async function printOutcome({ client }: OpenCluster, { object, is, explanations }: RolloutOutcome) {
-  write(
-    is === 'complete'
-      ? `\n${kindAndNameOf(object)} in ${namespaceOf(object)} is ready\n`
-      : `\n${explanationText(explanations, systemClock.now())}`,
-  );
-  const members = is === 'complete' || is === 'held' ? await readMembers(client, object) : [];
-  const rows = members.map(({ name, dnsName, claims }) => [
+  if (is !== 'complete') write(`\n${explanationText(explanations, systemClock.now())}`);
+  if (is === 'stuck' || is === 'late') return;
+  const label = `${kindAndNameOf(object)} in ${namespaceOf(object)}`;
+  const { readyReplicas, numberReady } =
+    (object as DaemonSet & Pick<Deployment, 'status'>).status ?? {};
+  if (!isDatabase(object) && !(readyReplicas ?? numberReady)) {
+    const cause = object.kind === 'DaemonSet' ? 'it fits no node' : 'it is scaled to zero';
+    write(`\n${label} has no ready pod${is === 'complete' ? `, because ${cause}` : ''}\n`);
+  } else if (is === 'complete') write(`\n${label} is ready\n`);
+  write(membersText(await readMembers(client, object)));
+  if (is !== 'complete') return;
+  for (const note of explanations.flatMap(({ notes = [] }) => notes))
+    write(`note: ${terminalLine(note)}\n`);
+}
+
+const WITHOUT_RESOLVER =
+  'note: the pods run as plain processes, where programs cannot resolve their DNS names. Only ' +
+  '`getent hosts POD.SERVICE` can, in a pod or under `ordinal run`.\n';
+
+function membersText(members: readonly Member[]): string {
+  if (members.length === 0) return '';
+  const arePlain = members.some(({ loopbackAddress }) => loopbackAddress !== undefined);
+  const rows = members.map(({ name, loopbackAddress, dnsName, claims }) => [
     name,
-    dnsName ?? 'none (serviceName must name a headless Service)',
+    loopbackAddress ?? dnsName ?? 'none (serviceName must name a headless Service)',
     claims.join(', ') || 'none',
   ]);
-  if (rows.length > 0) write(textTable([['POD', 'DNS NAME', 'PVC'], ...rows]));
+  const table = textTable([['POD', arePlain ? 'ADDRESS' : 'DNS NAME', 'PVC'], ...rows]);
+  return arePlain ? table + WITHOUT_RESOLVER : table;
 }
 
 function assertFinished(outcomes: readonly RolloutOutcome[], timeoutMs: number): void {

@@ -1,6 +1,6 @@
 // Reads the names by which the members of sets and their data are found.
 import { claimNames } from '../../core/api/core/volume/claims-of-pod.ts';
-import type { Pod } from '../../core/api/generated/types.ts';
+import { podDnsName } from '../../core/api/core/pod-dns-name.ts';
 import {
   controllerOf,
   nameOf,
@@ -15,13 +15,16 @@ import type { Client } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
 import { ordinalOf } from '../../statefulset/controller/plan/identity.ts';
 import { readServerFacts } from '../explain/read-facts.ts';
-import { isDatabase, isSet } from './await-rollouts.ts';
+import { isDatabase, isSet } from './plan/workload-kinds.ts';
+import { runsAsPlainProcesses } from '../explain/plan/pods/plain-processes.ts';
 
 export interface Member {
   readonly name: string;
   /** Undefined if the set has no headless Service. */
   readonly dnsName: string | undefined;
   readonly claims: readonly string[];
+  /** Only for a pod that runs as plain processes, whose DNS name most programs cannot resolve. */
+  readonly loopbackAddress: string | undefined;
 }
 
 /** The members of a set, or of the sets of a database. Empty for other objects. */
@@ -38,18 +41,18 @@ export async function readMembers(client: Client, owner: KubernetesObject): Prom
     listAll(client.resource(pods), { namespace }).catch(ignoring(isNotFoundOrForbidden)),
     listAll(client.resource(services), { namespace }).catch(ignoring(isNotFoundOrForbidden)),
   ]);
-  const headless = serviceList?.items.filter(({ spec }) => spec?.clusterIP === 'None').map(nameOf);
   // The API does not tell the domain of another cluster, and pods resolve the name without it.
-  const domain = `${namespace}.svc${server.isOrdinal ? '.cluster.local' : ''}`;
-  const dnsNameOf = ({ spec: { hostname, subdomain } = { containers: [] } }: Pod) =>
-    subdomain && (headless?.includes(subdomain) ?? true)
-      ? `${hostname}.${subdomain}.${domain}`
-      : undefined;
+  const domain = server.isOrdinal ? '.cluster.local' : '';
   return sets
     .flatMap((set) =>
       (podList?.items ?? [])
         .filter((pod) => controllerOf(pod)?.uid === uidOf(set))
         .toSorted((left, right) => ordinalOf(left) - ordinalOf(right)),
     )
-    .map((pod) => ({ name: nameOf(pod), dnsName: dnsNameOf(pod), claims: claimNames(pod) }));
+    .map((pod) => ({
+      name: nameOf(pod),
+      dnsName: podDnsName(pod, serviceList?.items)?.concat(domain),
+      claims: claimNames(pod),
+      loopbackAddress: runsAsPlainProcesses(pod) ? pod.status?.podIP : undefined,
+    }));
 }

@@ -1,20 +1,18 @@
 // Finds what must stop an apply before it changes anything, from what `ordinal plan` reports.
+import { jsonText } from '../../core/api/meta/exact-json.ts';
 import { nameOf, type KubernetesObject } from '../../core/api/meta/object.ts';
+import { isForbidden } from '../../core/api/meta/status-error.ts';
+import { persistentVolumeClaims } from '../../core/api/resources.ts';
 import { errorMessage } from '../../core/base/errors.ts';
-import { KindFinder } from '../../core/client/kind-finder.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
+import { withRepeatedReads } from '../../core/client/repeated-reads.ts';
 import { forecast, type Forecast, type ForecastOptions } from '../explain/forecast.ts';
-import { NO_NAMESPACE, NO_PERMISSION } from '../explain/try-apply.ts';
 import type { Finding, RuleName } from '../lint/plan/finding.ts';
-import { definedKindOf, groupKindOf, kindAndNameOf } from '../lint/plan/object-names.ts';
+import { kindAndNameOf } from '../lint/plan/object-names.ts';
 import { withoutSecrets } from '../lint/plan/without-secrets.ts';
 import { lintApply } from '../lint/render/lint-in-cluster.ts';
-
-export interface RefusedManifest {
-  readonly manifest: KubernetesObject;
-  readonly reason: string;
-  readonly forecast: Forecast;
-}
+import { isDatabase, isWorkloadOrVolume } from './plan/workload-kinds.ts';
+import { findRefused, type ForecastManifest, type RefusedManifest } from './refused-manifests.ts';
 
 export interface ObjectMessage {
   /** `statefulset/web`. */
@@ -27,6 +25,8 @@ export interface ApplyReview {
   readonly refused: readonly RefusedManifest[];
   /** What the user has to confirm. */
   readonly losses: readonly ObjectMessage[];
+  /** Why the check for losses could not finish. The user has to confirm that too. */
+  readonly unchecked: readonly ObjectMessage[];
   /** The other errors that the rules of `lint` find in the change. */
   readonly warnings: readonly ObjectMessage[];
 }
@@ -40,49 +40,61 @@ export function inOrderOfApply(manifests: readonly KubernetesObject[]): Kubernet
 
 /** Changes nothing. Throws StatusError if an object cannot be read. */
 export async function reviewApply(
-  cluster: OpenCluster,
+  given: OpenCluster,
   manifests: readonly KubernetesObject[],
   options: Omit<ForecastOptions, 'namespace'>,
 ): Promise<ApplyReview> {
+  const cluster = withRepeatedReads(given, options.clock);
   const { client, namespace } = cluster;
-  const forecasts = await forecast(client, manifests, { ...options, namespace });
-  const refused = await findRefused(new KindFinder(client), manifests, forecasts);
-  if (refused.length > 0) return { forecasts, refused, losses: [], warnings: [] };
+  const failures: unknown[] = [];
+  const onUnfinished = (error: unknown) => void failures.push(error);
+  const forecasts = await forecast(client, manifests, { ...options, namespace, onUnfinished });
+  const all = withManifests(forecasts, manifests);
+  const refused = await findRefused(client, all);
+  if (refused.length > 0) return { forecasts, refused, losses: [], unchecked: [], warnings: [] };
   const ofForecasts = forecasts.flatMap(({ object, losses = [] }) =>
     losses.map((message) => ({ object: object.toLowerCase(), message })),
   );
-  const { losses, warnings } = await lintRemarks(cluster, manifests);
-  return { forecasts, refused, losses: [...losses, ...ofForecasts], warnings };
+  const ofLint = await lintRemarks(cluster, manifests).catch(onUnfinished);
+  const changed = all.filter(
+    (one) => one.forecast.change === 'update' && isWorkloadOrVolume(one.manifest),
+  );
+  await assertClaimsAreReadable(cluster, changed).catch(onUnfinished);
+  const causes = failures
+    .filter((one) => changed.length > 0 || !isForbidden(one))
+    .map(errorMessage);
+  const unchecked = [...new Set(causes)].map((cause) => ({
+    object: 'the manifests',
+    message: `the check for a loss of data could not finish: ${cause}`,
+  }));
+  const { losses = [], warnings = [] } = ofLint ?? {};
+  return { forecasts, refused, losses: [...losses, ...ofForecasts], unchecked, warnings };
 }
 
-async function findRefused(
-  kinds: KindFinder,
-  manifests: readonly KubernetesObject[],
-  forecasts: readonly Forecast[],
-): Promise<RefusedManifest[]> {
-  const namespaces = new Set(manifests.filter(({ kind }) => kind === 'Namespace').map(nameOf));
-  const defined = new Set(manifests.map(definedKindOf));
-  const refused: RefusedManifest[] = [];
-  // Each manifest has a forecast, which those of an operator's sets may follow.
+/** Each manifest has a forecast, which those of an operator's sets may follow. */
+function withManifests(forecasts: readonly Forecast[], manifests: readonly KubernetesObject[]) {
   let next = 0;
-  for (const one of forecasts) {
+  return forecasts.flatMap((one): ForecastManifest[] => {
     const candidate = manifests[next];
     if (candidate && one.object === `${candidate.kind}/${nameOf(candidate)}`) next++;
     const manifest = manifests[next - 1];
-    if (!manifest) continue;
-    const isServed = defined.has(groupKindOf(manifest)) || (await kinds.find(manifest));
-    const reason = [
-      one.refusal,
-      one.untried === NO_PERMISSION && one.change !== 'none' && NO_PERMISSION,
-      one.untried === NO_NAMESPACE &&
-        !namespaces.has(one.namespace ?? '') &&
-        `the namespace ${one.namespace} does not exist; add a Namespace object to the manifests`,
-      !isServed &&
-        `the API server has no kind ${manifest.kind} in ${manifest.apiVersion}; install its CustomResourceDefinition first`,
-    ].find((text) => typeof text === 'string');
-    if (reason !== undefined) refused.push({ manifest, reason, forecast: one });
+    return manifest ? [{ manifest, forecast: one }] : [];
+  });
+}
+
+/** The checks go on without the PVCs, but then cannot see, for example, that one is deleted. */
+async function assertClaimsAreReadable(
+  { client }: OpenCluster,
+  changed: readonly ForecastManifest[],
+) {
+  const withClaims = changed.filter(
+    ({ manifest }) =>
+      isDatabase(manifest) ||
+      /"(persistentVolumeClaim|volumeClaimTemplates)":/.test(jsonText(manifest)),
+  );
+  for (const namespace of new Set(withClaims.flatMap((one) => one.forecast.namespace ?? []))) {
+    await client.resource(persistentVolumeClaims).list({ namespace, limit: 1 });
   }
-  return refused;
 }
 
 /** An error of these rules means that data is deleted, or that pods start without it. */
@@ -97,22 +109,17 @@ async function lintRemarks(cluster: OpenCluster, manifests: readonly KubernetesO
     object: kindAndNameOf(object),
     message: `${message} [${rule}]`,
   });
-  try {
-    const result = await lintApply(manifests, { cluster, accepted: [] });
-    const findings = withoutSecrets(result.findings, result.change);
-    const others = findings.filter(
-      (one) =>
-        !isLoss(one) &&
-        (one.severity === 'error' || OF_LOSS.has(one.rule)) &&
-        one.accepted === undefined,
-    );
-    return {
-      losses: findings.filter(isLoss).map(remarkOf),
-      // The server has accepted the change, whatever the rules expect.
-      warnings: others.filter(({ rule }) => rule !== 'upgrade-rejected').map(remarkOf),
-    };
-  } catch (error) {
-    const message = `they were not fully checked for a loss of data: ${errorMessage(error)}`;
-    return { losses: [], warnings: [{ object: 'the manifests', message }] };
-  }
+  const result = await lintApply(manifests, { cluster, accepted: [] });
+  const findings = withoutSecrets(result.findings, result.change);
+  const others = findings.filter(
+    (one) =>
+      !isLoss(one) &&
+      (one.severity === 'error' || OF_LOSS.has(one.rule)) &&
+      one.accepted === undefined,
+  );
+  return {
+    losses: findings.filter(isLoss).map(remarkOf),
+    // The server has accepted the change, whatever the rules expect.
+    warnings: others.filter(({ rule }) => rule !== 'upgrade-rejected').map(remarkOf),
+  };
 }

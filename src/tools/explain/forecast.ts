@@ -33,7 +33,7 @@ import { immutableChanges } from './plan/forecast/workarounds.ts';
 import { KindFinder, type ServedKind } from '../../core/client/kind-finder.ts';
 import { unservedKindMessage } from '../../core/api/unserved-kind.ts';
 import { readFacts, readRoles } from './read-facts.ts';
-import { locateManifest, tryApply, tryCreate } from './try-apply.ts';
+import { locateManifest, tryApply, tryCreate, type ApplyAttempt } from './try-apply.ts';
 import { notesOnRollout } from './unfinished-rollout.ts';
 import { writeForecast, writeStep, type WriteStep, writeNotes } from './written.ts';
 
@@ -70,6 +70,11 @@ export interface ForecastOptions {
     wanted: KubernetesObject,
     live: KubernetesObject | undefined,
   ) => OperatorForecast | undefined;
+  /**
+   * Gets the error that kept the effects of a change from being forecast, which is otherwise
+   * thrown. The forecast of that object then has only the result of the dry run.
+   */
+  readonly onUnfinished?: (error: unknown) => void;
 }
 
 export interface OperatorForecast {
@@ -104,10 +109,13 @@ export async function forecast(
         applied: options.appliedOf?.(manifest),
         given: options.given,
         manifests,
+        onUnfinished: options.onUnfinished,
+        hasNewSchema: hasNewSchema(manifest, kind, forecasts),
       };
       const { sets = [], ...alone } = await forecastOne(manifest, target);
       const own = afterEarlier(alone, forecasts);
-      const ofSets = await forecast(client, sets, { ...options, ...place });
+      const ofSets =
+        (await forecast(client, sets, { ...options, ...place }).catch(options.onUnfinished)) ?? [];
       forecasts.push(
         { ...known, ...place, ...own, ...writeNotes(own, write) },
         ...ofSets.filter(({ change }) => change !== 'none'),
@@ -123,6 +131,16 @@ export async function forecast(
     forecasts.push({ ...known, ...verdict, fields: [] });
   }
   return forecasts;
+}
+
+/** Whether the manifests change the object's CRD, which the dry run cannot take into account. */
+function hasNewSchema(
+  { apiVersion }: KubernetesObject,
+  kind: ServedKind,
+  earlier: readonly Forecast[],
+) {
+  const crd = `CustomResourceDefinition/${kind.name}.${apiVersion.split('/')[0]}`;
+  return earlier.some(({ object, change }) => object === crd && change === 'update');
 }
 
 /** Drops a refusal whose only cause is that an earlier object of the manifests is still missing. */
@@ -156,21 +174,18 @@ interface Target {
   readonly applied: KubernetesObject | undefined;
   readonly given: ForecastOptions['given'];
   readonly manifests: readonly KubernetesObject[];
+  readonly onUnfinished: ForecastOptions['onUnfinished'];
+  readonly hasNewSchema: boolean;
 }
 
-async function forecastOne(
-  manifest: KubernetesObject,
-  { client, kind, namespace, clock, write, foresee, applied, given, manifests }: Target,
-): Promise<Omit<Forecast, 'object' | 'namespace'> & Partial<Pick<OperatorForecast, 'sets'>>> {
-  const nowMs = clock.now();
+type OwnForecast = Omit<Forecast, 'object' | 'namespace'> & Partial<Pick<OperatorForecast, 'sets'>>;
+
+async function forecastOne(manifest: KubernetesObject, target: Target): Promise<OwnForecast> {
+  const { kind, namespace, clock, given } = target;
   const { placed, path } = locateManifest(manifest, kind, namespace);
-  const { live, wanted, refusal, untried } = await tryApply(placed, {
-    client,
-    path,
-    nowMs,
-    applied,
-    isOfHelm: given !== undefined,
-  });
+  const request = { ...target, path, nowMs: clock.now(), isOfHelm: given !== undefined };
+  const attempt = await tryApply(placed, request);
+  const { live, wanted, refusal, untried } = attempt;
   const changes = live ? changedFields(live, wanted) : [];
   const known = {
     change: changeOf({ isRefused: refusal !== undefined, isThere: live !== undefined, changes }),
@@ -178,16 +193,31 @@ async function forecastOne(
     ...(refusal === undefined ? {} : { refusal }),
     ...(untried === undefined ? {} : { untried }),
   };
+  const tried = { ...attempt, placed, path, changes, known };
+  return (await forecastEffects(tried, target).catch(target.onUnfinished)) ?? known;
+}
+
+interface TriedManifest extends ApplyAttempt, ReturnType<typeof locateManifest> {
+  readonly changes: readonly FieldChange[];
+  /** What the dry run alone has shown. */
+  readonly known: OwnForecast;
+}
+
+async function forecastEffects(
+  { live, wanted, refusal, untried, placed, path, changes, known }: TriedManifest,
+  { client, namespace, clock, write, foresee, given, manifests }: Target,
+): Promise<OwnForecast> {
+  const nowMs = clock.now();
   // The operator's reaction is predicted only if the dry run succeeded, because only then does the
   // object have its defaults.
   const isTaken = (refusal ?? untried) === undefined && known.change !== 'none';
   const foreseen = isTaken ? foresee?.(wanted, live) : undefined;
   if (foreseen) return { ...known, ...foreseen, ...(foreseen.refusal && { change: 'refused' }) };
-  const kindOfSet = setKindOf(manifest);
+  const kindOfSet = setKindOf(placed);
   if (namespace === undefined) return known;
   if (!kindOfSet) {
     const losses = live && isTaken ? await notesOnClaims(client, live, changes) : [];
-    const isBudget = isTaken && manifest.kind === 'PodDisruptionBudget';
+    const isBudget = isTaken && placed.kind === 'PodDisruptionBudget';
     const notes = isBudget ? await notesOnNewBudget(client, wanted) : losses;
     return notes.length > 0 ? { ...known, notes, losses } : known;
   }

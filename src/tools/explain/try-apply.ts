@@ -52,6 +52,8 @@ interface Target {
   readonly applied?: KubernetesObject | undefined;
   /** Helm does not record the manifest in the object, whose annotations have a size limit. */
   readonly isOfHelm?: boolean;
+  /** The object's CRD changes first, so the present schema has no say. */
+  readonly hasNewSchema?: boolean;
   readonly onWarning?: TransportRequest['onWarning'];
 }
 
@@ -120,7 +122,10 @@ async function tryOnce(manifest: KubernetesObject, target: Target): Promise<Appl
     return { live, wanted: await send(DRY_RUN), refusal: undefined, untried: undefined };
   } catch (error) {
     const wanted = withDefaults(merged, target.nowMs);
-    const untried = reasonNotToTry(error);
+    const untried =
+      target.hasNewSchema && isSchemaFault(error)
+        ? 'its CRD has not been updated yet'
+        : reasonNotToTry(error);
     if (untried !== undefined) {
       const refusal = untried === NO_NAMESPACE ? await tryElsewhere(manifest, target) : undefined;
       return { live, wanted, refusal, untried: refusal === undefined ? untried : undefined };
@@ -198,6 +203,9 @@ export function locateManifest(manifest: KubernetesObject, kind: ServedKind, nam
 
 /** The codes for a malformed body, a denial by admission, a large body and an invalid object. */
 const REFUSAL_CODES = [400, 403, 413, 422];
+
+export const isSchemaFault = (error: unknown) =>
+  error instanceof StatusError && /unknown field| is invalid: /.test(error.message);
 
 /** A conflict lasts only if the manifest itself names a version of the object. */
 function isRefusal(error: unknown, { metadata }: KubernetesObject): boolean {

@@ -53,9 +53,10 @@ test.skipIf(kubectlPath === undefined)(
       runCommand([kubectlPath ?? '', 'apply', '-f', '-'], { env, stdin });
     await kubectl(map('turns', '{a: x, b: "<y>"}'));
     const recorded = (await mapOf('turns')).metadata.annotations?.[LAST_APPLIED];
-    expect((await apply(map('turns', '{b: "<y>", c: z}'))).stdout).toMatch(
-      /^applying to context \S+ \(https:.*\nconfigmap\/turns configured\n$/,
-    );
+    expect(await apply(map('turns', '{b: "<y>", c: z}'))).toMatchObject({
+      stderr: expect.stringMatching(/^applying to context \S+ \(https:.*\n$/),
+      stdout: 'configmap/turns configured\n',
+    });
     expect((await mapOf('turns')).data).toEqual({ b: '<y>', c: 'z' });
     expect(await kubectl(map('turns', '{b: "<y>"}'))).toMatchObject({ code: 0, stderr: '' });
     expect((await mapOf('turns')).data).toEqual({ b: '<y>' });
@@ -78,6 +79,14 @@ test.each([
   ['an invalid value', workload('StatefulSet', 'a', 'replicas: -1'), /input:14: .*spec.replicas/],
   ['a missing kind', 'apiVersion: v1\n', /-:6: a document is not an object/],
   ['an unknown kind', map('a').replace('v1', 'example.com/v1'), /input:6: .*has no kind/],
+  ['text after a JSON object', '{"apiVersion": "v1"}\n{"kind"', /json: line 7/],
+  ['text after a YAML object in braces', '{kind: A}\n{kind: B}', /yaml: line \d/],
+  [
+    'an object that is too large',
+    map('a', `{a: ${'x'.repeat(2_000_000)}}`),
+    /input:6: .*(too large|limit)/,
+  ],
+  ['a name with terminal escapes', map('"a\\e[2J"'), /reject configmap\/a\\x1b/],
   ['a missing namespace', map('a, namespace: none'), /input:6: .*none does not exist/],
   ['annotations that are a text', map('a, annotations: x'), /input:8: .*annotations/],
   [
@@ -102,10 +111,11 @@ test('if the server rejects an object after the dry run, the error lists the obj
   );
 });
 
-test('a CRD is applied before its objects, wherever it is listed', async () => {
-  const { code, stdout } = await apply(`apiVersion: example.org/v1
+test('a CRD is created or updated before its objects, wherever it is listed', async () => {
+  const withField = (field: string) => `apiVersion: example.org/v1
 kind: Note
 metadata: {name: one}
+${field}: 9007199254740993
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -114,9 +124,54 @@ spec:
   group: example.org
   scope: Namespaced
   names: {kind: Note, plural: notes}
-  versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object}}}]
-`);
-  expect([code, stdout]).toEqual([0, expect.stringMatching(/org created\nnote\/one created\n$/)]);
+  versions:
+    - name: v1
+      served: true
+      storage: true
+      schema: {openAPIV3Schema: {type: object, properties: {${field}: {type: integer}}}}
+`;
+  expect(await apply(withField('old'))).toMatchObject({
+    code: 0,
+    stdout: expect.stringMatching(/org created\nnote\/one created\n$/),
+  });
+  expect(await apply(withField('new'))).toMatchObject({
+    code: 0,
+    stdout: expect.stringMatching(/org configured\nnote\/one configured\n$/),
+  });
+});
+
+test('a manifest with an outdated resourceVersion is refused with its file', async () => {
+  await apply(map('exported'));
+  const { stderr } = await apply(map('exported, resourceVersion: "1"', '{a: b}'));
+  expect(stderr).toMatch(/input:1: .*remove resourceVersion/);
+});
+
+test("the server's warnings are printed, and --wait names what it has not awaited", async () => {
+  const { stdout, stderr } = await apply(
+    `apiVersion: v1
+kind: Namespace
+metadata: {name: strict, labels: {pod-security.kubernetes.io/warn: restricted}}
+---
+apiVersion: batch/v1
+kind: Job
+metadata: {name: load, namespace: strict}
+spec: {template: {spec: {restartPolicy: Never, containers: [{name: c, image: none}]}}}`,
+    '--wait',
+  );
+  expect(stderr).toContain('warning: job/load: would violate PodSecurity "restricted:latest"');
+  expect(stdout).toContain('did not wait for job/load');
+});
+
+test('a set whose name the other kind has is refused, and the advised kind is applied', async () => {
+  await apply((await ordinal(['install', '--image', 'localhost/none:1'])).stdout);
+  const stateful = workload('StatefulSet', 'twin', '');
+  const withType = (apiVersion = '', kind = '') =>
+    stateful.replace(/^.*\n.*/, `${apiVersion}\n${kind}`);
+  await apply(withType('apiVersion: apps.ordinal.dev/v1alpha1', 'kind: OrdinalSet'));
+  const [, apiVersion, kind] =
+    /write "(.*?)" and "(.*?)"/.exec((await apply(stateful)).stderr) ?? [];
+  await expect(plane.client.resource(statefulSets).get(named('twin'))).rejects.toThrow('not found');
+  expect((await apply(withType(apiVersion, kind))).stdout).toBe('ordinalset/twin unchanged\n');
 });
 
 test('a scale-down that deletes PVCs needs --allow-data-loss', async () => {

@@ -89,10 +89,12 @@ export function severityOf(waits: readonly Reason[], works: boolean): Severity {
 export const isIntendedWait = ({ reason }: Reason<unknown>) =>
   ['Paused', 'Partition', 'OnDelete'].includes(reason);
 
+export const isBehindAnotherPod = ({ waitsFor }: Reason<unknown>, object: string) =>
+  waitsFor?.startsWith('Pod/') === true && waitsFor !== object;
+
 /** Whether the user has to act on `object` itself, and not on a pod that it waits for. */
 export function needsUser(wait: Reason<unknown>, object: string): boolean {
-  const isBehindAnother = wait.waitsFor?.startsWith('Pod/') === true && wait.waitsFor !== object;
-  return !wait.byItself && !isBehindAnother && !isIntendedWait(wait);
+  return !wait.byItself && !isBehindAnotherPod(wait, object) && !isIntendedWait(wait);
 }
 
 interface Findings {

@@ -189,6 +189,7 @@ async function resolveManifests(
 export function readFilesBesideOptions(
   paths: readonly string[],
   { recursive = false, config }: Pick<ApplicationFlags, 'recursive' | 'config'>,
+  adviceForTemplates?: string,
 ): ManifestFile[] {
   const optionFiles = [...OPTIONS_FILES, basename(config ?? OPTIONS_FILE)];
   const met = new Set<string>();
@@ -207,7 +208,9 @@ export function readFilesBesideOptions(
       error.code,
       `${paths.join(', ')} has a ${what}, but -f reads only manifests (${error.message})`,
       {
-        action: `use ${flag} for one ${what}, or \`ordinal lint\` without options for a whole repository`,
+        action:
+          adviceForTemplates ??
+          `use ${flag} for one ${what}, or \`ordinal lint\` without options for a whole repository`,
         cause: error,
       },
     );

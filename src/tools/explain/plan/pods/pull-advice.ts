@@ -1,9 +1,13 @@
 // Advice for image pull errors, matched by the messages of containerd, CRI-O and Ordinal's kubelet.
 
 /** The first match counts, because a network error may be wrapped in "failed to authorize". */
-const REMEDIES: readonly (readonly [RegExp, string])[] = [
-  [/ErrImageNeverPull/, 'load the image onto the node, or change imagePullPolicy from Never'],
-  [/InvalidImageName/, 'correct the image name'],
+const REMEDIES: readonly (readonly [sign: RegExp, remedy: string, cause?: 'image'])[] = [
+  [
+    /ErrImageNeverPull|pull policy of Never/,
+    'load the image onto the node, or change imagePullPolicy from Never',
+    'image',
+  ],
+  [/InvalidImageName|invalid reference format/, 'correct the image name', 'image'],
   [/no space left|ENOSPC/i, 'free up disk space on the node'],
   [
     /x509: |certificate is not accepted/,
@@ -24,14 +28,17 @@ const REMEDIES: readonly (readonly [RegExp, string])[] = [
   [
     /for platform|no matching manifest|for (architecture|linux\/)/i,
     "use an image that is built for the node's platform",
+    'image',
   ],
   [
     /denied|unauthorized|forbidden|authoriz|credentials|imagePullSecret/i,
     'correct the image name, or add imagePullSecrets for its registry',
+    'image',
   ],
   [
     /not found|manifest unknown|does not exist|no such (image|tag)/i,
     'correct the name or the tag of the image, or push it',
+    'image',
   ],
 ];
 
@@ -41,3 +48,7 @@ const REMEDIES: readonly (readonly [RegExp, string])[] = [
  */
 export const pullAdvice = (cause: string): string | undefined =>
   REMEDIES.find(([sign]) => sign.test(cause))?.[1];
+
+/** Whether the image itself is the cause, so that pulling it again will not help. */
+export const isWrongImage = (cause: string): boolean =>
+  REMEDIES.find(([sign]) => sign.test(cause))?.[2] === 'image';

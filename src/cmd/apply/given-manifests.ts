@@ -1,0 +1,18 @@
+// Reads the manifests that `apply` and `delete` get with `-f`.
+import { OrdinalError } from '../../core/base/errors.ts';
+import type { ManifestFile } from '../../core/user-files/read-manifests.ts';
+import { readFilesBesideOptions } from '../../tools/lint/render/resolve-sources.ts';
+
+/** Throws OrdinalError `ORD_MANIFEST`. */
+export function readGivenManifests(
+  paths: readonly string[],
+  { recursive = false } = {},
+): ManifestFile[] {
+  const files = readFilesBesideOptions(paths, { recursive }, RENDER_FIRST);
+  if (files.some(({ objects }) => objects.length > 0)) return files;
+  const action = 'pass files, directories or - (standard input) with -f';
+  throw new OrdinalError('ORD_MANIFEST', 'no manifests were found', { action });
+}
+
+const RENDER_FIRST =
+  'pipe the output of `kustomize build` or `helm template` into this command, with `-f -`';
