@@ -7,6 +7,7 @@ import { withLocalInvocation } from '../core/shell/printed-commands.ts';
 import { tolerateUnreadOutput } from '../cluster/host/unread-output.ts';
 import { VERSION } from '../core/base/version.ts';
 import { forChosenCluster, rememberChosenCluster } from './chosen-cluster.ts';
+import { terminalLine } from '../core/base/terminal-text.ts';
 
 /**
  * Runs the command line and exits the process. The `hidden` commands are internal ones that only
@@ -42,11 +43,23 @@ export async function runCommandLine(
   try {
     if (process.argv.length <= 2) program.help(); // running without arguments is not an error
     assertKnown(program, process.argv[2] ?? '');
-    await program.parseAsync();
+    await program.parseAsync(withCommandFirst(process.argv.slice(2)), { from: 'user' });
   } catch (error) {
     process.stderr.write(errorText(error));
     process.exit(1);
   }
+}
+
+/** Users of kubectl often choose the cluster before the command: `-n shop get pods`. */
+function withCommandFirst(words: readonly string[]): string[] {
+  let at = 0;
+  while (/^(-n|--namespace|--context|--kubeconfig)(=|$)/.test(words[at] ?? '')) {
+    at += words[at]?.includes('=') ? 1 : 2;
+  }
+  const end = words.includes('--') ? words.indexOf('--') : words.length;
+  return at < end
+    ? [...words.slice(at, end), ...words.slice(0, at), ...words.slice(end)]
+    : [...words];
 }
 
 /** The message with its next step and its code, and a line break. */
@@ -57,7 +70,9 @@ export function errorText(error: unknown): string {
       ? ''
       : ` (${withLocalInvocation(forChosenCluster(action).replace(/\.$/, ''))})`;
   const code = error instanceof OrdinalError ? ` [${error.code}]` : '';
-  return `ordinal: ${forChosenCluster(errorMessage(error))}${hint}${code}\n`;
+  const text = `ordinal: ${forChosenCluster(errorMessage(error))}${hint}${code}\n`;
+  // The message may quote a name from a manifest, which must not control the terminal.
+  return text.split(/\r?\n/).map(terminalLine).join('\n');
 }
 
 /**

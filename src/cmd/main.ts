@@ -12,12 +12,15 @@ import { checkCommand } from './commands/check.ts';
 import { completionCommand } from './commands/completion.ts';
 import { containerCommand } from './commands/container.ts';
 import { controllerCommand } from './commands/controller.ts';
+import { deleteCommand } from './commands/delete.ts';
 import { dfCommand } from './commands/df.ts';
 import { doctorCommand } from './commands/doctor.ts';
 import { downCommand } from './commands/down.ts';
 import { drainCommand } from './commands/drain.ts';
 import { envtestCommand } from './commands/envtest.ts';
 import { exampleCommand } from './commands/example.ts';
+import { execCommand } from './commands/exec.ts';
+import { getCommand } from './commands/get.ts';
 import { guardCommand } from './commands/guard.ts';
 import { healCommand } from './commands/heal.ts';
 import { imageCommand } from './commands/image.ts';
@@ -39,6 +42,7 @@ import { restoreCommand } from './commands/restore.ts';
 import { rolloutCommand } from './commands/rollout.ts';
 import { runCommand } from './commands/run.ts';
 import { saveCommand } from './commands/save.ts';
+import { scaleCommand } from './commands/scale.ts';
 import { seeRootClusterCommand } from './commands/see-root-cluster.ts';
 import { statusCommand } from './commands/status.ts';
 import { uiCommand } from './commands/ui.ts';
@@ -50,33 +54,34 @@ import { whyCommand } from './commands/why.ts';
 /** The commands, in the order and the groups of `ordinal --help`. */
 export function visibleCommands(host?: ProgramHost): Command[] {
   const groups = {
-    'Run StatefulSets on the embedded cluster:': [
+    'Everyday commands:': [
       upCommand,
+      applyCommand,
+      getCommand,
+      logsCommand,
+      execCommand,
+      scaleCommand,
+      deleteCommand,
+      whyCommand,
+      uiCommand,
       downCommand,
-      saveCommand,
-      resetCommand,
+    ],
+    'Preview and follow changes:': [planCommand, rolloutCommand, watchCommand, dfCommand],
+    'Manage the embedded cluster:': [
       statusCommand,
       lsCommand,
-      logsCommand,
+      saveCommand,
+      resetCommand,
       kubeconfigCommand,
       runCommand,
       imageCommand,
       containerCommand,
       doctorCommand,
     ],
-    'Apply, watch and explain sets on any cluster:': [
-      applyCommand,
-      whyCommand,
-      watchCommand,
-      planCommand,
-      dfCommand,
-      uiCommand,
-    ],
     'Use OrdinalSets and operators:': [
       installCommand,
       uninstallCommand,
       adoptCommand,
-      rolloutCommand,
       integrationCommand,
       postRenderCommand,
       controllerCommand,

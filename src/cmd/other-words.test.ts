@@ -4,7 +4,7 @@ import { suggestedCommand } from './other-words.ts';
 test.each([
   ['start', 'ordinal up'],
   ['images', 'ordinal image ls'],
-  ['get', 'kubectl get'],
+  ['edit', 'kubectl edit'],
   ['upp', undefined], // commander knows that
 ])('for the unknown command %s, the suggestion is %s', (typed, meant) =>
   expect(suggestedCommand(typed)).toBe(meant),

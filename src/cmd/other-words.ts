@@ -2,7 +2,8 @@
 const WORDS: Readonly<Record<string, readonly string[]>> = {
   '--version': ['version', '-v'],
   up: ['start', 'create', 'launch', 'serve', 'init', 'new'],
-  down: ['stop', 'delete', 'destroy', 'halt', 'shutdown', 'kill', 'remove'],
+  down: ['stop', 'destroy', 'halt', 'shutdown', 'kill'],
+  delete: ['remove', 'rm'],
   ls: ['list', 'clusters'],
   status: ['info', 'ps', 'state'],
   why: ['explain', 'reason'],
@@ -19,10 +20,10 @@ const WORDS: Readonly<Record<string, readonly string[]>> = {
 };
 
 const OF_KUBECTL =
-  'annotate attach autoscale config cordon cp debug describe drain edit exec expose get label ' +
-  'patch port-forward proxy replace scale set taint top uncordon wait';
+  'annotate attach autoscale config cordon cp debug describe drain edit expose label ' +
+  'patch port-forward proxy replace set taint top uncordon wait';
 
-/** The whole command that was probably meant: `ordinal up`, `kubectl get`. */
+/** The whole command that was probably meant: `ordinal up`, `kubectl edit`. */
 export function suggestedCommand(typed: string): string | undefined {
   if (OF_KUBECTL.split(' ').includes(typed)) return `kubectl ${typed}`;
   const found = Object.entries(WORDS).find(([, others]) => others.includes(typed));

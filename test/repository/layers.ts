@@ -94,6 +94,11 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
     ...tools('catalog', 'owners/plan', 'backup/plan', 'backup/unfinished'),
   ],
   'tools/apply': [...WORKLOAD, 'core/user-files', 'statefulset', ...tools('explain', 'lint')],
+  'tools/objects': [
+    ...WORKLOAD,
+    'statefulset/controller/plan',
+    ...tools('catalog', 'owners/plan', 'explain/plan', 'lint/plan'),
+  ],
   'tools/lesson': [...WORKLOAD, ...cluster('faults', 'host/lifecycle'), 'tools/explain'],
   'tools/dashboard': [
     ...WORKLOAD,

@@ -47,6 +47,7 @@ import { updateScenarios } from './updates.ts';
 import { verificationScenarios } from './verification.ts';
 import { volumeScenarios } from './volumes.ts';
 import { wayBackScenarios } from './ways-back.ts';
+import { wholeLifeScenario } from './whole-life.ts';
 import { whoseFilesScenarios } from './whose-files.ts';
 
 /** Long ones come first, so that the short ones fill the gaps. */
@@ -96,6 +97,7 @@ const written: readonly Scenario[] = [
     ...mongodbSequences,
     ...cassandraSequences,
   ].map((one): Scenario => ({ ...one, group: 'operators' })),
+  wholeLifeScenario,
 ];
 
 export const scenarios: readonly Scenario[] = [

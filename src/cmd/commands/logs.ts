@@ -1,25 +1,59 @@
 // Declares the arguments and options of `ordinal logs`.
-import { Command, Option } from 'commander';
+import { Option, type Command } from 'commander';
+import { containerOption, exitAfterOutput, KubectlCommand } from '../kubectl-command.ts';
+import type { PodLogOptions } from '../objects/pod-logs.ts';
 import { dataDirOption, nameOption, wholeNumber } from '../options.ts';
 import {
   resolveClusterLocation,
   type ClusterLocationOptions,
 } from '../../cluster/host/lifecycle/cluster-location.ts';
 
+type LogOptions = ClusterLocationOptions & PodLogOptions;
+
+const OF_POD = ['kubeconfig', 'context', 'namespace', 'container', 'previous'];
+const OF_SERVER = ['name', 'dataDir'];
+/** kubectl's value of `--tail` for the whole log. */
+const ALL_LINES = -1;
+
 export function logsCommand(): Command {
-  return new Command('logs')
-    .description('print the server log of a cluster that was started with --detach')
+  const lines = (text: string) =>
+    text === `${ALL_LINES}` ? ALL_LINES : wholeNumber(1_000_000_000)(text);
+  return new KubectlCommand('logs')
+    .description("print the log of a pod, or the embedded cluster's server log")
+    .argument(
+      '[pod]',
+      'a pod, or a workload such as sts/web; without it, the server log of a cluster that was started with --detach',
+    )
+    .addOption(containerOption())
+    .option('-f, --follow', 'keep printing new lines', false)
+    .addOption(new Option('--tail <n>', 'print only the last n lines').argParser(lines))
+    .option('-p, --previous', 'print the log of the container before its last restart')
     .addOption(nameOption())
     .addOption(dataDirOption())
-    .option('-f, --follow', 'keep printing new lines', false)
-    .addOption(
-      new Option('--tail <n>', 'print only the last n lines').argParser(wholeNumber(1_000_000_000)),
-    )
-    .action(async (options: ClusterLocationOptions & { follow: boolean; tail?: number }) => {
-      const { showLogsInContainer } =
-        await import('../../cluster/host/container/run-in-container.ts');
-      await showLogsInContainer(resolveClusterLocation(options).dataDir, options);
-      const { logs } = await import('../../cluster/host/lifecycle/read-log.ts');
-      process.exit(await logs({ ...options, ...resolveClusterLocation(options) }));
-    });
+    .action(
+      async (
+        pod: string | undefined,
+        { tail = ALL_LINES, ...rest }: LogOptions,
+        command: Command,
+      ) => {
+        const options = tail === ALL_LINES ? rest : { ...rest, tail };
+        const isGiven = (name: string) => command.getOptionValueSource(name) === 'cli';
+        if (pod === undefined) {
+          if (OF_POD.some(isGiven)) command.error('error: these options need the name of a pod');
+          return await printServerLog(options);
+        }
+        if (OF_SERVER.some(isGiven))
+          command.error('error: choose the cluster of a pod with --context or --kubeconfig');
+        const { printPodLog } = await import('../objects/pod-logs.ts');
+        await printPodLog(pod, options);
+        await exitAfterOutput();
+      },
+    );
+}
+
+async function printServerLog(options: LogOptions): Promise<never> {
+  const { showLogsInContainer } = await import('../../cluster/host/container/run-in-container.ts');
+  await showLogsInContainer(resolveClusterLocation(options).dataDir, options);
+  const { logs } = await import('../../cluster/host/lifecycle/read-log.ts');
+  process.exit(await logs({ ...options, ...resolveClusterLocation(options) }));
 }

@@ -263,7 +263,8 @@ export const ERRORS_BY_TOPIC = {
       remedy: 'Reload the lesson and choose one of its experiments.',
     },
     ORD_APPLY_DATA_LOSS: {
-      cause: '`ordinal apply` changed nothing, because the change would lose data.',
+      cause:
+        '`ordinal apply` changed nothing, because the change would lose data, or because that could not be checked.',
       remedy: 'Follow the advice of `ordinal plan`, or confirm the loss with `--allow-data-loss`.',
     },
     ORD_APPLY_NO_CLUSTER: {
@@ -287,6 +288,11 @@ export const ERRORS_BY_TOPIC = {
     ORD_NO_EXAMPLE: {
       cause: 'There is no built-in example with this name.',
       remedy: 'Run `ordinal example` to list the examples.',
+    },
+    ORD_DATA_LOSS: {
+      cause:
+        '`ordinal delete` or `ordinal scale` changed nothing, because a bound PVC or its data would be deleted, or because that could not be checked.',
+      remedy: 'Confirm the loss in a terminal, or with `--allow-data-loss`.',
     },
     ORD_OBJECT: {
       cause: 'The arguments do not name an object of a kind that the command supports.',

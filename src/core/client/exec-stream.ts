@@ -55,7 +55,7 @@ const MESSAGE_BYTES = 256 * 1024;
  */
 const STDERR_BYTES_MAX = 256 * 2 ** 20;
 
-interface ExecStatus {
+export interface ExecStatus {
   status?: string;
   message?: string;
   reason?: string;
@@ -238,7 +238,7 @@ function execUrl(server: string, command: ExecCommand): URL {
 }
 
 /** Returns the command's exit code (API-734), or undefined if the command could not be run. */
-function exitCodeOf({ status, reason, details }: ExecStatus): number | undefined {
+export function exitCodeOf({ status, reason, details }: ExecStatus): number | undefined {
   if (status === 'Success') return 0;
   if (reason !== 'NonZeroExitCode') return undefined;
   const cause = details?.causes?.find((candidate) => candidate.reason === 'ExitCode');

@@ -29,25 +29,29 @@ async function execUnderShell(
   input: NonNullable<ExecCommand['stdin']>,
 ): Promise<ExecOutcome | undefined> {
   const mark = `ordinal-exec-${nameSuffix(systemRandom)}`;
-  const script = `printf ${mark}: >&2; "$@"; printf ${mark}=%d. $? >&2`;
+  // `exec` runs the container's program even if the shell has a builtin of that name.
+  const script = `printf ${mark}: >&2; (exec "$@"); printf ${mark}=%d. $? >&2`;
   const start = watchFor(`${mark}:`);
   async function* stdin() {
     await start.seen;
     yield* typeof input === 'string' || Buffer.isBuffer(input) ? [Buffer.from(input)] : input;
   }
-  const wrapped = { command: ['sh', '-c', script, 'sh', ...command.command], stdin: stdin() };
+  const marks = new RegExp(`${mark}(:|=\\d+\\.)`, 'g');
+  const unmarked = (bytes: Buffer) =>
+    Buffer.from(bytes.toString('latin1').replace(marks, ''), 'latin1');
+  const wrapped = {
+    command: ['sh', '-c', script, 'sh', ...command.command],
+    stdin: stdin(),
+    onStderr: (piece: Buffer) => command.onStderr?.(unmarked(piece)),
+  };
   const outcome = await execStream(connection, { ...command, ...wrapped }, start.take).catch(
     (error: unknown) => {
       if (start.isSeen() || !(error instanceof ExecFailure)) throw error;
     },
   );
   if (!outcome) return undefined;
-  const text = outcome.stderr.toString('latin1');
-  const end = new RegExp(`${mark}=(\\d+)\\.`).exec(text);
-  if (end) {
-    const stderr = Buffer.from(text.replace(end[0], '').replace(`${mark}:`, ''), 'latin1');
-    return { exitCode: Number(end[1]), stdout: outcome.stdout, stderr };
-  }
+  const end = new RegExp(`${mark}=(\\d+)\\.`).exec(outcome.stderr.toString('latin1'));
+  if (end) return { ...outcome, exitCode: Number(end[1]), stderr: unmarked(outcome.stderr) };
   if (outcome.exitCode === 0) throw brokenStream();
   // The shell did not report an exit status. If it had started, it was killed. Otherwise, the exit
   // code is the container runtime's way of reporting that there is no shell.

@@ -3,8 +3,9 @@ import type { IncomingMessage, RequestOptions } from 'node:http';
 import { resourcePath } from '../api/resource-definition.ts';
 import { pods } from '../api/resources.ts';
 import type { HttpConnection } from './connection/http-transport.ts';
-import { messageOf, refusalOf } from './connection/refusal.ts';
+import { refusalOf } from './connection/refusal.ts';
 import { socketOptions } from './connection/socket-options.ts';
+import { exitCodeOf, type ExecStatus } from './exec-stream.ts';
 
 export interface ContainerName {
   readonly namespace: string;
@@ -33,12 +34,12 @@ export interface ReadLogOptions extends ContainerName {
   readonly signal: AbortSignal;
 }
 
-/** Resolves at the end of the log. Throws on a server error or a broken stream. */
-export async function readLogLines(
+/** Returns the bytes of a log. Throws on a server error. */
+export async function openLog(
   connection: HttpConnection,
-  reading: ReadLogOptions,
-): Promise<void> {
-  const { query, onLine, signal } = reading;
+  reading: ContainerName & Pick<ReadLogOptions, 'query'> & { readonly signal?: AbortSignal },
+): Promise<IncomingMessage> {
+  const { query, signal } = reading;
   const url = urlOf(connection, reading, 'log');
   for (const [name, value] of Object.entries(query)) url.searchParams.set(name, value);
   const { get } =
@@ -48,6 +49,16 @@ export async function readLogLines(
     get(url, options, resolve).on('error', reject);
   });
   if (response.statusCode !== 200) throw await refusalOf(response);
+  return response;
+}
+
+/** Resolves at the end of the log. Throws on a server error or a broken stream. */
+export async function readLogLines(
+  connection: HttpConnection,
+  reading: ReadLogOptions,
+): Promise<void> {
+  const { onLine } = reading;
+  const response = await openLog(connection, reading);
   reading.onOpen?.();
   let begun = '';
   for await (const piece of response.setEncoding('utf8')) {
@@ -62,14 +73,14 @@ export interface TerminalRequest extends ContainerName {
   readonly command: readonly string[];
   /** The next chunk is delivered when the promise resolves. */
   readonly onOutput: (bytes: Buffer) => Promise<void>;
-  readonly signal: AbortSignal;
+  readonly signal?: AbortSignal;
 }
 
 export interface PodTerminal {
-  type(keys: string): void;
+  type(keys: string | Buffer): void;
   resize(size: { readonly columns: number; readonly rows: number }): void;
-  /** Rejects if the command or the connection fails. */
-  readonly ended: Promise<void>;
+  /** The command's exit code. Rejects if it could not be run, or if the connection fails. */
+  readonly ended: Promise<number>;
 }
 
 const CHANNEL = { stdin: 0, stdout: 1, status: 3, size: 4 } as const;
@@ -84,14 +95,16 @@ export async function openTerminal(
   for (const word of request.command) url.searchParams.append('command', word);
   for (const name of ['stdin', 'stdout', 'tty']) url.searchParams.set(name, 'true');
   const options = await socketOptions(connection);
-  request.signal.throwIfAborted();
+  request.signal?.throwIfAborted();
   const socket = new WebSocket(url, 'v4.channel.k8s.io', options);
-  request.signal.addEventListener('abort', () => socket.terminate(), { once: true });
-  const ended = new Promise<void>((resolve, reject) => {
-    let failure: string | undefined = 'the connection closed before the command had finished';
+  request.signal?.addEventListener('abort', () => socket.terminate(), { once: true });
+  const ended = new Promise<number>((resolve, reject) => {
+    let status: ExecStatus = { message: 'the connection closed before the command had finished' };
     socket.on('message', (frame: Buffer) => {
-      if (frame[0] === CHANNEL.status) failure = messageOf(frame.subarray(1).toString());
-      if (frame[0] !== CHANNEL.stdout || frame.length === 1) return;
+      if (frame.length === 1) return;
+      if (frame[0] === CHANNEL.status)
+        status = JSON.parse(frame.subarray(1).toString()) as ExecStatus;
+      if (frame[0] !== CHANNEL.stdout) return;
       socket.pause();
       void request.onOutput(frame.subarray(1)).then(() => socket.resume());
     });
@@ -101,10 +114,14 @@ export async function openTerminal(
         .then(() => socket.terminate());
     });
     socket.on('error', reject);
-    socket.on('close', () => (failure === undefined ? resolve() : reject(new Error(failure))));
+    socket.on('close', () => {
+      const exitCode = exitCodeOf(status);
+      if (exitCode === undefined) reject(new Error(status.message));
+      else resolve(exitCode);
+    });
   });
   await Promise.race([new Promise((resolve) => socket.once('open', resolve)), ended]);
-  const send = (channel: number, text: string) =>
+  const send = (channel: number, text: string | Buffer) =>
     socket.send(Buffer.concat([Buffer.of(channel), Buffer.from(text)]), () => {});
   return {
     type: (keys) => send(CHANNEL.stdin, keys),

@@ -23,6 +23,7 @@ interface APIResourceList {
     readonly namespaced: boolean;
     readonly verbs: readonly string[];
     readonly shortNames?: readonly string[];
+    readonly categories?: readonly string[];
   }[];
 }
 
@@ -39,17 +40,24 @@ async function servedVersions(client: Client): Promise<string[]> {
   return [...new Set(all.map(({ groupVersion }) => groupVersion))];
 }
 
-/** The kinds of a group version that can be listed and created. */
-async function kindsOfVersion(client: Client, version: string): Promise<ResourceDefinition[]> {
+/** The kinds of a group version that support all the `needed` verbs. */
+async function kindsOfVersion(
+  client: Client,
+  version: string,
+  needed: readonly string[],
+): Promise<ResourceDefinition[]> {
   const path = version === 'v1' ? '/api/v1' : `/apis/${version}`;
   const { resources = [] } = await read<APIResourceList>(client, path);
   return resources
     .filter(
-      ({ name, verbs }) =>
-        !name.includes('/') && verbs.includes('list') && verbs.includes('create'),
+      ({ name, verbs }) => !name.includes('/') && needed.every((verb) => verbs.includes(verb)),
     )
-    .map(({ name, kind, namespaced, shortNames = [] }) =>
-      defineBuiltinResource(version, [name, kind], { cluster: !namespaced, shortNames }),
+    .map(({ name, kind, namespaced, shortNames = [], categories = [] }) =>
+      defineBuiltinResource(version, [name, kind], {
+        cluster: !namespaced,
+        shortNames,
+        categories,
+      }),
     );
 }
 
@@ -67,12 +75,13 @@ export interface Discovery {
 export async function discoverKinds(
   client: Client,
   isWanted: (groupVersion: string) => boolean = () => true,
+  verbs: readonly string[] = ['list', 'create'],
 ): Promise<Discovery> {
   const versions = ['v1', ...(await servedVersions(client))].filter(isWanted);
   const failures = new Map<string, unknown>();
   const lists = await Promise.all(
     versions.map((version) =>
-      kindsOfVersion(client, version).catch((error: unknown) => {
+      kindsOfVersion(client, version, verbs).catch((error: unknown) => {
         failures.set(version, error);
         return [];
       }),

@@ -1,10 +1,10 @@
 // This file has the only API requests that delete a PVC, or that change whether a volume is deleted
 // with its PVC.
 import type { PersistentVolumeClaim, PersistentVolume } from '../api/generated/types.ts';
-import { namespacedName, uidOf } from '../api/meta/object.ts';
+import { namespacedName, uidOf, type KubernetesObject } from '../api/meta/object.ts';
 import { ignoring, isForbidden, isNotFound } from '../api/meta/status-error.ts';
 import { persistentVolumes, namespaces, persistentVolumeClaims } from '../api/resources.ts';
-import type { Client } from '../client/client.ts';
+import type { Client, ResourceClient } from '../client/client.ts';
 import { listAll } from '../client/list-all.ts';
 import { type LossReason, emptinessIfUnbound } from './plan/reason.ts';
 
@@ -37,6 +37,19 @@ export async function deleteNamespace(client: Client, name: string, _reason: Los
 export async function deleteObjectAt(client: Client, path: string, _reason: LossReason) {
   const body = { propagationPolicy: 'Background' };
   await client.transport.request({ method: 'DELETE', path, body }).catch(ignoring(isNotFound));
+}
+
+/** Deletes the object with this UID, which may be a PVC or own one. Throws if it is gone. */
+export async function deleteObject(
+  api: ResourceClient<KubernetesObject>,
+  object: KubernetesObject,
+  { propagationPolicy }: { readonly reason: LossReason; readonly propagationPolicy: string },
+) {
+  const { uid, resourceVersion } = object.metadata;
+  // Nobody was asked about an unbound PVC, so it must not have got a volume since.
+  const isUnbound = object.kind === 'PersistentVolumeClaim' && emptinessIfUnbound(object);
+  const preconditions = isUnbound ? { uid, resourceVersion } : { uid };
+  await api.delete(namespacedName(object), { propagationPolicy, preconditions });
 }
 
 interface VolumeChange {

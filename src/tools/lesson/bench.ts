@@ -13,6 +13,7 @@ import { isReady } from '../../core/workload/plan/pod-state.ts';
 import type { LessonJournal } from './journal.ts';
 import type { ManifestName } from './manifests.ts';
 import { NAMESPACE as namespace, NOTE_FILE, type LessonObjects } from './stage.ts';
+import { scaleObject } from '../../core/client/scale-object.ts';
 
 export type LessonEvent =
   /** A command for the lesson's cluster, to be run in the folder with its manifests. */
@@ -51,7 +52,7 @@ export class ExperimentOperations {
   async scale(target: string, replicas: number): Promise<void> {
     this.#kubectl('scale', target, `--replicas=${replicas}`);
     const { objects, name } = this.#stage.find(target);
-    await objects.patch(name, { type: 'merge', body: { spec: { replicas } } });
+    await scaleObject(objects, name, replicas);
   }
 
   async setNewVersion(set: string): Promise<void> {

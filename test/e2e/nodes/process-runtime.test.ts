@@ -1,10 +1,10 @@
 // The fallback where namespaces are refused: pods as plain processes, by the same commands.
-import { cpSync } from 'node:fs';
+import { cpSync, rmSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { pod, shell, WAIT_FOR_TERM } from '../support/manifests.ts';
-import { describeWithKubectl, TestServer } from '../support/server.ts';
+import { describeWithKubectl, ordinal, TestServer } from '../support/server.ts';
 import { until } from '../support/until.ts';
 
 function answering(text: string) {
@@ -57,6 +57,42 @@ describeWithKubectl('pods as plain processes', () => {
     await server.kubectl('delete', 'pod', 'plain', '--timeout=20s');
     await logs.ended;
     expect(logs.output()).toBe('started\nstopping\n');
+  });
+
+  test('a container works in its only PVC, or else in its own root, but in / in an earlier cluster', async () => {
+    const run = async (words: string[], stdin = '') =>
+      (await ordinal(words, { env: server.environment, stdin })).stdout;
+    const apply = (more = '') =>
+      run(
+        ['apply', '-f', '-', '--wait'],
+        `apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: db}
+spec:
+  selector: {matchLabels: {app: db}}
+  template:
+    metadata: {labels: {app: db}}
+    spec:
+      containers:
+      - {name: main, image: none, command: [sleep, '999'], volumeMounts: [{name: data, mountPath: /data}], ${more}}
+      - {name: side, image: none, command: [sleep, '999']}
+  volumeClaimTemplates:
+  - {metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}}`,
+      );
+    const folderOf = (container: string) =>
+      run(['exec', 'db-0', '-c', container, '--', 'pwd', '-P']);
+    const said = await apply();
+    expect(said).toMatch(/^db-0 +127\.[\d.]+ +data-db-0$/m);
+    const volume = await folderOf('main');
+    expect(volume).toContain(join(server.dataDir, 'volumes'));
+    expect(await folderOf('side')).toMatch(/rootfs\n$/);
+    expect(await run(['why', 'sts/db'])).toContain('may not find its volume');
+
+    await server.kill();
+    rmSync(join(server.dataDir, 'own-working-directories'));
+    await server.start();
+    expect(await apply(/set (workingDir: \S+)/.exec(said)![1])).not.toContain('may not find');
+    expect([await folderOf('main'), await folderOf('side')]).toEqual([volume, '/\n']);
   });
 });
 

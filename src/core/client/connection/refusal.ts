@@ -8,7 +8,7 @@ export async function refusalOf(response: IncomingMessage): Promise<Error> {
 }
 
 /** The message of a failure Status. */
-export function messageOf(text: string): string | undefined {
+function messageOf(text: string): string | undefined {
   try {
     return (JSON.parse(text) as { message?: string }).message;
   } catch {

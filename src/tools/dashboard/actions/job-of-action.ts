@@ -76,8 +76,7 @@ const CONFIRMED = { is: 'asked', by: 'the confirmation of the command' } as cons
 
 const scale: Maker = ({ object, workload }, value) => {
   demand(/^\d{1,9}$/.test(value), 'The number of replicas must be a whole number, 0 or more.');
-  const patch = { type: 'merge', body: { spec: { replicas: Number(value) } } } as const;
-  const request = { object, patch, subresource: 'scale', done: 'scaled' } as const;
+  const request = { object, replicas: Number(value), done: 'scaled' };
   const commands = [{ ...kubectl('scale', object, `--replicas=${value}`), request }];
   const spec = workload?.set?.spec;
   if (!spec || Number(value) === spec.replicas) return { commands, note: '' };
@@ -130,10 +129,11 @@ const undo: Maker = ({ object, workload }, value) => {
       ? previousRevision(workload.set, revisions)
       : revisions.find(({ revision }) => `${revision}` === value);
   demand(wanted, 'It has no earlier revision.');
+  const request = { object, patch: undoPatch(workload.set, wanted), done: 'rolled back' };
   const command =
     object.kind === 'OrdinalSet'
-      ? patchSet(object, undoPatch(workload.set, wanted))
-      : plainKubectl(...words, `--to-revision=${wanted.revision}`);
+      ? patchSet(object, request.patch)
+      : { ...plainKubectl(...words, `--to-revision=${wanted.revision}`), request };
   return { commands: [command], note };
 };
 

@@ -7,9 +7,9 @@ import type { Command } from '../../explain/plan/command.ts';
 /** The request that a kubectl command would send. */
 export interface DirectRequest {
   readonly object: KubernetesObject;
-  /** Without a patch, the object must be a pod, and is deleted. */
+  /** Without a patch or `replicas`, the object must be a pod, and is deleted. */
   readonly patch?: SetPatch;
-  readonly subresource?: 'scale';
+  readonly replicas?: number;
   /** The word that reports success, such as `scaled`. */
   readonly done: string;
 }

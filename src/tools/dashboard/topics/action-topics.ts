@@ -37,6 +37,7 @@ import { plannedObject } from '../views/planned-object.ts';
 import { yamlOf } from '../views/revision-views.ts';
 import { selectedPods } from '../views/service-rows.ts';
 import { sendOnChange, type Handlers } from './topic.ts';
+import { scaleObject } from '../../../core/client/scale-object.ts';
 
 export interface ActionTools {
   readonly state: ClusterState;
@@ -63,7 +64,7 @@ export function actionTopics(tools: ActionTools): Handlers<Names> {
   });
   const refusalOf = async (action: Action) =>
     (action.type === 'break' && !state.cache.server.isOrdinal ? NOT_OURS : undefined) ??
-    (BY_OURSELVES.test(action.type) ? undefined : programs.missing('kubectl')) ??
+    (needsKubectl(action) ? programs.missing('kubectl') : undefined) ??
     (await rights.refusal(needsOf(action, tools)));
   return {
     async yaml({ asManifest, ...ref }, channel) {
@@ -105,22 +106,27 @@ const NOT_OURS = 'Faults can be injected only into clusters started with ordinal
 const BY_OURSELVES =
   /^(apply|backup|restore|break|mend|shell|logs|scale|restart|replace|edit|grow)$/;
 
+const needsKubectl = ({ type, target }: Action) =>
+  type === 'undo' ? !/^(Stateful|Ordinal)Set$/.test(target.kind) : !BY_OURSELVES.test(type);
+
 /** Resolves with the line that reports the change. Throws StatusError. */
 async function send(request: DirectRequest, { state, cluster }: ActionTools): Promise<string> {
-  const { object, patch, subresource, done } = request;
+  const { object, patch, replicas, done } = request;
   const resource = state.cache.kindOf(object.kind)?.resource;
   if (!resource) throw new Error(`A ${object.kind} cannot be changed here.`);
   const name = { namespace: namespaceOf(object), name: nameOf(object) };
-  const own = resourcePath(resource, name);
-  const path = subresource ? `${own}/${subresource}` : own;
-  const { transport } = cluster.client;
-  assert(patch !== undefined || object.kind === 'Pod', 'only pods are deleted directly');
-  if (patch) {
+  const { client } = cluster;
+  if (replicas !== undefined) await scaleObject(client.resource(resource), name, replicas);
+  else if (patch) {
+    const path = resourcePath(resource, name);
     const contentType = `application/${patch.type}-patch+json`;
     // kubectl's field manager, so that the result is that of the command that the page shows.
     const query = { fieldManager: done === 'restarted' ? 'kubectl-rollout' : 'kubectl-patch' };
-    await transport.request({ method: 'PATCH', path, query, contentType, body: patch.body });
-  } else await cluster.client.resource(pods).delete(name);
+    await client.transport.request({ method: 'PATCH', path, query, contentType, body: patch.body });
+  } else {
+    assert(object.kind === 'Pod', 'only pods are deleted directly');
+    await client.resource(pods).delete(name);
+  }
   return `${object.kind.toLowerCase()}/${nameOf(object)} ${done}\n`;
 }
 
@@ -179,7 +185,7 @@ async function checkManifests({ value }: Action, tools: ActionTools): Promise<Fo
   const manifests = objectsOf(cleaned(value), 'the manifest');
   if (manifests.length === 0) throw new Error('There is no object in the manifest.');
   const options = { clock: state.clock, writeStep: write };
-  const { forecasts, refused, losses } = await reviewApply(
+  const { forecasts, refused, losses, unchecked } = await reviewApply(
     cluster,
     inOrderOfApply(manifests),
     options,
@@ -190,7 +196,9 @@ async function checkManifests({ value }: Action, tools: ActionTools): Promise<Fo
     // A loss that is about no object of the manifests is shown with the first one.
     const indexOf = (label: string) =>
       forecasts.findIndex(({ object }) => object.toLowerCase() === label);
-    const own = losses.filter(({ object }) => Math.max(indexOf(object), 0) === index);
+    const own = [...losses, ...unchecked].filter(
+      ({ object }) => Math.max(indexOf(object), 0) === index,
+    );
     return { ...one, losses: own.map(({ message }) => message) };
   });
 }

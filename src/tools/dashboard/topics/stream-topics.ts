@@ -39,9 +39,8 @@ export function streamTopics(
       });
       // Input that arrives before the shell opens is queued in order.
       channel.onInput((input) => void opening.then((one) => pass(input, one)).catch(() => {}));
-      await (
-        await opening
-      ).ended;
+      const exitCode = await (await opening).ended;
+      if (exitCode !== 0) throw new Error(`the shell ended with exit code ${exitCode}`);
     },
   };
 }

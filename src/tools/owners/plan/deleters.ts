@@ -98,7 +98,10 @@ export function deletesClaimsWithIt(object: KubernetesObject): boolean | undefin
  * The objects whose deletion also deletes the PVC: its set, its database, its owners, and their
  * owners.
  */
-function holdersOf({ claim, set, operators }: ClaimWithVolume, find: FindObject) {
+export function holdersOf(
+  { claim, set, operators }: Omit<ClaimWithVolume, 'persistent'>,
+  find: FindObject,
+) {
   const databases = operators.flatMap(({ object }) => object ?? []);
   const holders = new Set([
     claim,
@@ -121,7 +124,7 @@ function holdersOf({ claim, set, operators }: ClaimWithVolume, find: FindObject)
   // deployer's labels and annotations.
   const isCreated = (one: KubernetesObject) =>
     one === claim && (set !== undefined || databases.length > 0);
-  return { deployed: [...holders].filter((one) => !isCreated(one)), labels };
+  return { holders: [...holders], deployed: [...holders].filter((one) => !isCreated(one)), labels };
 }
 
 function deployerActions(object: KubernetesObject): string[] {

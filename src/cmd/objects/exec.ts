@@ -1,0 +1,57 @@
+// `ordinal exec`: runs a program in a container.
+import type { HttpConnection } from '../../core/client/connection/http-transport.ts';
+import { execInPod } from '../../core/client/exec.ts';
+import type { ClusterOptions } from '../../core/client/open-cluster.ts';
+import { openTerminal, type ContainerName } from '../../core/client/pod-streams.ts';
+import { chooseContainer } from '../../tools/objects/choose-container.ts';
+import { reachCluster } from '../reach-cluster.ts';
+import { printNote, write } from './output.ts';
+
+export interface ExecOptions extends ClusterOptions {
+  readonly container?: string;
+  readonly stdin?: boolean;
+  readonly tty?: boolean;
+}
+
+/** The output is passed on. Only its end is kept, where `execInPod` finds the exit code. */
+const TAIL_BYTES = 65_536;
+
+/** Resolves with the program's exit code. */
+export async function exec(
+  pod: string,
+  command: readonly string[],
+  options: ExecOptions,
+): Promise<number> {
+  const cluster = await reachCluster(options);
+  const container = await chooseContainer(cluster, pod, { ...options, onDefault: printNote });
+  const program = { ...container, command };
+  if (options.tty && options.stdin) {
+    if (process.stdin.isTTY) return await inTerminal(cluster.connection, program);
+    printNote('-t has no effect, because the input is not a terminal');
+  }
+  const { exitCode } = await execInPod(cluster.connection, {
+    ...program,
+    ...(options.stdin && { stdin: process.stdin }),
+    onStdout: write,
+    onStderr: (piece) => process.stderr.write(piece),
+    tailBytes: TAIL_BYTES,
+  });
+  return exitCode;
+}
+
+async function inTerminal(
+  connection: HttpConnection,
+  program: ContainerName & { command: readonly string[] },
+) {
+  const { stdin, stdout } = process;
+  const terminal = await openTerminal(connection, { ...program, onOutput: write });
+  const resize = () => terminal.resize(stdout);
+  if (stdout.isTTY) resize();
+  stdout.on('resize', resize);
+  stdin.setRawMode(true).on('data', (keys: Buffer) => terminal.type(keys));
+  try {
+    return await terminal.ended;
+  } finally {
+    stdin.setRawMode(false);
+  }
+}

@@ -1,0 +1,19 @@
+// The output and the exit code of the commands that stand in for kubectl.
+import type { StatusError } from '../../core/api/meta/status-error.ts';
+import { terminalLine } from '../../core/base/terminal-text.ts';
+
+/** Resolves when the output is written. Ends the command if its reader, such as `head`, is gone. */
+export const write = (output: string | Buffer) =>
+  new Promise<void>((resolve) => {
+    process.stdout.write(output, (error) => (error ? process.exit(1) : resolve()));
+  });
+
+export const printLine = (line: string) => write(`${terminalLine(line)}\n`);
+
+export const printNote = (line: string) => void process.stderr.write(`${terminalLine(line)}\n`);
+
+/** The command goes on with the other objects, and fails at its end. */
+export function reportRefusal({ status, message }: StatusError): void {
+  printNote(`Error from server${status.reason ? ` (${status.reason})` : ''}: ${message}`);
+  process.exitCode = 1;
+}

@@ -1,0 +1,64 @@
+// `ordinal scale`: sets the number of replicas, and says what happens to the data.
+import type { Scale } from '../../core/api/generated/types.ts';
+import { nameOf, namespacedName } from '../../core/api/meta/object.ts';
+import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
+import type { Client } from '../../core/client/client.ts';
+import { scaleObject } from '../../core/client/scale-object.ts';
+import { kindAndNameOf } from '../../tools/lint/plan/object-names.ts';
+import { fatesAfterScaling, type ScaleChange } from '../../tools/objects/plan/claim-fates.ts';
+import { reviewData } from '../../tools/objects/review-data.ts';
+import {
+  argumentError,
+  qualifiedKind,
+  readSelected,
+  selectByArguments,
+  type SelectedObject,
+} from '../../tools/objects/select-objects.ts';
+import { announceChange } from '../chosen-cluster.ts';
+import { reachCluster } from '../reach-cluster.ts';
+import { confirmRisks, printKeptClaims, type DataLossOptions } from './about-data.ts';
+import { printLine, reportRefusal } from './output.ts';
+
+export interface ScaleOptions extends DataLossOptions {
+  readonly replicas: number;
+}
+
+export async function scale(words: readonly string[], options: ScaleOptions): Promise<void> {
+  const cluster = await reachCluster(options);
+  const { client } = cluster;
+  announceChange('scaling', cluster);
+  const selections = await selectByArguments(cluster, words);
+  if (selections.some(({ name }) => !name)) throw argumentError('no name was given');
+  const found = await readSelected(client, selections, reportRefusal);
+  const changes = await Promise.all(found.map((one) => changeOf(client, one, options.replicas)));
+  const downs = changes.filter(({ from, to }) => to < from);
+  const review = await reviewData(
+    client,
+    downs.map(({ object }) => object),
+    (known) => downs.flatMap((change) => fatesAfterScaling(change, known)),
+  );
+  await confirmRisks(review, options);
+  for (const { resource, object } of found) {
+    await scaleObject(client.resource(resource), namespacedName(object), options.replicas);
+    await printLine(`${qualifiedKind(resource)}/${nameOf(object)} scaled`);
+  }
+  printKeptClaims(review, options);
+}
+
+async function changeOf(
+  client: Client,
+  { resource, object }: SelectedObject,
+  to: number,
+): Promise<ScaleChange> {
+  const name = { ...namespacedName(object), subresource: 'scale' };
+  const live: Scale | undefined = await client
+    .resource(resource)
+    .get(name)
+    .catch(ignoring(isNotFound));
+  if (!live)
+    throw argumentError(
+      `${kindAndNameOf(object)} cannot be scaled`,
+      'name a set, a Deployment or another kind that has replicas',
+    );
+  return { object, from: live.spec?.replicas ?? 0, to };
+}

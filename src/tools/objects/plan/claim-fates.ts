@@ -1,0 +1,138 @@
+// Decides which PVCs a deletion or a scale-down takes with it, and which it leaves behind.
+import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
+import {
+  isTerminating,
+  nameOf,
+  namespaceOf,
+  uidOf,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { parsePodName } from '../../../statefulset/controller/plan/identity.ts';
+import { isRemoved } from '../../../statefulset/controller/plan/ordinals.ts';
+import {
+  definedKindOf,
+  groupKindOf,
+  isBuiltIn,
+  kindAndNameOf,
+} from '../../lint/plan/object-names.ts';
+import {
+  deletesClaimsOnScaleDown,
+  holdersOf,
+  type ClaimWithVolume,
+  type FindObject,
+} from '../../owners/plan/deleters.ts';
+
+export interface KnownClaim extends Omit<ClaimWithVolume, 'persistent'> {
+  readonly claim: PersistentVolumeClaim;
+  /** The pods that mount it. */
+  readonly pods: readonly Pod[];
+}
+
+export interface KnownClaims {
+  readonly claims: readonly KnownClaim[];
+  /** Finds the owners of the PVCs, of their sets and of their pods, and the owners of those. */
+  readonly find: FindObject;
+}
+
+export interface ClaimFate {
+  readonly claim: PersistentVolumeClaim;
+  /** Such as `is deleted with namespace/shop`. Absent if the PVC outlives its pod. */
+  readonly loss?: string;
+}
+
+const AFTER_ITS_POD = 'is already being deleted, and disappears when its pod stops';
+
+/** The object, its owners, and their owners. */
+function withOwners(object: KubernetesObject, find: FindObject): KubernetesObject[] {
+  const all = new Set([object]);
+  for (const { metadata } of all) {
+    for (const reference of metadata.ownerReferences ?? []) {
+      const owner = find(reference, namespaceOf(object));
+      if (owner) all.add(owner);
+    }
+  }
+  return [...all];
+}
+
+const databasesOf = ({ operators }: KnownClaim) => operators.flatMap(({ object }) => object ?? []);
+
+/** Whether deleting `target` deletes the object, whatever `--cascade` says. */
+const contains = (target: KubernetesObject, object: KubernetesObject) =>
+  definedKindOf(target) === groupKindOf(object) ||
+  (groupKindOf(target) === '/Namespace' && nameOf(target) === namespaceOf(object));
+
+export function fatesAfterDeletion(
+  targets: readonly KubernetesObject[],
+  { claims, find }: KnownClaims,
+  { orphans }: { orphans: boolean },
+): ClaimFate[] {
+  const byUid = new Map(targets.map((one) => [uidOf(one), one]));
+  const clusterScoped = targets.filter((one) => namespaceOf(one) === '');
+  /** The target that deletes one of the objects. Of `direct`, that is so even with orphaning. */
+  const deleterOf = (objects: readonly KubernetesObject[], direct = objects) =>
+    objects
+      .map(
+        (one) =>
+          (orphans && !direct.includes(one) ? undefined : byUid.get(uidOf(one))) ??
+          clusterScoped.find((target) => contains(target, one)),
+      )
+      .find(Boolean);
+  return claims.flatMap((known): ClaimFate[] => {
+    const { claim, set, pods } = known;
+    const databases = databasesOf(known);
+    if (byUid.has(uidOf(claim))) return [{ claim, loss: 'is deleted' }];
+    // An operator deletes PVCs by itself, so orphaning does not save them.
+    const deleter = deleterOf(holdersOf(known, find).holders, databases);
+    if (deleter) return [{ claim, loss: `is deleted with ${kindAndNameOf(deleter)}` }];
+    if (isTerminating(claim)) {
+      const stops = pods.some((pod) => deleterOf(withOwners(pod, find), [pod]));
+      return stops ? [{ claim, loss: AFTER_ITS_POD }] : [];
+    }
+    const losesSet = set && deleterOf(withOwners(set, find), [set]);
+    return losesSet || deleterOf(databases) ? [{ claim }] : [];
+  });
+}
+
+export interface ScaleChange {
+  readonly object: KubernetesObject;
+  readonly from: number;
+  readonly to: number;
+}
+
+export function fatesAfterScaling(
+  { object, from, to }: ScaleChange,
+  { claims, find }: KnownClaims,
+): ClaimFate[] {
+  const isBelow = (one: KubernetesObject) =>
+    withOwners(one, find).some((owner) => uidOf(owner) === uidOf(object));
+  /** For a PVC or a pod of the set, whose names end in the ordinal. */
+  const isRemovedAt = (replicas: number, set: AnySet, named: KubernetesObject) =>
+    isRemoved({ ...set, spec: { ...set.spec!, replicas } }, parsePodName(nameOf(named)).ordinal);
+  const isSet = /^(Stateful|Ordinal)Set$/.test(object.kind);
+  const stops = (pod: Pod) => isBelow(pod) && (!isSet || isRemovedAt(to, object, pod));
+  return claims.flatMap((known): ClaimFate[] => {
+    const { claim, pods } = known;
+    const set: AnySet | undefined = known.set;
+    if (isTerminating(claim)) return pods.some(stops) ? [{ claim, loss: AFTER_ITS_POD }] : [];
+    if (set && uidOf(set) === uidOf(object)) {
+      const leaves =
+        isRemovedAt(to, set, claim) && (pods.length > 0 || !isRemovedAt(from, set, claim));
+      if (!leaves) return [];
+      const loss = `is deleted, because ${kindAndNameOf(set)} has whenScaled: Delete`;
+      return [deletesClaimsOnScaleDown(set) ? { claim, loss } : { claim }];
+    }
+    const owningPod = pods.find((pod) =>
+      claim.metadata.ownerReferences?.some(({ uid }) => uid === uidOf(pod)),
+    );
+    if (owningPod && stops(owningPod))
+      return [{ claim, loss: `is deleted when ${kindAndNameOf(owningPod)} stops` }];
+    const isOperated =
+      !isSet && !isBuiltIn(object) && [set ?? claim, ...databasesOf(known)].some(isBelow);
+    // If one set has all the members, its lowest ordinals stay.
+    const stays = set?.spec?.replicas === from && !isRemovedAt(to, set, claim);
+    return isOperated && !stays
+      ? [{ claim, loss: `may be deleted by the operator of ${kindAndNameOf(object)}` }]
+      : [];
+  });
+}

@@ -1,0 +1,73 @@
+// Says what a deletion or a scale-down would do to the data in volumes.
+import type { PersistentVolume, PersistentVolumeClaim } from '../../core/api/generated/types.ts';
+import { jsonText } from '../../core/api/meta/exact-json.ts';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
+import { ignoring, isForbidden, isNotFoundOrForbidden } from '../../core/api/meta/status-error.ts';
+import { persistentVolumes } from '../../core/api/resources.ts';
+import { errorMessage } from '../../core/base/errors.ts';
+import type { Client } from '../../core/client/client.ts';
+import { isBuiltIn } from '../lint/plan/object-names.ts';
+import { isRetained } from '../owners/plan/storage.ts';
+import type { ClaimFate, KnownClaims } from './plan/claim-fates.ts';
+import { readClaims } from './read-claims.ts';
+
+export interface DataReview {
+  /** What the user has to confirm: each loss, or why the check could not finish. */
+  readonly risks: readonly string[];
+  /** The PVCs that outlive their set or their member. */
+  readonly kept: readonly PersistentVolumeClaim[];
+}
+
+export async function reviewData(
+  client: Client,
+  targets: readonly KubernetesObject[],
+  fatesOf: (known: KnownClaims) => ClaimFate[],
+): Promise<DataReview> {
+  const risks = targets.filter(({ kind }) => kind === 'PersistentVolume').flatMap(riskOfVolume);
+  try {
+    const fates = fatesOf(await readClaims(client, targets));
+    for (const { claim, loss } of fates) {
+      const name = claim.spec?.volumeName;
+      if (loss === undefined || !name) continue;
+      const volume = await client
+        .resource(persistentVolumes)
+        .get({ name })
+        .catch(ignoring(isNotFoundOrForbidden));
+      risks.push(`PVC ${nameOf(claim)} in ${namespaceOf(claim)} ${loss}; ${fateOfData(volume)}`);
+    }
+    return {
+      risks,
+      kept: fates.filter(({ loss }) => loss === undefined).map(({ claim }) => claim),
+    };
+  } catch (error) {
+    // Whoever may not see PVCs can still delete a ConfigMap, or scale a stateless Deployment.
+    if (isForbidden(error) && !targets.some(mayHoldData)) return { risks, kept: [] };
+    return {
+      risks: [...risks, `the check for a loss of data could not finish: ${errorMessage(error)}`],
+      kept: [],
+    };
+  }
+}
+
+function fateOfData(volume: PersistentVolume | undefined): string {
+  if (!volume) return 'its data is lost, unless its volume has the reclaim policy Retain';
+  return isRetained(volume)
+    ? `its data stays in the PersistentVolume ${nameOf(volume)}`
+    : 'its data is lost';
+}
+
+function riskOfVolume(volume: PersistentVolume): string[] {
+  const { namespace, name } = volume.spec?.claimRef ?? {};
+  if (name === undefined) return [];
+  const fate = isRetained(volume)
+    ? 'the cluster will no longer know where that is'
+    : 'that data is lost once the PVC is gone';
+  return [
+    `PersistentVolume ${nameOf(volume)} has the data of PVC ${name} in ${namespace}; ${fate}`,
+  ];
+}
+
+const mayHoldData = (object: KubernetesObject) =>
+  !isBuiltIn(object) ||
+  /^(Namespace|CustomResourceDefinition|PersistentVolume(Claim)?)$/.test(object.kind) ||
+  /"(persistentVolumeClaim|volumeClaimTemplates?)":/.test(jsonText(object));
