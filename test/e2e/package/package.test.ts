@@ -188,6 +188,12 @@ describeWithPods('the programs of the manual, without our test runner', () => {
     },
   );
 
+  test('the further programs in reference/library.md run to completion', async () => {
+    const programs = programsIn('reference/library.md').slice(1);
+    expect(programs).toHaveLength(2);
+    for (const program of programs) await expectToFinish(program);
+  });
+
   test('the example operator and its test in guides/operator.md run to completion', async () => {
     const [operator = '!', trial = '!'] = programsIn('guides/operator.md');
     await expectToFinish(operator.replace('await runOperator', 'const operator = ') + trial);

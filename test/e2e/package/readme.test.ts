@@ -25,12 +25,9 @@ import { describeWithKubectl, ordinal } from '../support/server.ts';
 import { until } from '../support/until.ts';
 import { quoteForUserShell } from '../../../src/core/shell/printed-commands.ts';
 
-/** Another one than people have in use. */
-const PORT = 18_080;
 const NOBODY = 65_534;
 /** Where there is no bash, sh is that of BusyBox. */
 const SHELL = missingTools(['bash']).length > 0 ? 'sh' : 'bash';
-const LOOK = `echo "page of $(curl -s --retry 20 --retry-delay 1 --retry-all-errors localhost:${PORT})"`;
 
 /** The commands of a part of a document. */
 function commandsIn(path: string, from: string, to: string): string {
@@ -76,7 +73,10 @@ test('the README runs a manifest with Node.js alone, without root, kubectl or a 
     expect(stdout).toMatch(
       /web-0 is ready[^]*web-1 was created[^]*web-1 is ready[^]*web-2 was created/,
     );
-    expect(stdout).toMatch(/^web-2 +web-2.nginx.default.svc.cluster.local +www-web-2$/m);
+    expect(stdout).toMatch(
+      /^web-2 +(web-2.nginx.default.svc.cluster.local|127[.\d]+) +www-web-2$/m,
+    );
+    expect(stdout).toMatch(/^started on web-0$[^]*"www-web-2" deleted/m);
     expect(stdout).toContain('ordinal stopped');
   } finally {
     await run('node bin/ordinal.js down --now --wipe');
@@ -129,17 +129,13 @@ describeWithKubectl('the first steps of the documents', () => {
     mkdirSync(join(clone, 'src'));
     symlinkSync(at('node_modules'), join(clone, 'node_modules'));
     const install = commandsIn('README.md', '## Install', '## Where');
-    const script = commandsIn('docs/tutorial.md', '## Start a cluster', '## Next steps')
-      // What a browser does.
-      .replace(
-        / 8080:web &$/m,
-        ` ${PORT}:web >/dev/null 2>&1 & forward=$!; ${LOOK}; kill $forward`,
-      );
+    const script = commandsIn('docs/tutorial.md', '## Start a cluster', '## Next steps');
     const said = await shell(
-      `cd ${quoteForUserShell(clone)}\n${install}\ncd; command -v ordinal\n${script}`,
+      `cd ${quoteForUserShell(clone)}\n${install}\ncd; command -v ordinal\nkubectl() { false; }\n${script}`,
     );
     expect(said).toContain(join(home, '.local/bin/ordinal'));
-    expect(said).toMatch(/^page of web-\d$/m);
+    expect(said).toMatch(/^started on web-1\nhello\nstarted on web-1$/m);
+    expect(said).toContain('persistentvolumeclaim "www-web-2" deleted');
     expect(said.match(/^web-\d .*$/gm)?.at(-1)).toMatch(/Running +0 /);
   });
 
