@@ -1,4 +1,6 @@
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { LogFields, Logger } from '../base/logger.ts';
 import { silentLogger } from '../base/logger.ts';
 import { MetricRegistry } from '../base/metric-registry.ts';
@@ -261,4 +263,30 @@ test('a key with requeueAfterMs is reconciled at once when the clock jumps', asy
   clock.jump(3600_000);
   await settle();
   expect(calls).toHaveLength(2);
+});
+
+test('the signals of past calls are collected, unless background work still needs them', async () => {
+  setFlagsFromString('--expose-gc');
+  const collect = runInNewContext('gc') as () => void;
+  const given: WeakRef<AbortSignal>[] = [];
+  let held: AbortSignal | undefined;
+  const onAbort = vi.fn();
+  const running = create({
+    workers: 1,
+    async reconcile(key, signal) {
+      given.push(new WeakRef(signal));
+      if (key === '0') held = signal;
+      if (key === '50') signal.addEventListener('abort', onAbort);
+    },
+  });
+  for (let key = 0; key < 200; key++) running.enqueue(String(key));
+  await running.start();
+  await expect.poll(() => given.length).toBe(200);
+  await new Promise(setImmediate);
+  collect();
+  expect(given.filter((one) => one.deref()).length).toBeLessThan(50);
+  expect(held?.aborted).toBe(false);
+  await running.stop();
+  expect(held?.aborted).toBe(true);
+  expect(onAbort).toHaveBeenCalledOnce();
 });

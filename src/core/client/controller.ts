@@ -6,6 +6,7 @@ import type { Controller, ControllerOptions } from './controller-context.ts';
 import { TerminalError, TransientError } from './controller-context.ts';
 import { createFailureLog } from './failure-log.ts';
 import { WorkQueue } from './workqueue.ts';
+import { StopSignals } from './stop-signals.ts';
 
 /** Has the same name and result labels as in controller-runtime. */
 const CALLS: Metric = {
@@ -15,6 +16,8 @@ const CALLS: Metric = {
 };
 /** Upstream's default (SS-806). */
 export const WORKERS = 5;
+/** A worker replaces its signal after this many calls. One for each call would cost more. */
+const CALLS_FOR_SIGNAL = 8;
 
 /**
  * `start()` resolves once the informers have synced and the workers run (SS-811), so start the
@@ -25,14 +28,13 @@ export function createController(options: ControllerOptions): Controller {
   const { name, reconcile, watches = [], workers = WORKERS, clock } = options;
   const queue = new WorkQueue({ clock });
   const log = createFailureLog(options.logger.child({ controller: name }), options.tracesAll);
-  const stopping = new AbortController();
-  const { signal } = stopping;
+  const stopping = new StopSignals();
   let running: Promise<unknown> = Promise.resolve();
   let started: Promise<void> | undefined;
   const count = (result: 'success' | 'requeue_after' | 'error') =>
     options.metrics?.count(CALLS, { controller: name, result });
 
-  const handle = async (key: string) => {
+  const handle = async (key: string, signal: AbortSignal) => {
     try {
       const result = await reconcile(key, signal);
       queue.forget(key);
@@ -56,15 +58,18 @@ export function createController(options: ControllerOptions): Controller {
   };
 
   const work = async () => {
+    let [signal, calls] = [stopping.take(), 0];
     for (let key = await queue.take(); key !== undefined; key = await queue.take()) {
-      await handle(key);
+      await handle(key, signal);
       queue.done(key);
+      if (++calls % CALLS_FOR_SIGNAL === 0) signal = stopping.replace(signal);
     }
   };
 
   const begin = async () => {
     const informers = [...(options.informers ?? []), ...watches.map(({ informer }) => informer)];
     const synced = Promise.all(informers.map((informer) => informer.synced()));
+    const signal = stopping.take();
     await Promise.race([synced, aborted(signal)]);
     if (!signal.aborted) running = Promise.all(Array.from({ length: workers }, work));
   };
