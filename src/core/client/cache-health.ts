@@ -21,19 +21,38 @@ export function unusableCaches(informers: InformerFactory): string[] {
     });
 }
 
+/** The errors of OpenSSL for a server whose certificate is from another CA. */
+const UNTRUSTED =
+  /self.signed certificate|(first|issuer) certificate|certificate signature failure/;
+/** One of several API servers may have a new certificate before the others. */
+const UNTRUSTED_MS_MAX = 30_000;
+
+/** The CA is read only at the start, so waiting does not help after it has changed. */
+function assertServerIsTrusted(informers: InformerFactory): void {
+  for (const { failure } of informers.initial?.() ?? []) {
+    if (failure && failure.forMs >= UNTRUSTED_MS_MAX && UNTRUSTED.test(failure.message))
+      throw new Error(failure.message);
+  }
+}
+
 interface Tools {
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
-/** Resolves when all caches are usable, or `signal` is aborted. It logs what it waits for. */
+/**
+ * Resolves when all caches are usable, or `signal` is aborted. It logs what it waits for, and
+ * throws if the API server's certificate is not trusted.
+ */
 export async function untilCachesUsable(
   informers: InformerFactory,
   { clock, logger }: Tools,
   signal: AbortSignal,
 ): Promise<void> {
   let logged = '';
-  while (!signal.aborted && unusableCaches(informers).length > 0) {
+  while (!signal.aborted) {
+    assertServerIsTrusted(informers);
+    if (unusableCaches(informers).length === 0) return;
     const pause = new AbortController();
     const wake = () => pause.abort();
     const empty = (informers.initial?.() ?? []).filter(({ hasSynced }) => !hasSynced);

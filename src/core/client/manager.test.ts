@@ -176,6 +176,21 @@ test('a leader whose watch has failed for two minutes logs why, and releases the
   await manager.stop();
 });
 
+test("a standby ends when the cluster's CA has changed, but waits through an outage", async () => {
+  const { api, manager, run } = withForbiddablePods(false);
+  let cause = 'connect ECONNREFUSED';
+  api.beforeRequest = () => {
+    throw new Error(cause);
+  };
+  await manager.start();
+  await run(200_000);
+  expect(log).toEqual([]);
+  cause = 'unable to verify the first certificate';
+  await run(90_000);
+  expect(log).toEqual(['lost']);
+  await manager.stop();
+});
+
 test('a replica that waits for its caches can be stopped, and leaves no timer', async () => {
   const { manager, clock, run } = withForbiddablePods(true);
   await manager.start();

@@ -1,10 +1,12 @@
 // Runs a group of controllers over shared informers. With leader election, they run only while this
 // process is the leader, and it is the leader only while its caches are usable.
 import { inSequence, stopAll, type Runnable } from '../base/runnable.ts';
+import { errorMessage } from '../base/errors.ts';
 import { untilCachesUsable, whileCachesUsable } from './cache-health.ts';
 import type { InformerFactory } from './informer.ts';
 import type { LeaderElectionOptions } from './leader-election.ts';
 import { createLeaderElector } from './leader-election.ts';
+import { aborted } from './abort.ts';
 
 export interface ManagerOptions {
   readonly informers: InformerFactory;
@@ -22,6 +24,7 @@ export interface ManagerOptions {
     /**
      * Called after the controllers have stopped because leadership ended without a call of stop().
      * The process should then exit. To exit without waiting for the controllers, use `onLeaseLost`.
+     * It is also called in a standby that does not trust the API server's certificate.
      */
     readonly onLost: () => void;
   };
@@ -60,7 +63,14 @@ function candidate(
   const work = group(controllers);
   return createLeaderElector({
     ...election,
-    untilAble: (signal) => untilCachesUsable(informers, election, signal),
+    untilAble: (signal) =>
+      untilCachesUsable(informers, election, signal).catch((error: unknown) => {
+        election.logger.error("this replica must restart to read the cluster's CA again", {
+          error: errorMessage(error),
+        });
+        onLost();
+        return aborted(signal);
+      }),
     async onStartedLeading(signal) {
       const ended = whileCachesUsable(informers, election.clock, signal);
       // Do not simply await the start, because leadership may end while the start still waits for
