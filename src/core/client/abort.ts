@@ -1,4 +1,5 @@
 // Abortable promises that leave no listeners on long-lived signals.
+import type { Clock } from '../base/clock.ts';
 
 /**
  * Resolves when the signal is aborted. Use it only for a signal that will be aborted eventually,
@@ -27,5 +28,33 @@ export async function unlessAborted<T>(
     return await Promise.race([promise, interrupted]);
   } finally {
     signal.removeEventListener('abort', onAbort);
+  }
+}
+
+interface Deadline {
+  readonly clock: Clock;
+  readonly timeoutMs: number;
+  readonly signal: AbortSignal;
+}
+
+export class DeadlineError extends Error {}
+
+/** Throws a DeadlineError when the time is up, even if `work` ignores its signal. */
+export async function withinDeadline<T>(
+  { clock, timeoutMs, signal }: Deadline,
+  work: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  signal.throwIfAborted();
+  const own = new AbortController();
+  const stop = () => own.abort(signal.reason);
+  const timer = clock.schedule(timeoutMs, () =>
+    own.abort(new DeadlineError(`no answer within ${timeoutMs / 1000}s`)),
+  );
+  signal.addEventListener('abort', stop, { once: true });
+  try {
+    return await unlessAborted(work(own.signal), own.signal);
+  } finally {
+    timer.cancel();
+    signal.removeEventListener('abort', stop);
   }
 }

@@ -18,7 +18,10 @@ let answer = '';
 let answerForInodes = '';
 /** What the node tells, whether the member runs or not. */
 let measured = new Map<string, FillLevel>();
-const kind = ordinalSetKind(gates, (pod, { command, container }) => {
+/** The signals of the commands in web-0, if its mount is dead. */
+let hanging: AbortSignal[] | undefined;
+const kind = ordinalSetKind(gates, (pod, { command, container }, signal) => {
+  if (pod.metadata.name === 'web-0' && hanging?.push(signal)) return new Promise(() => {});
   asked.push(`${pod.metadata.name} ${container}: ${command.join(' ')}`);
   const output = command.includes('-Pi') ? answerForInodes : answer;
   return Promise.resolve({ exitCode: output === '' ? 1 : 0, output: output || 'df: not found' });
@@ -35,13 +38,13 @@ const size = () =>
   kit.api.get(persistentVolumeClaims, name)?.spec?.resources?.requests?.['storage'];
 
 /** What a driver does: the volume has the size that the claim asks for. */
-async function provision() {
-  const claim = await claims().get(name);
+async function provision(claimName = name) {
+  const claim = await claims().get(claimName);
   const capacity = { storage: size() ?? '' };
   await claims().updateStatus({ ...claim, status: { phase: 'Bound', capacity } });
 }
 
-async function create(volumeGrowth: AnySetSpec['volumeGrowth']) {
+async function create(volumeGrowth: AnySetSpec['volumeGrowth'], replicas = 1) {
   const volumeMounts = [{ name: 'data', mountPath: '/data' }];
   const containers = [
     { name: 'other', image: 'app' },
@@ -49,13 +52,14 @@ async function create(volumeGrowth: AnySetSpec['volumeGrowth']) {
   ];
   const template = { metadata: { labels: { app: 'web' } }, spec: { containers } };
   const volumeClaimTemplates = [claimTemplate('data')];
-  await kit.create({ replicas: 1, volumeClaimTemplates, volumeGrowth, template });
+  await kit.create({ replicas, volumeClaimTemplates, volumeGrowth, template });
   await provision();
   await kit.ready('web-0');
 }
 
 beforeEach(() => {
   asked.length = 0;
+  hanging = undefined;
   answerForInodes = '';
   measured = new Map();
 });
@@ -108,6 +112,29 @@ it('OS-408: a failure of df in a member is reported only the second time, becaus
   expect(await kit.eventTexts()).toContain(
     'FailedResize: PVC data-web-0, in Pod web-0: df: not found',
   );
+});
+
+it('OS-408: a hung volume is reported and measured less often, and does not delay the others', async () => {
+  [answer, hanging] = [filled(90, 10), []];
+  await create({ limit: '10Gi' }, 2);
+  await provision({ namespace, name: 'data-web-1' });
+  await kit.ready('web-1');
+  await kit.pass(MINUTE_MS + 1000);
+  expect(hanging.map(({ aborted }) => aborted)).toEqual([true, false]);
+  expect(await kit.eventTexts()).toEqual(
+    expect.arrayContaining([
+      'FailedResize: PVC data-web-0, in Pod web-0: df /data timed out after 20s; check the mount and the node',
+      'VolumeGrows: PVC data-web-1 of 1Gi is 90 % full: expanding it to 1280Mi',
+    ]),
+  );
+  const passMinutes = async (minutes: number) => {
+    for (let half = 0; half < 2 * minutes; half++) await kit.pass(MINUTE_MS / 2);
+  };
+  await passMinutes(10);
+  expect(hanging).toHaveLength(4);
+  hanging = undefined;
+  await passMinutes(10);
+  expect(size()).toBe('1280Mi');
 });
 
 it('OS-408: the usage of a member that is not running is taken from its node, without delay', async () => {

@@ -1,18 +1,21 @@
 // Expands volumes before they are full (OS-408). Usage is measured periodically inside the members,
 // outside the syncs, which works on any cluster without access to nodes.
+import { setMaxListeners } from 'node:events';
 import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { isTerminating, keyOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import { isConflict } from '../../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { persistentVolumeClaims } from '../../../core/api/resources.ts';
 import { sharesFileSystem } from '../../../core/api/storage/volume-usage.ts';
-import type { Clock, Timer } from '../../../core/base/clock.ts';
+import { type Clock, type Timer, sleep } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { EventRecorder } from '../../../core/client/controller-context.ts';
 import type { Lister } from '../../../core/client/informer.ts';
 import { isRunningReady } from '../../../core/workload/plan/pod-state.ts';
 import type { RunInPod } from '../../../core/workload/run-hook.ts';
+import { assert } from '../../../core/base/pure/assert.ts';
+import { DeadlineError, withinDeadline } from '../../../core/client/abort.ts';
 import { mountedClaim } from '../plan/claims.ts';
 import { withRequestedSize, sizeOf } from '../plan/volumes/claim-size.ts';
 import {
@@ -43,17 +46,40 @@ export interface VolumeWatcherOptions {
 const PERIOD_MS = 60_000;
 /** A shorter interval for an unhealthy member, which may run only briefly if its volume is full. */
 const SOON_MS = 10_000;
+/** `df` on a dead network mount never returns. */
+const DF_TIMEOUT_MS = 20_000;
+/** A node measures all its volumes together. If one of them hangs, `df` measures the others. */
+const NODE_TIMEOUT_MS = 5000;
+/** A `df` that hangs may outlive its connection, so it is repeated less and less often. */
+const SKIPPED_ROUNDS_MAX = 15;
+/** The members of a large set start at fixed times, so that few connections open together. */
+const BATCH = { members: 10, intervalMs: 500 };
+
+/** The measurements of one volume in one run of its containers. */
+interface History {
+  isRunning: boolean;
+  hasFailed: boolean;
+  /** Consecutive ones. */
+  timeouts: number;
+  roundsToSkip: number;
+}
+
+interface Volume extends Mount {
+  readonly name: string;
+  readonly history: History;
+}
 
 export class VolumeWatcher {
   readonly #options: VolumeWatcherOptions;
   /** The sets that were measured recently, by key. */
   readonly #resting = new Map<string, Timer>();
-  /** By key: the measurements that failed the last time. */
-  readonly #failed = new Map<string, ReadonlySet<string>>();
+  /** By the key of the set. */
+  readonly #histories = new Map<string, ReadonlyMap<string, History>>();
   readonly #abort = new AbortController();
 
   constructor(options: VolumeWatcherOptions) {
     this.#options = options;
+    setMaxListeners(0, this.#abort.signal);
   }
 
   /**
@@ -73,11 +99,11 @@ export class VolumeWatcher {
     };
     const periodMs = running.every(isRunningReady) ? PERIOD_MS : SOON_MS;
     this.#resting.set(key, clock.schedule(periodMs, wake));
-    void this.#askAll(set, running, runInPod);
+    this.#startRound(set, running);
   }
 
   forget(key: string): void {
-    this.#failed.delete(key);
+    this.#histories.delete(key);
     this.#resting.get(key)?.cancel();
     this.#resting.delete(key);
   }
@@ -93,36 +119,86 @@ export class VolumeWatcher {
     return isPlaced && phases.includes(pod.status?.phase ?? '') && !isTerminating(pod);
   }
 
-  /** Measures pods sequentially, because it is not urgent and may start a process in each. */
-  async #askAll(set: AnySet, pods: readonly Pod[], runInPod: RunInPod): Promise<void> {
-    const [failedBefore, failed] = [this.#failed.get(keyOf(set)), new Set<string>()];
-    this.#failed.set(keyOf(set), failed);
-    for (const pod of pods) {
-      const measured = await this.#options.measureVolumes?.(pod).catch(() => undefined);
-      for (const { name, ...mount } of claimMountsOf(set, pod)) {
-        if (this.#abort.signal.aborted) return;
-        let level = measured?.get(name);
-        try {
-          level ??= await this.#ask(pod, mount, runInPod);
-          await this.#keepRoom(set, { namespace: namespaceOf(set), name }, level);
-        } catch (error) {
-          if (this.#abort.signal.aborted || isConflict(error) || !isRunningReady(pod)) continue;
-          // Report a failed measurement only if it fails twice in the same container, because a
-          // container restart also kills the command.
-          const restarts = pod.status?.containerStatuses?.map(({ restartCount }) => restartCount);
-          const attempt = `${name} ${uidOf(pod)} ${restarts?.join()}`;
-          failed.add(attempt);
-          if (!level && !failedBefore?.has(attempt)) continue;
-          const message = `PVC ${name}, in Pod ${nameOf(pod)}: ${errorMessage(error)}`;
-          this.#say(set, 'Warning', 'FailedResize', message);
-        }
+  /** No measurement waits for another one. */
+  #startRound(set: AnySet, pods: readonly Pod[]): void {
+    const [before, histories] = [this.#histories.get(keyOf(set)), new Map<string, History>()];
+    this.#histories.set(keyOf(set), histories);
+    for (const [index, pod] of pods.entries()) {
+      const restarts = pod.status?.containerStatuses?.map(({ restartCount }) => restartCount);
+      const due: Volume[] = [];
+      for (const mount of claimMountsOf(set, pod)) {
+        const key = `${mount.name} ${uidOf(pod)} ${restarts?.join()}`;
+        const history = before?.get(key) ?? {
+          isRunning: false,
+          hasFailed: false,
+          timeouts: 0,
+          roundsToSkip: 0,
+        };
+        histories.set(key, history);
+        if (history.roundsToSkip > 0) history.roundsToSkip--;
+        else if (!history.isRunning) due.push({ ...mount, history });
       }
+      const delayMs = Math.floor(index / BATCH.members) * BATCH.intervalMs;
+      if (due.length > 0) void this.#measureMember(set, pod, { due, delayMs });
     }
   }
 
-  async #ask(pod: Pod, { container, path }: Mount, runInPod: RunInPod): Promise<FillLevel> {
+  async #measureMember(
+    set: AnySet,
+    pod: Pod,
+    { due, delayMs }: { due: readonly Volume[]; delayMs: number },
+  ): Promise<void> {
+    const { clock, measureVolumes } = this.#options;
+    const { signal } = this.#abort;
+    for (const { history } of due) history.isRunning = true;
+    if (delayMs > 0) await sleep(clock, delayMs, signal);
+    const deadline = { clock, signal, timeoutMs: NODE_TIMEOUT_MS };
+    const measured =
+      measureVolumes &&
+      (await withinDeadline(deadline, () => measureVolumes(pod)).catch(() => undefined));
+    if (signal.aborted || !this.#histories.has(keyOf(set))) return;
+    for (const volume of due)
+      void this.#measureVolume({ set, pod }, volume, measured?.get(volume.name));
+  }
+
+  async #measureVolume(
+    { set, pod }: { set: AnySet; pod: Pod },
+    { name, history, ...mount }: Volume,
+    level: FillLevel | undefined,
+  ): Promise<void> {
+    const { hasFailed, timeouts } = history;
+    Object.assign(history, { hasFailed: false, timeouts: 0 });
+    const report = (problem: string) =>
+      this.#say(set, 'Warning', 'FailedResize', `PVC ${name}, in Pod ${nameOf(pod)}: ${problem}`);
+    try {
+      level ??= await this.#ask(pod, mount);
+      await this.#keepRoom(set, { namespace: namespaceOf(set), name }, level);
+    } catch (error) {
+      if (error instanceof DeadlineError) {
+        history.timeouts = timeouts + 1;
+        history.roundsToSkip = Math.min(2 ** timeouts - 1, SKIPPED_ROUNDS_MAX);
+        report(
+          `df ${mount.path} timed out after ${DF_TIMEOUT_MS / 1000}s; check the mount and the node`,
+        );
+      } else if (!this.#abort.signal.aborted && !isConflict(error) && isRunningReady(pod)) {
+        // Report a failed measurement only if it fails twice in the same container, because a
+        // container restart also kills the command.
+        history.hasFailed = true;
+        if (level || hasFailed) report(errorMessage(error));
+      }
+    } finally {
+      history.isRunning = false;
+    }
+  }
+
+  async #ask(pod: Pod, { container, path }: Mount): Promise<FillLevel> {
+    const { clock, runInPod } = this.#options;
+    assert(runInPod, 'a round starts only if commands can run in pods');
+    const deadline = { clock, signal: this.#abort.signal, timeoutMs: DF_TIMEOUT_MS };
     const df = (flags: string) =>
-      runInPod(pod, { container, command: ['df', flags, path] }, this.#abort.signal);
+      withinDeadline(deadline, (signal) =>
+        runInPod(pod, { container, command: ['df', flags, path] }, signal),
+      );
     const { exitCode, output } = await df('-Pk');
     const level = fillLevel(output);
     if (exitCode !== 0 || !level)
