@@ -42,6 +42,25 @@ test('a scheduled snapshot is deleted only once the next one is ready, and a man
   expect(names()).toEqual([newest, 'db-manual']);
 });
 
+test('a scheduled snapshot that has failed is deleted once a newer one is ready', async () => {
+  const { keep, clock, names, api, client } = setUp();
+  const options = { schedule: '@hourly', keep: 3 };
+  const take = async (status: object) => {
+    clock.advance(HOUR_MS);
+    await keep(options);
+    const newest = api.list(volumeSnapshots).at(-1)!;
+    await client.resource(volumeSnapshots).updateStatus({ ...newest, status });
+    await keep(options);
+    return nameOf(newest);
+  };
+  const failed = { readyToUse: false, error: { message: 'no such class' } };
+  await take(failed);
+  const uploading = await take({ readyToUse: false });
+  expect(names()).toHaveLength(2);
+  const later = [await take({ readyToUse: true }), await take(failed)];
+  expect(names()).toEqual([uploading, ...later]);
+});
+
 test('no snapshot is taken while the operator has no source member, or if the schedule is invalid', async () => {
   const { keep, names } = setUp();
   const waiting = { reason: 'Waiting', message: 'no secondary is ready' };

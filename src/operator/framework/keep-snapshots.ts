@@ -5,7 +5,10 @@ import { cronTimes } from '../../core/api/batch/cron-times.ts';
 import { field, type ReadOf } from '../../core/api/custom/field.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { groupVersion } from '../../core/api/resource-definition.ts';
-import { volumeSnapshots } from '../../core/api/snapshot/snapshot-resources.ts';
+import {
+  volumeSnapshots,
+  type VolumeSnapshot,
+} from '../../core/api/snapshot/snapshot-resources.ts';
 import type { ControllerContext } from '../../core/client/controller-context.ts';
 import type { JobTimes } from './object-gauges.ts';
 import type { Waiting } from './update-conditions.ts';
@@ -56,6 +59,18 @@ const SCHEDULED = 'ordinal.dev/scheduled';
 const madeMs = ({ metadata }: KubernetesObject) => Date.parse(metadata.creationTimestamp ?? '');
 
 /**
+ * Of snapshots that are sorted newest first: all beyond `keep` ready ones, and those that have
+ * failed and are older than a ready one. One without an error may still be uploading.
+ */
+function expiredAmong(scheduled: readonly VolumeSnapshot[], keep: number): VolumeSnapshot[] {
+  let newerReady = 0;
+  return scheduled.filter(({ status }) => {
+    if (status?.readyToUse) return newerReady++ >= keep;
+    return newerReady >= (status?.error ? 1 : keep);
+  });
+}
+
+/**
  * Takes the snapshot that is due and removes the oldest. The result is for `updateConditions`. It
  * needs `may(volumeSnapshots, 'list', 'create', 'delete')`.
  */
@@ -74,7 +89,7 @@ export async function keepSnapshots(
   const { items } = await api.list({ namespace, labelSelector });
   const all = items.toSorted((a, b) => madeMs(b) - madeMs(a) || nameOf(b).localeCompare(nameOf(a)));
   const scheduled = all.filter(({ metadata }) => metadata.labels?.[SCHEDULED]);
-  for (const old of scheduled.filter(({ status }) => status?.readyToUse).slice(keep)) {
+  for (const old of expiredAmong(scheduled, keep)) {
     await api.delete({ namespace, name: nameOf(old) });
   }
   const ready = all.find(({ status }) => status?.readyToUse);
