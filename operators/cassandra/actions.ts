@@ -6,7 +6,7 @@ import { isLoginRefused, logIn, quoteCqlString, type Login } from './cql.ts';
 import type { Credentials } from './credentials.ts';
 import type { NodeAction, ObservedRing } from './facts.ts';
 import { childName, CQL_PORT, namespaceOf, podName } from './names.ts';
-import { podTarget, runScript, type CassandraContext } from './observe.ts';
+import { inPodOf, runScript, type CassandraContext } from './observe.ts';
 
 export interface ActionContext extends CassandraContext {
   readonly credentials: Credentials;
@@ -69,18 +69,20 @@ async function runCql(
   ...statements: string[]
 ): Promise<void> {
   const { connection, credentials } = context;
-  const socket = await connectToPod(connection, { ...podTarget(context, node), port: CQL_PORT });
-  // The host name is not checked: the port-forward already selects the pod, and a user-provided
-  // certificate need not list the pod's name.
-  const stream = connect({ socket, ca: credentials.ca, checkServerIdentity: () => undefined });
-  socket.on('error', (error) => stream.destroy(error));
-  try {
-    const run = await logIn(stream, credentials);
-    for (const statement of statements) await run(statement);
-  } finally {
-    stream.destroy();
-    socket.destroy();
-  }
+  await inPodOf(context, { node }, async (target) => {
+    const socket = await connectToPod(connection, { ...target, port: CQL_PORT });
+    // The host name is not checked: the port-forward already selects the pod, and a user-provided
+    // certificate need not list the pod's name.
+    const stream = connect({ socket, ca: credentials.ca, checkServerIdentity: () => undefined });
+    socket.on('error', (error) => stream.destroy(error));
+    try {
+      const run = await logIn(stream, credentials);
+      for (const statement of statements) await run(statement);
+    } finally {
+      stream.destroy();
+      socket.destroy();
+    }
+  });
 }
 
 const withLogin = (context: ActionContext, login: Login): ActionContext => ({

@@ -23,23 +23,35 @@ const REPORT_TIMEOUT_MS = 15_000;
 /** The maximum of `spec.nodes`. */
 const MAX_NODES = 999;
 
-export function podTarget(context: CassandraContext, node: string, timeoutMs = COMMAND_TIMEOUT_MS) {
-  return {
-    namespace: namespaceOf(context.cassandra),
-    pod: podName(context.cassandra, node),
-    signal: AbortSignal.any([context.signal, AbortSignal.timeout(timeoutMs)]),
-  };
+/** Runs `work` against the pod of a node, with a signal that ends it when the time is up. */
+export async function inPodOf<T>(
+  { cassandra, clock, signal: stopping }: CassandraContext,
+  { node, timeoutMs = COMMAND_TIMEOUT_MS }: { node: string; timeoutMs?: number },
+  work: (target: { namespace: string; pod: string; signal: AbortSignal }) => Promise<T>,
+): Promise<T> {
+  const pod = podName(cassandra, node);
+  const deadline = new AbortController();
+  const timer = clock.schedule(timeoutMs, () =>
+    deadline.abort(new Error(`${pod} has not answered within ${timeoutMs / 1000}s`)),
+  );
+  const signal = AbortSignal.any([stopping, deadline.signal]);
+  try {
+    return await work({ namespace: namespaceOf(cassandra), pod, signal });
+  } finally {
+    timer.cancel();
+  }
 }
 
 /** Runs a function of the node script, or a program in the script's environment. */
 export function runScript(
   context: CassandraContext,
-  { node, timeoutMs }: { node: string; timeoutMs?: number },
+  place: { node: string; timeoutMs?: number },
   ...args: string[]
 ): Promise<string> {
-  const target = podTarget(context, node, timeoutMs);
   const command = [...SCRIPT_COMMAND, ...args];
-  return outputInPod(context.connection, { ...target, container: 'cassandra', command });
+  return inPodOf(context, place, (target) =>
+    outputInPod(context.connection, { ...target, container: 'cassandra', command }),
+  );
 }
 
 export async function podsAndClaims({
@@ -92,7 +104,7 @@ export function readLedger(
 
 /**
  * Collects a report from each running node. A node that does not answer is left out, and the
- * planner uses the status of its pod to explain the problem.
+ * planner uses the status of its pod to explain the problem. If that shows none, an event does.
  */
 export async function readReports(
   context: CassandraContext,
@@ -106,9 +118,17 @@ export async function readReports(
     // Only the report that finds out the host ID starts a JVM.
     const timeoutMs = awaitsHostId(member) ? COMMAND_TIMEOUT_MS : REPORT_TIMEOUT_MS;
     const readiness = isPodReady(pod) ? 'ready' : 'unready';
-    const text = await runScript(context, { node, timeoutMs }, 'report', readiness);
-    reports.set(node, parseReport(text));
+    try {
+      reports.set(
+        node,
+        parseReport(await runScript(context, { node, timeoutMs }, 'report', readiness)),
+      );
+    } catch (error) {
+      if (!isPodReady(pod) || isTerminating(pod) || context.signal.aborted) return;
+      const message = `${podName(context.cassandra, node)} is ready, but has not reported its state: ${(error as Error).message}`;
+      context.recorder.event(context.cassandra, 'Warning', { reason: 'NoReport', message });
+    }
   });
-  await Promise.allSettled(reads);
+  await Promise.all(reads);
   return reports;
 }

@@ -143,6 +143,11 @@ test('the rules of the compiler and of the linter are not switched off', () => {
   expect(linesWhere((line, { path }) => path !== tidy && directives.test(line))).toEqual([]);
 });
 
+test('no timeout is passed straight to AbortSignal.any, where Node.js 20 may collect it', () => {
+  const found = linesWhere((line) => /AbortSignal\.any\(.*AbortSignal\.timeout\(/.test(line));
+  expect(found).toEqual([]);
+});
+
 test('no test is permanently skipped or marked with .only', () => {
   const focus = /\b(describe|test|it)\.((only|todo)\(|skip\('')/;
   expect(linesWhere((line) => focus.test(codeOf(line)))).toEqual([]);

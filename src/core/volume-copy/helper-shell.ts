@@ -8,6 +8,7 @@ import { ExecFailure, StreamFailure } from '../client/exec-stream.ts';
 import { execInPod, type ExecCommand, type ExecOutcome } from '../client/exec.ts';
 import type { OpenCluster } from '../client/open-cluster.ts';
 import { OutageRetrier, ServerUnavailableError } from '../client/outage.ts';
+import { withTimeout } from '../base/with-timeout.ts';
 import { BrokenScript, commandWithScriptId, stopScript } from './broken-script.ts';
 import { interruptionsWithoutKubelet } from './leased-job.ts';
 import { progressOf } from './plan/pod-progress.ts';
@@ -58,7 +59,7 @@ export class HelperShell {
 
   async #stop(id: string, signals: AbortSignal[]): Promise<void> {
     await this.#checkRunning();
-    const signal = AbortSignal.any([...signals, AbortSignal.timeout(STOP_MS_MAX)]);
+    const signal = withTimeout(AbortSignal.any([...signals]), STOP_MS_MAX);
     try {
       const { exitCode } = await this.#run(['sh', '-c', stopScript(id)], { signal });
       if (exitCode !== 0) throw new Error(`exit code ${exitCode}`);

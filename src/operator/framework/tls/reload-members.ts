@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { isTerminating, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
+import { withTimeout } from '../../../core/base/with-timeout.ts';
 import { markPod } from '../mark-pod.ts';
 import { outputInPod } from '../output-in-pod.ts';
 import type { ReconcileContext } from '../reconcile-context.ts';
@@ -57,7 +58,7 @@ export async function reloadMembers(
       pod: nameOf(pod),
       container,
       command: ['cat', `${directory}/ca.crt`, `${directory}/tls.crt`],
-      signal: AbortSignal.any([context.signal, AbortSignal.timeout(READ_TIMEOUT_MS)]),
+      signal: withTimeout(context.signal, READ_TIMEOUT_MS),
     });
     if (files !== material.ca + material.certificate)
       throw new Error('its kubelet has not updated the files yet');

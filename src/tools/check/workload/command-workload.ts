@@ -4,6 +4,7 @@ import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import { execInPod } from '../../../core/client/exec.ts';
 import { readLogLines } from '../../../core/client/pod-streams.ts';
 import { poll } from '../../../core/client/until-seen.ts';
+import { withTimeout } from '../../../core/base/with-timeout.ts';
 import type { MemberRead, Role, WriteRun } from '../plan/traffic.ts';
 import { commandPod } from '../plan/workloads/client-pods.ts';
 import { commandBaseContainer, type Database } from '../plan/workloads/find-databases.ts';
@@ -93,7 +94,7 @@ export class CommandWorkload implements Workload {
           if (bytes > READ_BYTES_MAX) throw new Error('it printed more than 64 MiB');
           pieces.push(Buffer.from(piece));
         },
-        signal: AbortSignal.any([this.#setting.signal, AbortSignal.timeout(READ_MS_MAX)]),
+        signal: withTimeout(this.#setting.signal, READ_MS_MAX),
       });
       if (exitCode !== 0)
         throw new Error(`exit code ${exitCode} ${stderr.toString().trim().slice(-300)}`);
@@ -168,7 +169,7 @@ export class CommandWorkload implements Workload {
 
   async #pause(client: CommandClient): Promise<void> {
     const { cluster, signal } = this.#setting;
-    const limited = AbortSignal.any([signal, AbortSignal.timeout(PAUSE_MS_MAX)]);
+    const limited = withTimeout(signal, PAUSE_MS_MAX);
     const command = {
       ...containerOf(client.pod),
       command: ['sh', '-c', `: >${PAUSE_FILE}`],

@@ -5,6 +5,7 @@ import {
   createConnections,
   type Connections,
 } from '../../../../cluster/node/image/registry/connections.ts';
+import { withTimeout } from '../../../../core/base/with-timeout.ts';
 import { inputError, type ProcessContext } from '../../render/application-source.ts';
 
 /** The manifests of an operator with all its CRDs have a few MiB. */
@@ -15,7 +16,7 @@ const REDIRECTS_MAX = 10;
 export async function fetchFile(url: string, tools: ProcessContext): Promise<Buffer> {
   const connections = createConnections({ env: tools.environment, tlsOf: () => undefined });
   connections.trustMachine();
-  const signal = AbortSignal.any([tools.signal, AbortSignal.timeout(FILE_SECONDS_MAX * 1000)]);
+  const signal = withTimeout(tools.signal, FILE_SECONDS_MAX * 1000);
   try {
     return await follow(new URL(url), connections, signal);
   } catch (error) {
