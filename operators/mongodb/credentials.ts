@@ -2,6 +2,7 @@
 // a MongoDB that is deleted and created again still accepts the same passwords.
 import { randomBytes } from 'node:crypto';
 import { BlockedError, storedData, needsAction, secrets, trimCommand } from 'ordinalset';
+import type { Waiting } from 'ordinalset';
 import type { ObservedReplicaSet } from './facts.ts';
 import type { MongoDB } from './mongodb-kind.ts';
 import { keyfileSecretName, labelsOf, nameOf, namespaceOf, OWNER_LABEL } from './names.ts';
@@ -46,16 +47,21 @@ async function readOrCreate(mongodb: MongoDB, credential: Credential, context: M
   throw new BlockedError(needsAction('Failing', message));
 }
 
-/** The key with which the members, and the operator, authenticate to each other. */
-export function keyfileOf(
+/**
+ * The key with which the members, and the operator, authenticate to each other. `mounted` is the
+ * members' copy, which takes the place of a missing Secret.
+ */
+export async function keyfileOf(
   { mongodb, pods }: Pick<ObservedReplicaSet, 'mongodb' | 'pods'>,
+  mounted: string | undefined,
   context: MongoDBContext,
-) {
+): Promise<{ key: string; wait?: Waiting }> {
   const secretName = keyfileSecretName(mongodb);
   const generate = () => {
-    // The data do not depend on the key, but running members would reject a new one.
+    // The data do not depend on the key, but running members would reject a new one. While they
+    // run, the Secret is left to the user, who may be about to create it again.
     const running = [...pods.values()].find(isRunning);
-    if (!running) return { key: randomBytes(96).toString('base64') };
+    if (!running) return { key: mounted ?? randomBytes(96).toString('base64') };
     const kubectl = `kubectl -n ${namespaceOf(mongodb)}`;
     const message =
       `Secret ${secretName} is missing, and the running members still use its key. Recreate it: ` +
@@ -63,21 +69,26 @@ export function keyfileOf(
       `${kubectl} create secret generic ${secretName} --from-file=key=/dev/stdin`;
     throw new BlockedError(needsAction('SecretMissing', message));
   };
-  return readOrCreate(mongodb, { secretName, field: 'key', generate }, context);
+  try {
+    return { key: await readOrCreate(mongodb, { secretName, field: 'key', generate }, context) };
+  } catch (error) {
+    if (!(error instanceof BlockedError) || mounted === undefined) throw error;
+    return { key: mounted, wait: error.waiting };
+  }
 }
 
 /**
- * Returns a user's password from its Secret. A missing Secret is generated unless `hadSecret` is
+ * Returns a user's password from its Secret. A missing Secret is generated unless `isInUse` is
  * set, because clients may then still use the old password.
  */
 export async function passwordOf(
   mongodb: MongoDB,
-  user: { readonly name: string; readonly hadSecret: boolean },
+  user: { readonly name: string; readonly isInUse: boolean },
   context: MongoDBContext,
 ) {
   const secretName = userSecretName(mongodb, user.name);
   const generate = () => {
-    if (!user.hadSecret) return { username: user.name, password: randomBytes(24).toString('hex') };
+    if (!user.isInUse) return { username: user.name, password: randomBytes(24).toString('hex') };
     const message =
       `Secret ${secretName} is missing. The password of ${user.name} is unchanged. Recreate the ` +
       `Secret with that password or a new one: kubectl -n ${namespaceOf(mongodb)} create secret ` +

@@ -33,9 +33,10 @@ function keysIn(keyfile: string): string[] {
 
 export async function syncMemberKeys(known: Known, context: MongoDBContext): Promise<MemberKeys> {
   const { mongodb, set } = known;
-  const wanted = await keyfileOf(known, context);
   const secret = await storedSecretData(mongodb, memberKeysSecretName(mongodb), context);
   if (secret.isForeign) throw nameConflict('Secret', memberKeysSecretName(mongodb), mongodb);
+  const mounted = secret.data['key'] ? keysIn(secret.data['key']).at(-1) : undefined;
+  const { key: wanted, wait: missing } = await keyfileOf(known, mounted, context);
   const { key = wanted, revision = stageOf(set?.spec?.template).keyfileRevision } = secret.data;
   const current = { keys: keysIn(key), revision: Number(revision) };
   if (!isValid(wanted)) {
@@ -47,7 +48,7 @@ export async function syncMemberKeys(known: Known, context: MongoDBContext): Pro
   const next = nextKeys(known, current, wanted);
   await secret.write({ key: keyfileText(next.keys), revision: String(next.revision) });
   const wait = { reason: 'Updating', message: 'Changing the keyfile' };
-  return hasOnly(next, wanted) ? next : { ...next, wait };
+  return { ...next, wait: hasOnly(next, wanted) ? missing : wait };
 }
 
 const hasOnly = ({ keys }: MemberKeys, wanted: string) =>

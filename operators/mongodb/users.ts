@@ -1,7 +1,7 @@
 // Makes the database users match `spec.users` and their Secrets. Users that were created directly
 // in the database are left alone.
 import { createHmac } from 'node:crypto';
-import { BlockedError, needsAction } from 'ordinalset';
+import { BlockedError, keyOf, needsAction } from 'ordinalset';
 import { passwordOf } from './credentials.ts';
 import type { MongoDB } from './mongodb-kind.ts';
 import { userSecretName } from './names.ts';
@@ -16,7 +16,9 @@ interface StoredUser {
   readonly customData?: {
     /** A fingerprint of the password and the roles. Only managed users have it. */
     readonly ordinal?: string;
-    /** A fingerprint of the keyfile. It differs in data that come from another MongoDB. */
+    /** `namespace/name` of the MongoDB. It differs in data that come from another one. */
+    readonly ordinalOwner?: string;
+    /** A fingerprint of the keyfile, by which earlier versions of the operator tell the owner. */
     readonly ordinalKeyfile?: string;
     /** The roles of the spec when they were last applied. */
     readonly ordinalRoles?: string;
@@ -48,7 +50,10 @@ export async function syncUsers(database: Database, context: MongoDBContext): Pr
   const errors: unknown[] = [];
   for (const desired of mongodb.spec.users) {
     const stored = users.find((user) => isSameUser(desired, user));
-    await syncUser(database, { desired, stored }, context).catch((error) => errors.push(error));
+    const isInUse = stored !== undefined && !isCopied(stored, users, database);
+    await syncUser(database, { desired, stored, isInUse }, context).catch((error) =>
+      errors.push(error),
+    );
   }
   for (const stored of users) {
     const isDesired = mongodb.spec.users.some((desired) => isSameUser(desired, stored));
@@ -58,23 +63,44 @@ export async function syncUsers(database: Database, context: MongoDBContext): Pr
   if (errors.length > 0) throw errors[0];
 }
 
+/** Whether the user came with the data of another database, so that no client logs in here yet. */
+function isCopied(
+  user: StoredUser,
+  all: readonly StoredUser[],
+  { mongodb, key }: Database,
+): boolean {
+  const isOwn = ({ customData }: StoredUser) =>
+    customData?.ordinalOwner === keyOf(mongodb) ||
+    customData?.ordinalKeyfile === fingerprint(key, 'keyfile');
+  if (user.customData?.ordinalOwner !== undefined) return !isOwn(user);
+  return mongodb.spec.restoreFrom !== undefined && !all.some(isOwn);
+}
+
 async function syncUser(
   { mongodb, key, runOnPrimary }: Database,
-  { desired, stored }: { desired: DesiredUser; stored: StoredUser | undefined },
+  {
+    desired,
+    stored,
+    isInUse,
+  }: { desired: DesiredUser; stored: StoredUser | undefined; isInUse: boolean },
   context: MongoDBContext,
 ): Promise<void> {
   const { name, database } = desired;
   refuseSharedSecret(mongodb, name);
   const ordinalKeyfile = fingerprint(key, 'keyfile');
-  const hadSecret = stored?.customData?.ordinalKeyfile === ordinalKeyfile;
-  const password = await passwordOf(mongodb, { name, hadSecret }, context);
+  const password = await passwordOf(mongodb, { name, isInUse }, context);
   const ordinal = fingerprint(key, [password, desired.roles]);
-  const customData = { ordinal, ordinalKeyfile, ordinalRoles: desired.roles.join() };
+  const customData = {
+    ordinal,
+    ordinalOwner: keyOf(mongodb),
+    ordinalKeyfile,
+    ordinalRoles: desired.roles.join(),
+  };
   const hasRoles = stored?.customData?.ordinalRoles === customData.ordinalRoles;
 
   if (stored?.customData?.ordinal === customData.ordinal) {
     // Users that an earlier version of the operator created lack a part of the custom data.
-    if (!hadSecret || !hasRoles)
+    if (stored.customData.ordinalOwner !== customData.ordinalOwner || !hasRoles)
       await runOnPrimary({ updateUser: name, customData, writeConcern }, database);
     return;
   }

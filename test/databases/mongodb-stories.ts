@@ -245,9 +245,13 @@ export async function restoreExpiredMongodb(
     (await (await db.create({ members: 1, tls: TLS, users: GUIDE_USERS })).ready()).primary,
     (run) => db.insert(run, 1),
   );
-  // Without the keyfile the operator changes nothing, so the certificate stays expired.
+  // Without both keys the operator changes nothing, so the certificate stays expired.
   await stored.delete('shop-keyfile');
   await db.says(/^SecretMissing/);
+  await stored.delete('shop-member-keys');
+  await expect
+    .poll(async () => (await db.says(/^SecretMissing/)).primary, { timeout: 60_000 })
+    .toBe('');
   const expired = agedCertificate(await stored.read('shop-ca-key'), memberNames(site), -1000);
   await stored.change('shop-member-tls', expired);
   const source = await backups.take();

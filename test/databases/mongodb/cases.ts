@@ -214,6 +214,36 @@ export const cases: Readonly<Record<string, Case>> = {
     await db.says(/^KeyfileMismatch: .*shop-keyfile/, 'Stalled');
   },
 
+  async 'a restart after pruned Secrets replaces no key and no password that is in use'(db) {
+    await withRow(db, 1);
+    const key = await db.secret('keyfile', 'key');
+    const password = await db.secret('user-admin', 'password');
+    const prune = (part: string) =>
+      db.client.resource(secrets).delete({ namespace: db.namespace, name: `shop-${part}` });
+    await prune('keyfile');
+    expect((await db.says(/^SecretMissing: Secret shop-keyfile/)).primary).toBe('shop-0');
+    await prune('user-admin');
+    const restart = async () => {
+      await db.delete();
+      await db.create({ members: 1 });
+      await db.says(/^SecretMissing: Secret shop-user-admin/);
+      await db.at('shop-0', (run) => run({ usersInfo: 1 }), [password, 'admin', 'admin']);
+      return await db.secret('keyfile', 'key');
+    };
+    expect(await restart()).toBe(key);
+    await prune('keyfile');
+    await prune('member-keys');
+    await restart();
+  },
+
+  async 'a user that was created by hand keeps its password when the spec takes it over'(db) {
+    const primary = await withRow(db, 1);
+    await db.at(primary, (run) => run({ createUser: 'app', pwd: 'in use', roles: [] }));
+    await db.change({ users: [{ name: 'app', roles: ['read'] }] });
+    await db.says(/^SecretMissing: Secret shop-user-app/);
+    await db.at(primary, (run) => run({ hello: 1 }), ['in use', 'app', 'admin']);
+  },
+
   async 'no member starts on the volume of another replica set'(db) {
     await withRow(db, 3);
     await db.delete();
