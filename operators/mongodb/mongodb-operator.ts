@@ -1,7 +1,9 @@
 // The MongoDB operator. Each reconciliation observes the members, plans one step, carries it out
 // and reports the result in the status.
+import { setMaxListeners } from 'node:events';
 import { BlockedError, connectToPod, controllerFor, defineOperator, ignoring } from 'ordinalset';
 import {
+  isConditionTrue,
   isNotFound,
   isTerminating,
   may,
@@ -33,6 +35,12 @@ import { planTls } from './pod-stage.ts';
 import { buildStatus, type ReconcileOutcome } from './status.ts';
 import { syncUsers } from './users.ts';
 import { resetStatusAfterRestore } from './volumes.ts';
+import {
+  areMembersUnchanged,
+  cachedVersions,
+  watchUserSecrets,
+  type IdleWatch,
+} from './idle-watch.ts';
 
 /**
  * Default settings, which tests override. The operator polls at these intervals, because MongoDB
@@ -51,26 +59,94 @@ type Settings = typeof DEFAULT_SETTINGS;
 /** After this time, the connections of a reconciliation are closed whatever they wait for. */
 const RECONCILE_TIMEOUT_MS = 60_000;
 
-async function reconcile(mongodb: MongoDB, base: ReconcileContext<MongoDB>, settings: Settings) {
-  if (isTerminating(mongodb)) return undefined;
-  const connections = new AbortController();
-  const timer = base.clock.schedule(RECONCILE_TIMEOUT_MS, () =>
-    connections.abort(new Error('timed out')),
-  );
-  const signal = AbortSignal.any([base.signal, connections.signal]);
-  const context = { ...base, ...settings, signal };
+/**
+ * The times of an idle watch, as multiples of `idleIntervalMs`. A poll and its timeout together are
+ * shorter than that interval, so polling finds a hung member no later than reconciling would.
+ */
+const IDLE_WATCH = { poll: 0.6, timeout: 0.2, duration: 12 };
 
+/** By the UID of the MongoDB. Each removes itself when it ends. */
+type IdleWatches = Map<string | undefined, IdleWatch>;
+type Context = ReconcileContext<MongoDB> & Settings;
+
+async function pollOrReconcile(mongodb: MongoDB, context: Context, watches: IdleWatches) {
+  const { clock, idleIntervalMs } = context;
+  const watch = watches.get(mongodb.metadata.uid);
+  const isUnchanged =
+    watch?.versions === cachedVersions(mongodb, context) &&
+    (await areMembersUnchanged(watch, { clock, timeoutMs: IDLE_WATCH.timeout * idleIntervalMs }));
+  if (isUnchanged) return { requeueAfterMs: IDLE_WATCH.poll * idleIntervalMs };
+  watch?.end();
+  if (isTerminating(mongodb) || context.signal.aborted) return undefined;
+  return { requeueAfterMs: await reconcile(mongodb, context, watches) };
+}
+
+/** Returns the time until the next call. */
+async function reconcile(mongodb: MongoDB, base: Context, watches: IdleWatches): Promise<number> {
+  const { clock, busyIntervalMs, idleIntervalMs } = base;
+  const versions = cachedVersions(mongodb, base);
+  const { signal, end, endAfter } = connectionLifetime(base);
+  const context = { ...base, signal };
+  endAfter(RECONCILE_TIMEOUT_MS);
   const outcome = await takeStep(mongodb, context).catch((error): ReconcileOutcome => ({
     step: failure(error),
   }));
-  timer.cancel();
-  connections.abort(new Error('the reconciliation has ended'));
+  const { facts, sessions, step, backup, snapshot } = outcome;
+  const isWatched = facts && sessions && isIdle(outcome) && !signal.aborted;
+  if (!isWatched) end();
 
-  const status = buildStatus(outcome.facts?.mongodb ?? mongodb, outcome, context);
+  const status = buildStatus(facts?.mongodb ?? mongodb, outcome, context);
   context.setGauges(gaugesOf(outcome, status.conditions));
-  await context.writeStatus(status);
-  const isBusy = outcome.step !== undefined || typeof outcome.backup === 'object';
-  return { requeueAfterMs: isBusy ? settings.busyIntervalMs : settings.idleIntervalMs };
+  await context.writeStatus(status).catch((error: unknown) => {
+    end();
+    throw error;
+  });
+  if (!isWatched || signal.aborted) {
+    const waitsForUser = isConditionTrue(status.conditions, 'Stalled') && !step?.action;
+    return (step && !waitsForUser) || isUnderWay(backup) ? busyIntervalMs : idleIntervalMs;
+  }
+  const { uid } = mongodb.metadata;
+  watches.set(uid, { versions, reports: facts.reports, sessions, end });
+  signal.addEventListener('abort', () => watches.delete(uid));
+  watchUserSecrets(mongodb, context, end);
+  const snapshotInMs = (snapshot?.dueMs ?? 0) - clock.now();
+  endAfter(
+    Math.min(IDLE_WATCH.duration * idleIntervalMs, snapshotInMs > 0 ? snapshotInMs : Infinity),
+  );
+  return IDLE_WATCH.poll * idleIntervalMs;
+}
+
+/** A signal that closes the connections of one reconciliation, at the latest when we stop. */
+function connectionLifetime({ clock, signal: stopping }: Context) {
+  const connections = new AbortController();
+  // Each member and each of the user's Secrets has a connection.
+  setMaxListeners(0, connections.signal);
+  let timer: { cancel(): void } | undefined;
+  const close = (why: string) => {
+    timer?.cancel();
+    stopping.removeEventListener('abort', end);
+    connections.abort(new Error(why));
+  };
+  const end = () => close('the reconciliation has ended');
+  const endAfter = (delayMs: number) => {
+    timer?.cancel();
+    timer = clock.schedule(delayMs, () => close('timed out'));
+  };
+  stopping.addEventListener('abort', end);
+  return { signal: connections.signal, end, endAfter };
+}
+
+const isUnderWay = (backup: ReconcileOutcome['backup']) =>
+  typeof backup === 'object' && !backup.needsHelp;
+
+/** A failed snapshot waits for the user, and a new CA for the clients. Both may take weeks. */
+function isIdle({ facts, step, backup, certificates }: ReconcileOutcome): boolean {
+  const tls = certificates?.state;
+  const isTlsSettled = typeof tls !== 'object' || tls.reason === 'ChangingCA';
+  // A request that has failed is repeated soon.
+  const isBackupSettled =
+    typeof backup !== 'object' || (!isUnderWay(backup) && backup.reason !== 'Failing');
+  return !step && facts?.unreachable.size === 0 && isTlsSettled && isBackupSettled;
 }
 
 async function takeStep(mongodb: MongoDB, context: MongoDBContext): Promise<ReconcileOutcome> {
@@ -118,7 +194,7 @@ async function takeStep(mongodb: MongoDB, context: MongoDBContext): Promise<Reco
   const backup = await backUp(facts, { sessions, onTimes }, context).catch((error) =>
     failure(error),
   );
-  return { facts, step, backup, snapshot, certificates, variant: applied.variant };
+  return { facts, sessions, step, backup, snapshot, certificates, variant: applied.variant };
 }
 
 /** The set records which members may run, so it is read from the API server and not the cache. */
@@ -148,6 +224,7 @@ const labelledObjects = {
 };
 
 export function mongodbOperatorWith(settings: Partial<Settings>) {
+  const idleWatches: IdleWatches = new Map();
   const controller = controllerFor(mongodbs, {
     owns: [ordinalSets, services],
     watches: [watching(pods, labelledObjects), watching(secrets, labelledObjects)],
@@ -162,7 +239,7 @@ export function mongodbOperatorWith(settings: Partial<Settings>) {
       may(resourceQuotas, 'list'),
     ],
     reconcile: (mongodb, context) =>
-      reconcile(mongodb, context, { ...DEFAULT_SETTINGS, ...settings }),
+      pollOrReconcile(mongodb, { ...context, ...DEFAULT_SETTINGS, ...settings }, idleWatches),
   });
   return defineOperator({ name: 'mongodb-operator', kinds: [mongodbs], controllers: [controller] });
 }

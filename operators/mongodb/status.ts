@@ -12,7 +12,7 @@ import {
 import { isHealthy } from './member-report.ts';
 import type { MongoDB } from './mongodb-kind.ts';
 import { desiredOrdinals, hostOf, podName, REPLICA_SET_NAME, userSecretName } from './names.ts';
-import type { MongoDBContext } from './observe.ts';
+import type { MemberSessions, MongoDBContext } from './observe.ts';
 import { stageOf, usesTls } from './pod-stage.ts';
 
 /**
@@ -24,6 +24,7 @@ const MAX_HOSTS_IN_URI = 3;
 export interface ReconcileOutcome {
   /** Absent if the reconciliation ended before the members were asked. */
   readonly facts?: ObservedReplicaSet;
+  readonly sessions?: MemberSessions;
   readonly step: ReconcileStep | undefined;
   readonly backup?: Waiting | string | undefined;
   readonly certificates?: Certificates | undefined;
