@@ -26,9 +26,9 @@ const VERSION_2_TO_3 = 's/value: "2"/value: "3"/';
 const REFUSES_2 = { verify: { command: ['sh', '-c', 'test $VERSION != 2'] } };
 
 /** A pod that nothing controls, with these labels. */
-function strayPod({ namespace }: Stage, name: string, labels = {}) {
+function strayPod({ namespace }: Stage, name: string) {
   const { spec } = manifestOf(namespace, 'db', { claims: {} }).spec.template;
-  return namespace.apply([{ apiVersion: 'v1', kind: 'Pod', metadata: { name, labels }, spec }]);
+  return namespace.apply([{ apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec }]);
 }
 
 const rollouts: readonly Problem[] = [
@@ -176,8 +176,16 @@ const rollouts: readonly Problem[] = [
     name: 'hook-refused',
     reasons: ['HookRefused'],
     async cause(stage) {
-      const { db } = stage;
-      await strayPod(stage, 'db-1', { app: 'db' });
+      const { db, namespace } = stage;
+      // Only a member that has a PVC can be started again to leave.
+      const { template, volumeClaimTemplates } = db.edit({}).spec;
+      const claim = { ...volumeClaimTemplates[0], metadata: { name: 'data-db-1' } };
+      const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data-db-1' } }];
+      const metadata = { ...template.metadata, name: 'db-1' };
+      await namespace.apply([
+        { apiVersion: 'v1', kind: 'PersistentVolumeClaim', ...claim },
+        { apiVersion: 'v1', kind: 'Pod', metadata, spec: { ...template.spec, volumes } },
+      ]);
       await db.apply({
         spec: { replicas: 2, paused: true, hooks: { leave: { command: ['true'] } } },
       });
@@ -194,7 +202,7 @@ const specs: readonly Problem[] = [
     name: 'invalid-spec',
     reasons: ['InvalidSpec'],
     async cause({ db }) {
-      await db.start(2);
+      await db.start(2, { container: { ports: [{ containerPort: 8080 }] } });
       await db.apply({ spec: { replicas: 3 }, container: { ports: [{ containerPort: 80_800 }] } });
     },
     edit: 's/containerPort: 80800/containerPort: 8080/',
