@@ -1,6 +1,6 @@
 // Backups of a directory of this machine: what is read again, encryption, and retention.
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { generateIdentity, identityToRecipient } from 'age-encryption';
@@ -73,8 +73,8 @@ interface Options extends Partial<NewBackup> {
   readonly driver?: string;
   readonly isPartial?: boolean;
   readonly objects?: readonly KubernetesObject[];
-  /** How long after the last change the snapshot is taken. */
-  readonly laterMs?: number;
+  /** By default, the snapshot is taken long after the last change. */
+  readonly snapshotMs?: number;
   readonly omitsUnchangedSince?: number;
 }
 
@@ -82,7 +82,7 @@ async function backUp({
   driver,
   isPartial,
   objects = [],
-  laterMs = 60_000,
+  snapshotMs,
   omitsUnchangedSince,
   ...rest
 }: Options = {}) {
@@ -92,7 +92,7 @@ async function backUp({
     if (driver)
       await writeVolumes(
         shell,
-        { claims, snapshotMs: Date.now() + laterMs, omitsUnchangedSince, output },
+        { claims, snapshotMs: snapshotMs ?? Date.now() + 60_000, omitsUnchangedSince, output },
         work,
       );
     const leftOut = isPartial ? [{ what: 'a kind', reason: 'forbidden' }] : [];
@@ -152,17 +152,19 @@ describe.skipIf(noGnuPrograms)('incremental backups', () => {
     await expectRestorable();
   });
 
-  it.for([{ driver: 'cloud' }, { ...local, laterMs: 0 }])(
-    'hash the content of files where ctime is unreliable: %o',
-    async (options) => {
-      sh('cd volume; for name in a b; do head -c 17M /dev/zero >large-$name; done');
-      await backUp(options);
-      sh(rewrite);
-      await backUp(options);
-      expect([seen.sent, seen.hashed.toSorted()]).toEqual([['large-a'], ['large-a', 'large-b']]);
-      await expectRestorable();
-    },
-  );
+  it.for([
+    { driver: 'cloud', laterMs: 3600_000 },
+    { ...local, laterMs: 0 },
+  ])('hash the content of files where ctime is unreliable: %o', async ({ driver, laterMs }) => {
+    sh('cd volume; for name in a b; do head -c 17M /dev/zero >large-$name; done');
+    const { ctimeMs } = statSync(join(root, 'volume/large-a'));
+    const options = { driver, snapshotMs: ctimeMs + laterMs };
+    await backUp(options);
+    sh(rewrite);
+    await backUp(options);
+    expect([seen.sent, seen.hashed.toSorted()]).toEqual([['large-a'], ['large-a', 'large-b']]);
+    await expectRestorable();
+  });
 
   it('spread small files and their directories over several segments', async () => {
     sh(
