@@ -19,12 +19,14 @@ import {
   staleBackups,
   unverifiedBackups,
   type AgeLimit,
+  smallerVolumeWarnings,
 } from '../../tools/backup/retention/backup-age.ts';
 import {
   heldBackups,
   lossText,
   releaseCommand,
   restoreAdvice,
+  SMALLER_HOLD_TEXT,
 } from '../../tools/backup/retention/holds.ts';
 import { failureText } from '../../tools/backup/retention/last-backup.ts';
 import { overdueBackups } from '../../tools/backup/retention/overdue-backups.ts';
@@ -49,6 +51,7 @@ import {
   originOf,
 } from '../../tools/backup/format/cluster-id.ts';
 import { futureWarnings, inOrderOfTime } from '../../tools/backup/format/future-backups.ts';
+import { isOnlySmaller } from '../../tools/backup/retention/volume-loss.ts';
 
 export interface ListOptions extends ClusterOptions, OutputOption, RetentionPolicy {
   readonly maxAge?: number;
@@ -150,6 +153,7 @@ async function checkAge(
   limit: AgeLimit,
   policy: RetentionPolicy,
 ) {
+  for (const warning of smallerVolumeWarnings(backups, limit)) warn(warning);
   const stale = staleBackups(backups, limit);
   const overdue = await overdueBackups(backups, { ...limit, policy });
   if (overdue.length > 0) {
@@ -216,7 +220,13 @@ function printHolds(
   for (const [name, holds] of held) {
     for (const hold of holds.filter(isAsked)) {
       if (!names.has(name) && !names.has(hold.after)) continue;
-      const { info } = all.find((one) => one.info?.breaks?.includes(hold)) ?? {};
+      if (isOnlySmaller(hold)) {
+        print(
+          `${name} is held, because ${lossText(hold)} after it. ${SMALLER_HOLD_TEXT}. To end that now, run ${releaseCommand(name, hold)}\n`,
+        );
+        continue;
+      }
+      const { info } = all.findLast((one) => one.info?.breaks?.includes(hold)) ?? {};
       const advice =
         hold.state === 'settled'
           ? 'The data has been restored or has returned since. If you no longer need this backup, run'
@@ -244,7 +254,9 @@ function summaryOf(backup: ListedBackup, held: Holds, cluster: string | undefine
     state: stateOf(backup),
     archived: isArchived,
     held: held.has(name),
-    afterBreak: !!info?.breaks?.some((one) => one.state !== 'settled' && held.has(one.before)),
+    afterBreak: !!info?.breaks?.some(
+      (one) => one.state !== 'settled' && !isOnlySmaller(one) && held.has(one.before),
+    ),
     leftOut: info?.leftOut ?? [],
     verification: failureOf(backup) ? 'failed' : verified,
     verifications,

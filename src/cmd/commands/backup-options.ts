@@ -87,7 +87,7 @@ export function addRetentionOptions(command: Command, when: string): Command {
   );
   command.option(
     '--keep-within <duration>',
-    `${when}, keep all backups that are at most this much older than the newest, such as 48h or 30d`,
+    `${when}, keep all backups that are at most this much older than the second newest, such as 48h or 30d`,
     duration,
   );
   for (const [rule, periods] of Object.entries({

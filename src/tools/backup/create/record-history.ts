@@ -8,11 +8,17 @@ import { byNamespace } from '../objects/claim-users.ts';
 import { coveredScopes } from '../objects/named-objects.ts';
 import { isClaim } from '../objects/stored-objects.ts';
 import { findHistoryBreaks, unrecordedBackups } from '../retention/find-breaks.ts';
-import { historyBreakText, releaseCommand, restoreAdvice } from '../retention/holds.ts';
+import {
+  historyBreakText,
+  releaseCommand,
+  restoreAdvice,
+  SMALLER_HOLD_TEXT,
+} from '../retention/holds.ts';
 import { measureLegacyBackups } from '../retention/read-history.ts';
 import type { BackupLocation } from '../storage/backup-place.ts';
 import { volumeRecords, type ReadVolumes } from './volume-records.ts';
-import { inOrderOfTime } from '../format/future-backups.ts';
+import { inOrderOfTime, overtakenBackup } from '../format/future-backups.ts';
+import { isOnlySmaller } from '../retention/volume-loss.ts';
 
 interface NewDescription extends Omit<ReadVolumes, 'mayExist'> {
   readonly name: string;
@@ -39,7 +45,8 @@ export async function withHistory(
   );
   const unrecorded = await measureLegacyBackups(place, unrecordedBackups({ name, info, earlier }));
   const breaks = findHistoryBreaks({ name, info, earlier, createdMs, unrecorded });
-  return { ...info, ...(breaks.length > 0 && { breaks }) };
+  const takenAfter = overtakenBackup({ name, info }, earlier);
+  return { ...info, ...(breaks.length > 0 && { breaks }), ...(takenAfter && { takenAfter }) };
 }
 
 const containedScopes = (objects: readonly KubernetesObject[]) =>
@@ -58,8 +65,9 @@ export function warnOfHistoryBreaks(
 ): void {
   for (const one of info.breaks ?? []) {
     if (one.state !== 'total' && one.after !== name) continue;
-    warn(
-      `warning: ${historyBreakText(one, earlier)}. ${restoreAdvice(one, { all: earlier, info })}. ${one.before} is kept until you release it with ${releaseCommand(one.before, one)}`,
-    );
+    const outlook = isOnlySmaller(one)
+      ? SMALLER_HOLD_TEXT
+      : `${restoreAdvice(one, { all: earlier, info })}. ${one.before} is kept until you release it with ${releaseCommand(one.before, one)}`;
+    warn(`warning: ${historyBreakText(one, earlier)}. ${outlook}`);
   }
 }

@@ -1,7 +1,8 @@
 // Backups whose names have a time in the future, because a clock was wrong. They must not pass for
 // the newest ones. Pure.
 import type { DescribedBackup } from './backup-description.ts';
-import { isInFuture, timeOfName } from './backup-format.ts';
+import { isInFuture, timeOfName, scopeOf, type BackupInfo } from './backup-format.ts';
+import { originOf, recordedIdentity } from './cluster-id.ts';
 
 /**
  * Sorts the backups by the time when they were taken, with those from the future first. Earlier
@@ -11,12 +12,33 @@ export function inOrderOfTime<T extends DescribedBackup>(
   backups: readonly T[],
   nowMs: number,
 ): T[] {
+  const successors = new Map(
+    backups.toReversed().map(({ name, info }) => [info?.takenAfter, name]),
+  );
   const timeOf = ({ name, info }: T) => {
     const createdMs = Date.parse(info?.created ?? '');
-    if (!isInFuture(name, nowMs)) return timeOfName(name);
+    const successor = successors.get(name);
+    if (!isInFuture(name, nowMs)) return successor ? timeOfName(successor) - 1 : timeOfName(name);
     return createdMs <= nowMs ? createdMs : 0;
   };
   return backups.toSorted((one, other) => timeOf(one) - timeOf(other));
+}
+
+/**
+ * Returns the backup from the future that a new one records as `takenAfter`, so that it does not
+ * pass for the newest when its time comes. If there are several, our own clock may be the wrong one.
+ */
+export function overtakenBackup(
+  own: { readonly name: string; readonly info: BackupInfo },
+  earlier: readonly DescribedBackup[],
+): string | undefined {
+  const later = earlier.filter(
+    ({ name, info }) =>
+      name > own.name &&
+      scopeOf(name) === scopeOf(own.name) &&
+      originOf(info, recordedIdentity(own.info)) === 'own',
+  );
+  return later.length === 1 ? later[0]?.name : undefined;
 }
 
 /** One warning if any of the backups has a time in the future, and otherwise none. */

@@ -46,15 +46,19 @@ export interface VolumeRecord {
 
 export interface VolumeDataLoss {
   readonly claim: string;
-  /** `unknown`: the earlier backup records no volumes, and may be of other data. */
-  readonly cause: 'replaced' | 'shrunk' | 'reinitialized' | 'gone' | 'unknown';
+  /**
+   * - `shrunk`: the volume is empty. Earlier versions also recorded this instead of `smaller`.
+   * - `smaller`: most of its size is gone, as after a compaction. That may be no loss.
+   * - `unknown`: the earlier backup records no volumes, and may be of other data.
+   */
+  readonly cause: 'replaced' | 'shrunk' | 'smaller' | 'reinitialized' | 'gone' | 'unknown';
   /** The size of the volume before the break. */
   readonly measure: VolumeMeasure;
 }
 
 /**
  * A break in the history of a group of PVCs: they no longer have the data of an earlier backup.
- * Each later backup records the break again.
+ * Each later backup records the break again, until its hold is released or has ended.
  */
 export interface HistoryBreak {
   /** The last backup of the earlier data, and the first one without it. */

@@ -24,7 +24,7 @@ import { omissionsOf } from '../format/gaps.ts';
 import { subjectObjects } from '../objects/named-objects.ts';
 import { restoreHookWarnings } from '../objects/restore-hooks.ts';
 import { openLocation, type OpenedLocation } from '../storage/open-place.ts';
-import { readBackup, type ReadBackup } from '../format/read-backup.ts';
+import { readBackup, type ReadBackup, type ReadOptions } from '../format/read-backup.ts';
 import {
   CLAIM_SUBJECT,
   isSetName,
@@ -70,7 +70,8 @@ export interface OpenBackup {
 
 export async function openBackup(
   cluster: OpenCluster,
-  source: BackupSource & { readonly isRehearsal?: boolean; readonly mayContinue?: boolean },
+  source: BackupSource &
+    Pick<ReadOptions, 'isRehearsal' | 'onSmaller'> & { readonly mayContinue?: boolean },
 ): Promise<OpenBackup> {
   const set = source.set === undefined ? undefined : await readBackupSubject(source.set, cluster);
   const open = await openLocation(
@@ -101,6 +102,7 @@ export async function openBackup(
     allowFailed: source.allowFailed,
     isRehearsal: source.isRehearsal,
     commandFor: source.commandFor,
+    onSmaller: source.onSmaller,
     isOperated: isOfClaim
       ? undefined
       : set && (!isSetName(set) || scope !== scopeName(setKeyOf(set))),

@@ -155,12 +155,17 @@ const withOlder = (sum: Unchecked, older: Unchecked): Unchecked => ({
  */
 export async function openForRestore(cluster: OpenCluster, options: RestoreOptions) {
   refuseInvalidOptions(options);
-  const opened = await openParts(cluster, options);
-  const afterwards = await takePrecautions(cluster.client, opened, operationContextOf(options));
+  let isSmaller = false;
+  const opened = await openParts(cluster, options, () => (isSmaller = true));
+  const afterwards = await takePrecautions(
+    cluster.client,
+    { ...opened, isSmaller },
+    operationContextOf(options),
+  );
   return { ...opened, afterwards };
 }
 
-async function openParts(cluster: OpenCluster, options: RestoreOptions) {
+async function openParts(cluster: OpenCluster, options: RestoreOptions, onSmaller: () => void) {
   const work = operationContextOf(options);
   const isOriginal = options.newName === undefined && options.newNamespace === undefined;
   const {
@@ -168,7 +173,7 @@ async function openParts(cluster: OpenCluster, options: RestoreOptions) {
     set,
     split = (one: ReadBackup) => [one],
     refusals = [],
-  } = await openBackup(cluster, { ...options, mayContinue: isOriginal });
+  } = await openBackup(cluster, { ...options, mayContinue: isOriginal, onSmaller });
   const backup = { ...whole, objects: withoutExcluded(whole.objects, options, work.warn) };
   for (const part of split(backup)) warnOfGaps(part, set, work);
   if (isOriginal) await reportOwners(cluster.client, { backup, set }, work);

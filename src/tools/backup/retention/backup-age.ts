@@ -10,6 +10,7 @@ import {
 } from '../format/scope-view.ts';
 import { namespacesWithData } from '../verify/plan/next-namespaces.ts';
 import { historyBreakText, unresolvedBreaks } from './holds.ts';
+import { isSmaller } from './volume-loss.ts';
 
 export interface AgeLimit {
   readonly nowMs: number;
@@ -88,4 +89,18 @@ export function unverifiedBackups(
     if (ageOf(last) <= limitMs) return [];
     return `the last verified backup of ${scopeText(scope)} is ${humanDuration(ageOf(last))} old`;
   });
+}
+
+/** A warning for each volume that has become much smaller, and has not grown again. */
+export function smallerVolumeWarnings(
+  backups: readonly DescribedBackup[],
+  { scopes, all = backups }: AgeLimit,
+): string[] {
+  const texts = scopes.flatMap((scope) => {
+    const last = backupViewsWithScope(backups, scope).findLast(isUsableBackup);
+    return (last ? unresolvedBreaks(last, all, scope) : [])
+      .filter(({ losses }) => losses.some(isSmaller))
+      .map((one) => `warning: ${historyBreakText(one, all)}`);
+  });
+  return [...new Set(texts)];
 }

@@ -8,7 +8,7 @@ import { volumeRecords } from '../create/volume-records.ts';
 import type { DescribedBackup } from '../format/backup-description.ts';
 import { timeOfName, type BackupInfo } from '../format/backup-format.ts';
 import type { VolumeMeasure } from '../format/volume-record.ts';
-import { staleBackups } from './backup-age.ts';
+import { staleBackups, smallerVolumeWarnings } from './backup-age.ts';
 import { findHistoryBreaks, unrecordedBackups } from './find-breaks.ts';
 import { checkHistoryBreaks, heldBackups, restoreAdvice } from './holds.ts';
 import { expiredBackups } from './retention.ts';
@@ -152,7 +152,7 @@ describe('a restore asks, and the earlier backup stays, when', () => {
   it.for<[string, () => unknown]>([
     ['all PVCs were recreated empty', () => replaceAll()],
     ['they were recreated, and have the same size', () => replaceAll(FULL)],
-    ['the data has shrunk sharply', () => resizeAll(FULL / 10)],
+    ['the volumes were emptied', () => resizeAll(0)],
     ['the set has no PVCs yet', () => volumes.clear()],
     ['only its first member exists yet', () => [volumes.clear(), replace(0)]],
     ['only scaled-away members have the data', () => [(replicas = 1), replace(0)]],
@@ -166,13 +166,17 @@ describe('a restore asks, and the earlier backup stays, when', () => {
     expect(backups).toHaveLength(2);
   });
 
-  it('a database was initialized again on the same PVCs', () => {
-    volumes.forEach((volume) => (volume.databases = [1]));
-    const good = backUp();
-    volumes.forEach((volume) => (volume.databases = [2]));
-    backUp();
-    expectRefusal(good);
-  });
+  it.for([FULL, FULL / 10])(
+    'a database was initialized again on the same PVCs, with %i bytes',
+    (bytes) => {
+      volumes.forEach((volume) => (volume.databases = [1]));
+      const good = backUp();
+      volumes.forEach((volume) => (volume.databases = [2]));
+      resizeAll(bytes);
+      backUp();
+      expectRefusal(good);
+    },
+  );
 
   it('manifests have copied our annotations to the new PVCs', () => {
     const good = backUp();
@@ -398,6 +402,74 @@ describe('a break', () => {
   });
 });
 
+describe('volumes that have only become smaller', () => {
+  let larger: string;
+  beforeEach(() => {
+    larger = backUp();
+    resizeAll(FULL / 10);
+  });
+  const heldAfter = (days: number) => {
+    nowMs += days * 24 * HOUR_MS;
+    for (const _ of [1, 2]) backUp();
+    return held();
+  };
+
+  it('pass the age check and are restored, with a warning that names the larger backup', () => {
+    backUp();
+    const limit = { nowMs, maxAgeMs: HOUR_MS, scopes: ['shop.db'] };
+    expect(staleBackups(backups, limit)).toEqual([]);
+    expect(smallerVolumeWarnings(backups, limit)).toEqual([expect.stringContaining(larger)]);
+    expect(restore()).toEqual([expect.stringContaining(larger)]);
+  });
+
+  it('hold the larger backup for 30 days, although they have grown again', () => {
+    backUp();
+    resizeAll(FULL);
+    expect([heldAfter(29), restore(), heldAfter(1)]).toEqual([[larger], [], []]);
+  });
+
+  it('hold it until half of the size is back, even after a restore of the smaller data', () => {
+    restoreInPlace(backUp(), FULL * 0.49);
+    expect(heldAfter(100)).toEqual([larger]);
+    resizeAll(FULL / 2);
+    expect(heldAfter(0)).toEqual([]);
+  });
+
+  it('still hold it after one backup whose clock is ahead', () => {
+    backUp();
+    resizeAll(FULL);
+    nowMs += 365 * 24 * HOUR_MS;
+    backUp();
+    expect(held()).toEqual([larger]);
+  });
+
+  it('count as survivors beside a replaced member, whose hold has no end', () => {
+    replace(0);
+    backUp();
+    expect(restore).not.toThrow();
+    resizeAll(FULL);
+    expect(heldAfter(100)).toEqual([larger]);
+  });
+
+  it('do not count as replaced after a restore into new PVCs', () => {
+    replaceAll();
+    restoreInPlace(larger, FULL / 10);
+    backUp();
+    expect(restore()).toEqual([expect.stringContaining('less than a third')]);
+  });
+
+  it('keep the refusal and the hold that an earlier version has recorded for them', () => {
+    backUp();
+    const [recorded] = backups.at(-1)!.info!.breaks!;
+    const losses = recorded!.losses.map((loss) => ({ ...loss, cause: 'shrunk' }));
+    Object.assign(recorded!, { state: 'total', losses });
+    expect(heldAfter(100)).toEqual([larger]);
+    expectRefusal(larger);
+    resizeAll(FULL);
+    expect(heldAfter(100)).toEqual([larger]);
+  });
+});
+
 describe('backups that record no volumes', () => {
   const old = { byReleasedVersion: true };
 
@@ -431,8 +503,8 @@ describe('backups that record no volumes', () => {
   });
 });
 
-it('--keep-within keeps all backups within that period of the newest backup', () => {
+it('--keep-within keeps all backups within that period of the second-newest backup', () => {
   const all = [0, 1, 2, 3].map(() => backUp({ byReleasedVersion: true }));
-  const keepWithin = timeOfName(all[3]!) - timeOfName(all[1]!);
+  const keepWithin = timeOfName(all[2]!) - timeOfName(all[1]!);
   expect(expiredBackups(backups, { keepWithin }).map(({ name }) => name)).toEqual([all[0]]);
 });

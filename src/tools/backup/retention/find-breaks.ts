@@ -11,7 +11,7 @@ import type {
   VolumeMeasure,
   VolumeRecord,
 } from '../format/volume-record.ts';
-import { isReleasedFor } from './holds.ts';
+import { isReleasedFor, hasHeldLongEnough } from './holds.ts';
 import {
   sharesVolumeId,
   hasData,
@@ -19,6 +19,9 @@ import {
   isRestoredSince,
   lossOfContents,
   lossSinceLegacyBackup,
+  hasRegainedSize,
+  isOnlySmaller,
+  isSmaller,
 } from './volume-loss.ts';
 
 export interface BackupHistoryInput {
@@ -69,7 +72,11 @@ export function findHistoryBreaks(history: BackupHistoryInput): HistoryBreak[] {
       ...sinceRestore(group, baselines, history),
       ...withUnrecorded(group, history),
     ].filter(({ before }) => canHold.has(before));
-    return merged(inherited, found);
+    // The backup before this one must be late enough too, so that one wrong clock ends no hold.
+    const hasEnded = (one: HistoryBreak) =>
+      one.state === 'settled' &&
+      [name, baselines[0]?.name ?? ''].every((backup) => hasHeldLongEnough(one, backup));
+    return merged(inherited, found).filter((one) => !hasEnded(one));
   });
 }
 
@@ -172,7 +179,8 @@ function successorOf(old: VolumeRecord, { volumes = [] }: BackupInfo): VolumeRec
 
 /**
  * Carries over the group's breaks from the baseline. A break becomes settled once a user has
- * restored the volumes, or once the earlier data is back.
+ * restored the volumes, or once the earlier data is back. A smaller volume has to grow again,
+ * because a restore may have written the smaller data.
  */
 function inheritedFrom(
   baseline: Recorded,
@@ -183,15 +191,18 @@ function inheritedFrom(
   const [records, last] = [recordsOf(history.info, group), recordsOf(baseline.info, group)];
   return breaks.map((one) => {
     const earlier = recordsOf(infoOf(one.before, history), group);
-    const isBack = ({ claim }: VolumeDataLoss) => {
+    const isBack = ({ claim, cause, measure }: VolumeDataLoss) => {
       const isNamed = (record: VolumeRecord) => record.claim === claim;
       const [now, old] = [records.find(isNamed), earlier.find(isNamed)];
       if (!now?.measure) return false;
+      if (cause === 'smaller') return hasRegainedSize(measure, now.measure);
       if (isRestoredSince(now, last.find(isNamed) ?? old)) return true;
       return !!old && sharesVolumeId(now, old) && !lossOfContents(old.measure, now.measure);
     };
-    const isSettled = one.state === 'total' ? one.losses.some(isBack) : one.losses.every(isBack);
-    return isSettled ? { ...one, state: 'settled' } : one;
+    // Members that compact at different times need not all be large in the same backup.
+    const losses = one.losses.filter((loss) => !(isSmaller(loss) && isBack(loss)));
+    const isSettled = one.state === 'total' ? losses.some(isBack) : losses.every(isBack);
+    return isSettled ? { ...one, state: 'settled' } : { ...one, losses };
   });
 }
 
@@ -216,14 +227,18 @@ function compare(
   const isStillLost = ({ claim, measure }: VolumeRecord) =>
     inherited
       .flatMap((one) => (one.state === 'settled' ? [] : one.losses))
+      .filter((loss) => !isSmaller(loss))
       .some((loss) => loss.claim === claim && !!measure && hasShrunk(loss.measure, measure));
   const running = pairs.filter(({ old, now }) => !old.isIdle && !now.isIdle);
   const hasSurvivor = (running.length > 0 ? running : pairs).some(
     ({ old, now, loss }) =>
-      !loss && !isStillLost(now) && (!old.measure || hasData(old.measure) || !!now.restore),
+      (!loss || isSmaller(loss)) &&
+      !isStillLost(now) &&
+      (!old.measure || hasData(old.measure) || !!now.restore),
   );
   const scopes = [...new Set(pairs.flatMap(({ old, now }) => [...old.scopes, ...now.scopes]))];
-  return [{ ...found, scopes, losses, state: hasSurvivor ? 'partial' : 'total' }];
+  const state = hasSurvivor || losses.every(isSmaller) ? 'partial' : 'total';
+  return [{ ...found, scopes, losses, state }];
 }
 
 function lossOf(
@@ -233,7 +248,10 @@ function lossOf(
 ): VolumeDataLoss | undefined {
   const { claim, measure } = old;
   if (!measure || !hasData(measure)) return undefined;
-  if (isRestoredSince(now, old) && !lossSinceRestore(now, history)) return undefined;
+  if (isRestoredSince(now, old)) {
+    const loss = lossSinceRestore(now, history);
+    if (!loss || isSmaller(loss)) return undefined;
+  }
   const cause = sharesVolumeId(now, old) ? lossOfContents(measure, now.measure) : 'replaced';
   return cause && { claim, cause, measure };
 }
@@ -264,7 +282,8 @@ function sinceRestore(
     const loss = isRestoredSince(now, old) ? lossSinceRestore(now, history) : undefined;
     return loss && now.restore ? { loss, before: now.restore.backup, scopes: now.scopes } : [];
   });
-  const state = lost.length === records.length ? 'total' : 'partial';
+  const certain = lost.filter(({ loss }) => !isSmaller(loss));
+  const state = certain.length === records.length ? 'total' : 'partial';
   return [...new Map(lost.map((one) => [one.before, one])).values()].map(({ before, scopes }) => {
     const losses = lost.filter((one) => one.before === before).map(({ loss }) => loss);
     return { before, after: history.name, group, scopes, losses, state };
@@ -339,7 +358,8 @@ function withUnrecorded(group: string, history: BackupHistoryInput): HistoryBrea
     });
     if (losses.length === 0) return [];
     const isTotal =
-      losses.length === compared.length && losses.every((one) => one.cause !== 'unknown');
+      losses.length === compared.length &&
+      losses.every((one) => one.cause !== 'unknown' && !isSmaller(one));
     const scopes = records[0]?.scopes ?? [];
     return [
       { before, after: history.name, group, scopes, losses, state: isTotal ? 'total' : 'partial' },
@@ -361,12 +381,17 @@ function merged(
   const isTotal = found.some(({ state }) => state === 'total');
   const breaks = new Map<string, HistoryBreak>();
   for (const one of inherited) {
-    const state = isTotal && one.state === 'partial' ? 'total' : one.state;
+    const state = isTotal && one.state === 'partial' && !isOnlySmaller(one) ? 'total' : one.state;
     if (!breaks.has(one.before)) breaks.set(one.before, { ...one, state });
   }
-  for (const one of found) {
-    const known = breaks.get(one.before);
-    if (known?.state !== 'total' && known?.state !== one.state) breaks.set(one.before, one);
-  }
+  for (const one of found) breaks.set(one.before, updated(breaks.get(one.before), one));
   return [...breaks.values()].toSorted((one, other) => (one.before < other.before ? -1 : 1));
+}
+
+/** Combines two breaks after the same backup. A hold that has no end never gets one. */
+function updated(known: HistoryBreak | undefined, found: HistoryBreak): HistoryBreak {
+  if (!known || (isOnlySmaller(known) && !isOnlySmaller(found))) return found;
+  if (known.state === 'total' || known.state === found.state) return known;
+  const lasting = isOnlySmaller(found) ? known.losses.filter((loss) => !isSmaller(loss)) : [];
+  return { ...found, losses: [...lasting, ...found.losses] };
 }

@@ -3,12 +3,13 @@
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
 import { isUsableBackup, type DescribedBackup } from '../format/backup-description.ts';
-import { scopeOf, namespaceIn, type BackupInfo } from '../format/backup-format.ts';
+import { scopeOf, namespaceIn, type BackupInfo, timeOfName } from '../format/backup-format.ts';
 import { clusterLabels, originOf, recordedIdentity } from '../format/cluster-id.ts';
 import { backupViewsWithScope, scopesIn, backupViewForScope } from '../format/scope-view.ts';
 import type { HistoryBreak, VolumeDataLoss } from '../format/volume-record.ts';
 import { candidateLines } from './candidates.ts';
 import type { BackupChoiceOptions } from './last-backup.ts';
+import { isOnlySmaller, isSmaller } from './volume-loss.ts';
 
 /** The phrases for each cause, in the singular and the plural. */
 const CAUSES: Readonly<Record<VolumeDataLoss['cause'], readonly [string, string]>> = {
@@ -17,10 +18,26 @@ const CAUSES: Readonly<Record<VolumeDataLoss['cause'], readonly [string, string]
     'were replaced by ones that no restore has filled',
   ],
   shrunk: ['has lost most of its data', 'have lost most of their data'],
+  smaller: [
+    'has shrunk to less than a third of its size',
+    'have shrunk to less than a third of their size',
+  ],
   reinitialized: ['no longer has the same database', 'no longer have the same database'],
   gone: ['no longer exists', 'no longer exist'],
   unknown: ['may have received other data', 'may have received other data'],
 };
+
+/** How long users have to notice that a smaller volume has really lost data. */
+const SMALLER_HOLD_DAYS = 30;
+const DAY_MS = 24 * 3600 * 1000;
+
+/** Whether the hold for smaller volumes has lasted its minimum by the time of `backup`. */
+export function hasHeldLongEnough(one: HistoryBreak, backup: string): boolean {
+  const sinceMs = Math.max(timeOfName(one.before), timeOfName(one.after));
+  return isOnlySmaller(one) && timeOfName(backup) - sinceMs >= SMALLER_HOLD_DAYS * DAY_MS;
+}
+
+export const SMALLER_HOLD_TEXT = `A compaction does that too, so the larger backup is held only until ${SMALLER_HOLD_DAYS} days have passed and half of the size is back`;
 
 export function releaseCommand(backup: string, { group }: HistoryBreak): string {
   const namespace = scopeOf(backup) === 'all' ? ` -n ${namespaceIn(group)}` : '';
@@ -77,21 +94,38 @@ export function lossText({ losses }: HistoryBreak): string {
 
 /** The backups that retention must keep, each with its breaks. `all` has the oldest first. */
 export function heldBackups(all: readonly DescribedBackup[]): Map<string, HistoryBreak[]> {
-  const recorded = all.flatMap(({ info }) => info?.breaks ?? []);
   // Later backups repeat a break, with its current state.
-  const current = new Map(recorded.map((one) => [`${one.before} ${one.group}`, one]));
+  const current = new Map<string, readonly [HistoryBreak, DescribedBackup]>();
+  for (const backup of all)
+    for (const one of backup.info?.breaks ?? [])
+      current.set(`${one.before} ${one.group}`, [one, backup]);
   const held = new Map<string, HistoryBreak[]>();
-  for (const one of current.values()) {
+  for (const [one, recorder] of current.values()) {
+    if (hasEnded(one, recorder, all)) continue;
     for (const name of heldFor(one, all)) held.set(name, [...(held.get(name) ?? []), one]);
   }
   return held;
 }
 
 /**
+ * The hold for smaller volumes has ended if a later backup of those volumes no longer repeats it.
+ * `recorder` is the last backup that does.
+ */
+function hasEnded(one: HistoryBreak, recorder: DescribedBackup, all: readonly DescribedBackup[]) {
+  if (!isOnlySmaller(one)) return false;
+  const last = all.findLast(
+    ({ info }) =>
+      originOf(info, recordedIdentity(recorder.info!)) === 'own' &&
+      info?.volumes?.some(({ group }) => group === one.group),
+  );
+  return !!last && last.name > recorder.name && hasHeldLongEnough(one, last.name);
+}
+
+/**
  * Returns the backups that retention keeps because of a break: the last backup before it, and also
  * the last good backup if the last one is partial or has failed verification.
  */
-function heldFor(
+export function heldFor(
   { before, group, scopes }: HistoryBreak,
   all: readonly DescribedBackup[],
 ): string[] {
@@ -144,15 +178,16 @@ export function historyBreakText(one: HistoryBreak, all: readonly DescribedBacku
 export function checkHistoryBreaks(
   backup: DescribedBackup,
   all: readonly DescribedBackup[],
-  {
-    scope,
-    isRehearsal,
-    commandFor,
-  }: Pick<BackupChoiceOptions, 'scope' | 'isRehearsal' | 'commandFor'>,
+  { scope, isRehearsal, commandFor, onSmaller }: Omit<BackupChoiceOptions, 'here'>,
 ): string[] {
   const breaks = unresolvedBreaks(backup, all, scope);
   const total = breaks.filter(({ state }) => state === 'total');
-  if (total.length === 0 || isRehearsal) return breaks.map((one) => historyBreakText(one, all));
+  const smaller = breaks.filter((one) => !total.includes(one) && one.losses.some(isSmaller));
+  if (total.length === 0 || isRehearsal) {
+    if (smaller.length > 0) onSmaller?.();
+    const advice = '; if that was no compaction, add the name of that backup to the source';
+    return breaks.map((one) => historyBreakText(one, all) + (smaller.includes(one) ? advice : ''));
+  }
   const earlier = [...new Set(total.map((one) => heldFor(one, all)[0] ?? one.before))];
   if (total.some((one) => isOfOtherCluster(one, { all, info: backup.info }))) {
     const here = recordedIdentity(backup.info!);
@@ -161,7 +196,7 @@ export function checkHistoryBreaks(
     const message = `the last backup, ${backup.name}, does not continue the data in the backups of other clusters: ${losses}. ${NOT_KNOWN}. These are the candidates:${lines}`;
     throw new OrdinalError('ORD_BACKUP_BREAK', message, { action: 'choose one of them' });
   }
-  const message = `the last backup, ${backup.name}, does not continue the earlier data: ${total.map((one) => historyBreakText(one, all)).join('; ')}`;
+  const message = `the last backup, ${backup.name}, does not continue the earlier data: ${[...total, ...smaller].map((one) => historyBreakText(one, all)).join('; ')}`;
   const action = `add ${abbreviatedList(
     earlier.map((name) => `/${name}`),
     ' or ',

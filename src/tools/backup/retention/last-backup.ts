@@ -29,6 +29,8 @@ export interface BackupChoiceOptions {
    */
   readonly isRehearsal?: boolean | undefined;
   readonly commandFor?: CommandForBackup | undefined;
+  /** Is called if a volume in the chosen backup is much smaller than in a held one. */
+  readonly onSmaller?: (() => void) | undefined;
 }
 
 const NAME_ONE = 'add the name of the backup that you want to the source';

@@ -10,7 +10,7 @@ import { unresolvedBreaks } from './holds.ts';
 export interface RetentionPolicy {
   /** The number of most recent backups to keep for each set and cluster. */
   readonly keep?: number | undefined;
-  /** All backups that are at most this much older than the newest, in milliseconds. */
+  /** All backups that are at most this much older than the second newest, in milliseconds. */
   readonly keepWithin?: number | undefined;
   /**
    * Keeps the last good backup of each day, for this many of the most recent days that have one.
@@ -49,7 +49,7 @@ export function expiredBackups(
   // Backups that have failed their verification must not push out those that work.
   const working = newestFirst.filter((one) => !failureOf(one));
   const kept = new Set([...newestFirst.slice(0, count), ...working.slice(0, count)]);
-  const sinceMs = timeOfName(newestFirst[0]?.name ?? '') - (policy.keepWithin ?? -1);
+  const sinceMs = keptSinceMs(backups, policy);
   for (const backup of backups) if (timeOfName(backup.name) >= sinceMs) kept.add(backup);
   // The periodic rules also apply to partial backups. Otherwise one volume that keeps failing would
   // leave all other data without a history.
@@ -57,6 +57,13 @@ export function expiredBackups(
     for (const backup of lastOfPeriods(candidates, policy)) kept.add(backup);
   return backups.filter((backup) => !kept.has(backup));
 }
+
+/**
+ * When the period of `keepWithin` begins. It is measured from the second-newest backup, because one
+ * backup with a clock that is ahead would otherwise delete all others.
+ */
+const keptSinceMs = (backups: readonly DescribedBackup[], { keepWithin }: RetentionPolicy) =>
+  keepWithin === undefined ? Infinity : timeOfName(backups.at(-2)?.name ?? '') - keepWithin;
 
 function lastOfPeriods(newestFirst: readonly DescribedBackup[], policy: RetentionPolicy) {
   return Object.entries(PERIODS).flatMap(([rule, periodOf]) => {
@@ -125,7 +132,11 @@ export function expiredReplacedData(
     scopesIn(later).includes(scope) &&
     isUsableBackup(backupViewForScope(later, scope)) &&
     unresolvedBreaks(later, all, scope).length === 0;
-  const beforeMs = nowMs - Math.max(REPLACED_DATA_RETENTION_DAYS * DAY_MS, policy.keepWithin ?? 0);
+  const untilNewest = all.filter(({ name }) => name <= newest);
+  const beforeMs = Math.min(
+    nowMs - REPLACED_DATA_RETENTION_DAYS * DAY_MS,
+    keptSinceMs(untilNewest, policy),
+  );
   return all.filter(
     ({ name, info }) =>
       info?.previous?.isKept === false &&

@@ -1,12 +1,15 @@
 // Whether a volume still has the data that an earlier backup has of it. Pure.
 import { timeOfName } from '../format/backup-format.ts';
-import type { VolumeDataLoss, VolumeMeasure, VolumeRecord } from '../format/volume-record.ts';
+import type {
+  HistoryBreak,
+  VolumeDataLoss,
+  VolumeMeasure,
+  VolumeRecord,
+} from '../format/volume-record.ts';
 
-/**
- * A volume counts as shrunk if less than this share of its data is left. Compactions seldom free so
- * much.
- */
+/** A volume counts as smaller if less than this share of its size is left. */
 const SHARE_LEFT = 1 / 3;
+const SHARE_REGAINED = 1 / 2;
 /**
  * The smallest sizes for which shrinking is meaningful. The limit for compressed sizes is higher,
  * because they include the archive's headers.
@@ -19,18 +22,39 @@ export const hasData = ({ files, storedBytes }: VolumeMeasure) => (files ?? stor
 export const sharesVolumeId = (now: VolumeRecord, old: VolumeRecord) =>
   now.ids.some((id) => old.ids.includes(id));
 
-export function hasShrunk(old: VolumeMeasure, now: VolumeMeasure): boolean {
-  if (old.files && now.files === 0) return true;
+export const isSmaller = ({ cause }: VolumeDataLoss) => cause === 'smaller';
+
+/** True for a break that a compaction can explain. It is never total, and its hold ends by itself. */
+export const isOnlySmaller = ({ losses, state }: HistoryBreak) =>
+  state !== 'total' && losses.every(isSmaller);
+
+export const hasShrunk = (old: VolumeMeasure, now: VolumeMeasure) =>
+  isEmptied(old, now) || isBelow(SHARE_LEFT, old, now);
+
+/** False if the two sizes cannot be compared. */
+export function hasRegainedSize(old: VolumeMeasure, now: VolumeMeasure): boolean {
+  const isComparable = old.compression === now.compression || !!(old.fileBytes && now.fileBytes);
+  return isComparable && !isBelow(SHARE_REGAINED, old, now);
+}
+
+function isEmptied(old: VolumeMeasure, now: VolumeMeasure): boolean {
+  if ((old.files && now.files === 0) || (old.fileBytes && now.fileBytes === 0)) return true;
+  // If a volume was read as a whole, only the size of its archive is known.
+  const looksEmpty =
+    now.files === undefined ? now.storedBytes < FILE_BYTES_MIN : now.fileBytes === 0;
+  return looksEmpty && isBelow(SHARE_LEFT, old, now);
+}
+
+function isBelow(share: number, old: VolumeMeasure, now: VolumeMeasure): boolean {
   const { fileBytes: before = 0 } = old;
   const { fileBytes: after = Infinity } = now;
-  if (before > 0 && after === 0) return true;
-  if (before >= FILE_BYTES_MIN && after < before * SHARE_LEFT) return true;
+  if (before >= FILE_BYTES_MIN && after < before * share) return true;
   // The compressed size is compared too, because preallocated files keep their size when emptied,
   // and a raw volume has no files.
   return (
     old.compression === now.compression &&
     old.storedBytes >= STORED_BYTES_MIN &&
-    now.storedBytes < old.storedBytes * SHARE_LEFT
+    now.storedBytes < old.storedBytes * share
   );
 }
 
@@ -43,12 +67,13 @@ export function lossOfContents(
   now: VolumeMeasure | undefined,
 ): VolumeDataLoss['cause'] | undefined {
   if (!old || !now) return undefined;
-  if (hasShrunk(old, now)) return 'shrunk';
+  if (isEmptied(old, now)) return 'shrunk';
   const { databases: before = [] } = old;
   const { databases: after = [], files } = now;
   const isNew =
     before.length > 0 && files !== undefined && !before.some((time) => after.includes(time));
-  return isNew ? 'reinitialized' : undefined;
+  if (isNew) return 'reinitialized';
+  return hasShrunk(old, now) ? 'smaller' : undefined;
 }
 
 /**
@@ -61,10 +86,11 @@ export function lossSinceLegacyBackup(
   now: VolumeMeasure | undefined,
 ): VolumeDataLoss['cause'] | undefined {
   if (!now) return undefined;
-  const isEmptied = now.fileBytes === 0 && old.storedBytes > now.storedBytes + FILE_BYTES_MIN;
-  if (isEmptied || hasShrunk(old, now)) return 'shrunk';
+  const hasLostFiles = now.fileBytes === 0 && old.storedBytes > now.storedBytes + FILE_BYTES_MIN;
+  if (hasLostFiles || isEmptied(old, now)) return 'shrunk';
   const isNew = now.databases?.every((seconds) => seconds * 1000 > timeOfName(backup));
-  return isNew ? 'reinitialized' : undefined;
+  if (isNew) return 'reinitialized';
+  return hasShrunk(old, now) ? 'smaller' : undefined;
 }
 
 /** True if a restore has written the volume since `old` was recorded. */

@@ -34,6 +34,8 @@ export interface PrecautionOptions {
 interface Planned {
   readonly parts: readonly ReadBackup[];
   readonly set: SetName | undefined;
+  /** A volume is much smaller than in an earlier backup, which a warning has named. */
+  readonly isSmaller: boolean;
   readonly options: PrecautionOptions &
     Omit<RestoreSelection, 'set'> & {
       readonly inPlace?: boolean | undefined;
@@ -57,13 +59,14 @@ interface Part {
  */
 export async function takePrecautions(
   client: Client,
-  { parts, set, options }: Planned,
+  { parts, set, options, isSmaller }: Planned,
   { warn }: OperationContext,
 ): Promise<string[]> {
   const { newName, newNamespace, isolated, mayReachOriginal, ordinal } = options;
   const isReplacing = options.inPlace === true || ordinal !== undefined;
   const exists = existenceIn(client);
   const [doubts, afterwards]: [string[], string[]] = [[], []];
+  if (isSmaller) doubts.push('an earlier backup has much more data');
   for (const backup of parts.filter(({ objects }) => objects.length > 0)) {
     const subject = set && isReplacing ? storedSubject(backup, set) : set;
     const wanted = objectsToRestore(backup, { ...options, set: subject });
