@@ -39,7 +39,7 @@ type Entries = ReadonlyMap<string, FileContent>;
 type Contents = Readonly<Record<string, { readonly bytes: number; readonly text?: string }>>;
 
 interface Index {
-  /** All namespaces that have ever had a repository here. */
+  /** The namespaces whose repositories may have data. */
   readonly namespaces: readonly string[];
   /** By the ID of a snapshot. */
   readonly earlier: Readonly<Record<string, Contents>>;
@@ -111,6 +111,12 @@ export class DescriptionSnapshots {
     }
     this.#known.set(id, contentsOf(entries, backup));
     this.#listing = undefined;
+  }
+
+  /** Stores an index without these namespaces, as one more snapshot of `backup`. */
+  async dropNamespaces(namespaces: readonly string[], backup: string): Promise<void> {
+    for (const namespace of namespaces) this.namespaces.delete(namespace);
+    await this.add(backup, new Map());
   }
 
   async remove(backup: string): Promise<void> {

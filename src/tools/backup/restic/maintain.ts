@@ -4,8 +4,9 @@ import { errorMessage } from '../../../core/base/errors.ts';
 import { timeoutOf } from '../../../core/volume-copy/operation-context.ts';
 import type { MaintenanceResult } from '../format/volume-data.ts';
 import { volumeRepository } from './location.ts';
-import { withLockRetries, stdoutOrThrow, summaryOf } from './outcome.ts';
-import { forgetLeftovers, type ResticStore } from './restic-store.ts';
+import { withLockRetries, stdoutOrThrow, summaryOf, listSnapshots } from './outcome.ts';
+import { forgetLeftovers, type ResticStore, storedSnapshots } from './restic-store.ts';
+import { namespaceOfSnapshot } from '../format/restic-snapshot.ts';
 
 /** Daily runs read all data in this many days. */
 const SHARES = 30;
@@ -19,11 +20,25 @@ export async function checkAndPruneRepositories(
   store: ResticStore,
   only: string | undefined,
 ): Promise<MaintenanceResult[]> {
-  await store.descriptions.list();
-  const namespaces = [...store.descriptions.namespaces].filter((one) => one === (only ?? one));
-  const results: MaintenanceResult[] = [];
-  for (const namespace of [undefined, ...namespaces.toSorted()])
-    results.push(await checkAndPrune(store, namespace));
+  const { descriptions, repositories } = store;
+  const backups = await storedSnapshots(store);
+  const used = new Set([...backups.values()].flatMap((some = []) => some.map(namespaceOfSnapshot)));
+  const namespaces = [...new Set([...descriptions.namespaces, ...used])];
+  const results = [(await checkAndPrune(store, undefined, true)).result];
+  const emptied: string[] = [];
+  for (const namespace of namespaces.filter((one) => one === (only ?? one)).toSorted()) {
+    const { result, isEmpty } = await checkAndPrune(store, namespace, used.has(namespace));
+    results.push(result);
+    if (isEmpty) emptied.push(namespace);
+  }
+  const newest = [...backups.keys()].at(-1);
+  if (newest && emptied.length > 0) {
+    await descriptions.dropNamespaces(emptied, newest);
+    for (const namespace of emptied)
+      repositories.work.warn(
+        `${volumeRepository(repositories.base, namespace)} is empty, so later prunes skip it until a backup uses it again`,
+      );
+  }
   return results;
 }
 
@@ -31,7 +46,8 @@ export async function checkAndPruneRepositories(
 async function checkAndPrune(
   store: ResticStore,
   namespace: string | undefined,
-): Promise<MaintenanceResult> {
+  isUsed: boolean,
+): Promise<{ result: MaintenanceResult; isEmpty?: boolean }> {
   const {
     repositories,
     descriptions: { damage },
@@ -56,10 +72,12 @@ async function checkAndPrune(
     // A repository with errors is not pruned, because its unused data may help to repair it.
     stdoutOrThrow(checked, 'confirm that it is intact');
     await damage.remove(namespace);
+    const isEmpty = !isUsed && (await listSnapshots(restic)).length === 0;
     stdoutOrThrow(await restic(['prune']), 'prune it');
-    return { repository, share };
+    return { result: { repository, share }, isEmpty };
   } catch (error) {
     work.signal.throwIfAborted();
-    return { repository, share, failure: errorMessage(error), ...(isDamaged && { isDamaged }) };
+    const failure = errorMessage(error);
+    return { result: { repository, share, failure, ...(isDamaged && { isDamaged }) } };
   }
 }
