@@ -52,6 +52,7 @@ import {
 } from '../../tools/backup/format/cluster-id.ts';
 import { futureWarnings, inOrderOfTime } from '../../tools/backup/format/future-backups.ts';
 import { isOnlySmaller } from '../../tools/backup/retention/volume-loss.ts';
+import { manyHoldsWarnings } from '../../tools/backup/retention/many-holds.ts';
 
 export interface ListOptions extends ClusterOptions, OutputOption, RetentionPolicy {
   readonly maxAge?: number;
@@ -79,7 +80,8 @@ export async function printBackups(
   }
   const { place, backup } = await openLocation(from, process.env);
   const [all, nowMs] = [await listBackups(place), systemClock.now()];
-  const [held, clusters] = [heldBackups(inOrderOfTime(all, nowMs)), clusterLabels(all)];
+  const inOrder = inOrderOfTime(all, nowMs);
+  const [held, clusters] = [heldBackups(inOrder), clusterLabels(all)];
   const named = all.filter(({ name }) => name === (backup ?? name));
   const { backups, scopes } = selectBackupsToList(named, { ...options, set });
   if (backups.length === 0) {
@@ -120,6 +122,8 @@ export async function printBackups(
   const counted = selectForAgeCheck(named, { ...options, set }, { nowMs, here });
   if (groupByCluster(counted.judged).length > 1 && !here)
     warn('this check counts the backups of several clusters; --this-cluster counts only one');
+  const counting = { all: inOrder, policy: options, source: from };
+  for (const warning of backup ? [] : manyHoldsWarnings(counted.judged, counting)) warn(warning);
   const limit = { nowMs, maxAgeMs, scopes: counted.scopes, verified, all };
   await checkAge(counted.judged, limit, options);
 }

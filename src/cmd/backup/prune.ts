@@ -5,10 +5,15 @@ import { abbreviatedList } from '../../core/volume-copy/plan/tar-messages.ts';
 import { operationContextOf } from '../../core/volume-copy/operation-context.ts';
 import { repairAdvice } from '../../tools/backup/restic/damage-marks.ts';
 import { type PruneOptions, pruneBackups } from '../../tools/backup/retention/prune-backups.ts';
-import { releaseHold } from '../../tools/backup/retention/release-hold.ts';
+import {
+  releaseHold,
+  releaseNamespaces,
+  sparedText,
+} from '../../tools/backup/retention/release-hold.ts';
 import { openLocation } from '../../tools/backup/storage/open-place.ts';
 import { printJson, printUntrusted as print, type OutputOption } from '../print-untrusted.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
+import { isPattern } from '../../tools/backup/plan/namespace-patterns.ts';
 
 export async function prune(
   from: string,
@@ -18,7 +23,7 @@ export async function prune(
   const work = operationContextOf({ signal: untilInterrupted(), warn });
   const result = await pruneBackups(
     await openLocation(from, process.env, work),
-    { ...options, set },
+    { ...options, set, source: from },
     work,
   );
   const { dryRun = false } = options;
@@ -56,7 +61,16 @@ export async function releaseHeldBackup(
   _set: unknown,
   { output, namespace }: OutputOption & Pick<PruneOptions, 'namespace'>,
 ) {
-  const result = await releaseHold(await openLocation(from, process.env), namespace);
+  const location = await openLocation(from, process.env);
+  if (namespace && (location.backup === undefined || isPattern(namespace))) {
+    const { backups, namespaces, spared } = await releaseNamespaces(location, namespace);
+    if (spared.length > 0) warn(sparedText(spared));
+    if (output === 'json') return printJson({ backups, namespaces, spared });
+    return print(
+      `released ${countWithNoun(backups.length, 'backup')} for ${abbreviatedList(namespaces)}; --keep may now delete those that no other namespace holds\n`,
+    );
+  }
+  const result = await releaseHold(location, namespace);
   const { released, stillHeldFor } = result;
   if (output === 'json') printJson(result);
   else if (stillHeldFor)

@@ -2,6 +2,7 @@
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { MIN_READY_MS } from '../../core/workload/plan/working-pods.ts';
 import { duration, durationOption, nonEmpty, repeatable } from '../options.ts';
+import { isNamespaceOrPattern } from '../../tools/backup/plan/namespace-patterns.ts';
 
 export const SOURCE_HELP =
   'a target of `ordinal backup`, for its latest backup, or one backup in it';
@@ -30,14 +31,15 @@ export const allowDowntimeOption = () =>
   );
 
 export const excludeNamespaceOption = (effect: string) =>
-  new Option('--exclude-namespace <name>', `${effect}; can be repeated`).argParser(
-    (name, earlier: string[] | undefined) => {
-      if (/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(name)) return [...(earlier ?? []), name];
-      throw new InvalidArgumentError(
-        'must be the name of one namespace; repeat the option for more',
-      );
-    },
-  );
+  new Option(
+    '--exclude-namespace <name>',
+    `${effect}, or those that match a pattern such as 'pr-*'; can be repeated`,
+  ).argParser((name, earlier: string[] | undefined) => {
+    if (isNamespaceOrPattern(name)) return [...(earlier ?? []), name];
+    throw new InvalidArgumentError(
+      'must be the name of one namespace, or a pattern with *; repeat the option for more',
+    );
+  });
 
 export const minReadyOption = (condition = '') =>
   durationOption(

@@ -76,10 +76,13 @@ const SUBCOMMANDS: Readonly<Record<BackupVerb, (command: Command) => Command>> =
   release: (command) =>
     command
       .description('let retention delete a backup that is held because data was lost after it')
-      .argument('<backup>', `${LOCATION_HELP}, followed by / and the name of the backup`)
+      .argument(
+        '<backup>',
+        `${LOCATION_HELP}, followed by / and the name of the backup; with -n, omit the name for all backups`,
+      )
       .option(
         '-n, --namespace <name>',
-        'end only the holds for this namespace (default: all)',
+        "end only the holds for this namespace, or for the deleted ones that match a pattern such as 'pr-*' (default: all)",
         nonEmpty,
       )
       .action(run(async () => (await import('../backup/prune.ts')).releaseHeldBackup)),

@@ -29,6 +29,7 @@ import { keyOf, uidOf } from '../../../core/api/meta/object.ts';
 import { isClaim } from '../objects/stored-objects.ts';
 import { withoutCredentials } from './without-credentials.ts';
 import { withoutUnstorableNamespaces } from './unfit-namespaces.ts';
+import { isPattern } from '../plan/namespace-patterns.ts';
 
 export interface BackupOptions
   extends Partial<OperationContext>, EncryptionOptions, RetentionPolicy, BackupHooks {
@@ -36,7 +37,7 @@ export interface BackupOptions
   readonly to: string;
   /** `sts/web`, `mongodb/shop`, `deploy/web`, `release/shop` or `ns/shop`. Default: everything. */
   readonly set?: string | undefined;
-  /** The namespaces to leave out of the backup of a whole cluster. */
+  /** The namespaces to leave out of the backup of a whole cluster, or patterns such as `pr-*`. */
   readonly excludeNamespace?: readonly string[] | undefined;
   /** Stop one member at a time to copy its volumes, instead of taking snapshots. */
   readonly withoutSnapshots?: boolean | undefined;
@@ -93,12 +94,10 @@ async function backUpOnce(cluster: OpenCluster, options: BackupOptions, work: Op
   );
   for (const { what, reason } of notes) work.warn(`${what}: ${reason}`);
   for (const warning of restoreHookWarnings(objects)) work.warn(warning);
+  for (const name of excluded) work.warn(`namespace ${name} is excluded`);
   for (const name of options.excludeNamespace ?? [])
-    work.warn(
-      excluded.includes(name)
-        ? `namespace ${name} is excluded`
-        : `there is no namespace ${name} to exclude`,
-    );
+    if (!isPattern(name) && !excluded.includes(name))
+      work.warn(`there is no namespace ${name} to exclude`);
   const startMs = monotonicMs(systemClock);
   let [leftOut, stored]: [OmittedItem[], string[]] = [[], []];
   const collect = async (output: BackupOutput, mayOmit: boolean): Promise<BackupContent> => {
@@ -133,7 +132,7 @@ async function backUpOnce(cluster: OpenCluster, options: BackupOptions, work: Op
     };
     return { objects, leftOut, details, namespace: await facts() };
   };
-  const wanted = { ...options, cluster, set: set && setKeyOf(set) };
+  const wanted = { ...options, cluster, source: target, set: set && setKeyOf(set) };
   const written = await withFullSnapshotsIfNeeded(({ mayOmit }) =>
     writeBackup(place, { ...wanted, collect: (output) => collect(output, mayOmit) }, work),
   ).catch((error: unknown) => {

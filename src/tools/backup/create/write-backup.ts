@@ -62,6 +62,8 @@ export interface BackupContent {
 
 export interface NewBackup extends EncryptionOptions, RetentionPolicy {
   readonly cluster: OpenCluster;
+  /** The location as the user has named it. */
+  readonly source?: string;
   /** As in `BackupInfo`; undefined for a backup of everything. */
   readonly set: string | undefined;
   /** Writes the data of the volumes to `output`, and returns what else the backup contains. */
@@ -135,7 +137,11 @@ export async function writeBackup(
     await Promise.all(output.cleanups);
   }
   warnOfHistoryBreaks({ name, info, earlier: related }, work);
-  await removeExpiredBackups(place, { name, info, here, policy: wanted }, work);
+  await removeExpiredBackups(
+    place,
+    { name, info, here, policy: wanted, source: wanted.source },
+    work,
+  );
   return { name, bytes: written.bytes, newBytes: Math.min(written.newBytes, written.bytes) };
 }
 

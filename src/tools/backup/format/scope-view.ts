@@ -43,11 +43,11 @@ export function scopesIn({ name, info }: DescribedBackup): string[] {
   return [...new Set(['all', ...contains, ...volumes.flatMap(({ scopes }) => scopes), ...partial])];
 }
 
-/** The namespaces in the backups of a whole cluster, with those that were excluded. */
+/** The namespaces in the backups of a whole cluster, with those that the last one has excluded. */
 export function namespacesIn(backups: readonly DescribedBackup[]): string[] {
   const ofCluster = backups.filter(({ name }) => scopeOf(name) === 'all');
   const stored = ofCluster.flatMap(scopesIn).filter((scope) => scope !== 'all');
-  const excluded = ofCluster.flatMap(({ info }) => info?.excluded ?? []);
+  const excluded = ofCluster.at(-1)?.info?.excluded ?? [];
   return [...new Set([...stored.map(namespaceIn), ...excluded])].toSorted();
 }
 

@@ -17,6 +17,7 @@ import { chooseForNamespaces } from '../retention/cluster-choice.ts';
 import type { BackupLocation } from '../storage/backup-place.ts';
 import { listBlockingRestores } from '../unfinished/read-unfinished.ts';
 import { namespacesWithData } from '../verify/plan/next-namespaces.ts';
+import { matchesAnyNamespace } from '../plan/namespace-patterns.ts';
 
 interface ClusterSource extends ReadOptions {
   readonly client: Client;
@@ -86,7 +87,11 @@ async function checkUnfinished(
   for (const { backup: begun, namespace } of await listBlockingRestores(client, '')) {
     const chosen = choiceFor(namespace);
     const isOfCluster = scopeOf(begun) === 'all' && all.some(({ name }) => name === begun);
-    if (!isOfCluster || typeof chosen !== 'string' || excludeNamespace?.includes(namespace))
+    if (
+      !isOfCluster ||
+      typeof chosen !== 'string' ||
+      matchesAnyNamespace(excludeNamespace, namespace)
+    )
       continue;
     continued.add(begun);
     if (begun === chosen) continue;

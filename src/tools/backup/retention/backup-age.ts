@@ -11,6 +11,7 @@ import {
 import { namespacesWithData } from '../verify/plan/next-namespaces.ts';
 import { historyBreakText, unresolvedBreaks } from './holds.ts';
 import { isSmaller } from './volume-loss.ts';
+import { matchesAnyNamespace } from '../plan/namespace-patterns.ts';
 
 export interface AgeLimit {
   readonly nowMs: number;
@@ -37,7 +38,10 @@ export function clusterScopes(
 ): string[] {
   const complete = backups.findLast((one) => isUsableBackup(backupViewForScope(one, 'all')));
   const namespaces = namespacesIn([complete ?? [], backups.at(-1) ?? []].flat());
-  return ['all', ...namespaces.filter((one) => !excluded.includes(one)).map(namespaceScope)];
+  return [
+    'all',
+    ...namespaces.filter((one) => !matchesAnyNamespace(excluded, one)).map(namespaceScope),
+  ];
 }
 
 /** A sentence for each scope whose last good backup is too old, missing or of other data. */

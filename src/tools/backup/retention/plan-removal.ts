@@ -12,7 +12,7 @@ import {
 } from '../format/backup-format.ts';
 import { originOf } from '../format/cluster-id.ts';
 import { scopesIn, namespacesIn, scopeText, backupViewForScope } from '../format/scope-view.ts';
-import { lossText, releaseCommand, heldBackups } from './holds.ts';
+import { lossText, releaseCommand, heldBackups, SMALLER_HOLD_TEXT } from './holds.ts';
 import {
   expiredReplacedData,
   lastBackupsWithData,
@@ -20,6 +20,9 @@ import {
   type RetentionPolicy,
 } from './retention.ts';
 import { inOrderOfTime } from '../format/future-backups.ts';
+import { manyHoldsWarnings } from './many-holds.ts';
+import { isOnlySmaller } from './volume-loss.ts';
+import type { HistoryBreak } from '../format/volume-record.ts';
 
 export interface RetentionInput {
   /**
@@ -30,6 +33,8 @@ export interface RetentionInput {
   readonly info: BackupInfo;
   readonly here: ClusterIdentity;
   readonly policy: RetentionPolicy;
+  /** The location as the user has named it, for the commands in remarks. */
+  readonly source?: string | undefined;
 }
 
 interface Location {
@@ -54,7 +59,7 @@ export const isOfSameSeries = (
  * policy would delete it.
  */
 export async function planRemoval(
-  { name: newest, info: own, here, policy }: RetentionInput,
+  { name: newest, info: own, here, policy, source }: RetentionInput,
   { related, nowMs, isIntact }: Location,
 ) {
   if (isInFuture(newest, nowMs)) return { removable: [], remarks: [] };
@@ -73,11 +78,8 @@ export async function planRemoval(
     if (name && expired.delete(name)) remarks.push(`the backup ${name} is kept, because ${reason}`);
   };
   const of = (scope: string) => (scope === scopeOf(newest) ? '' : ` of ${scopeText(scope)}`);
-  for (const [name, [hold]] of heldBackups(inOrderOfTime(related, nowMs)))
-    keep(
-      name,
-      `${lossText(hold!)} after it; to let --keep delete it, run ${releaseCommand(name, hold!)}`,
-    );
+  const inOrder = inOrderOfTime(related, nowMs);
+  for (const [name, holds] of heldBackups(inOrder)) keep(name, holdReason(name, holds));
   for (const [scope, views] of histories) {
     const good = views.filter(isUsableBackup).map(({ name }) => name);
     if (good.includes(newest) || !good.some((name) => expired.has(name))) continue;
@@ -94,8 +96,17 @@ export async function planRemoval(
     keep(name, `it is the last one of PVC ${claim}`);
   for (const { info } of related.filter(({ name }) => name > newest))
     keep(info?.previous?.replacedBy, 'no backup has followed its restore yet');
+  const staying = ours.filter(({ name }) => !expired.has(name));
+  remarks.push(...manyHoldsWarnings(staying, { all: inOrder, policy, source }));
   const replaced = expiredReplacedData(related, { newest, here, policy, nowMs });
   return { removable: [...replaced, ...ours.filter(({ name }) => expired.has(name))], remarks };
+}
+
+function holdReason(backup: string, holds: readonly HistoryBreak[]): string {
+  const lasting = holds.find((one) => !isOnlySmaller(one));
+  return lasting
+    ? `${lossText(lasting)} after it; to let --keep delete it, run ${releaseCommand(backup, lasting)}`
+    : `${lossText(holds[0]!)} after it. ${SMALLER_HOLD_TEXT}`;
 }
 
 /**

@@ -16,6 +16,8 @@ import { systemClock } from '../../../core/base/clock.ts';
 import { futureWarnings } from '../format/future-backups.ts';
 
 export interface PruneOptions extends RetentionPolicy {
+  /** The location as the user has named it. */
+  readonly source?: string;
   readonly set?: string | undefined;
   readonly namespace?: string | undefined;
   readonly dryRun?: boolean | undefined;
@@ -50,7 +52,13 @@ export async function pruneBackups(
       continue;
     }
     done.push(info);
-    const retention = { name, info, here: recordedIdentity(info), policy: options };
+    const retention = {
+      name,
+      info,
+      here: recordedIdentity(info),
+      policy: options,
+      source: options.source,
+    };
     const removal = await removeExpiredBackups(
       place,
       { ...retention, isDryRun: options.dryRun },

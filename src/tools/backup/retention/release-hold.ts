@@ -10,6 +10,14 @@ import {
 import type { OpenedLocation } from '../storage/open-place.ts';
 import { heldBackups } from './holds.ts';
 import { describeRelatedBackups } from './read-history.ts';
+import { describeBackups, type DescribedBackup } from '../format/backup-description.ts';
+import { inOrderOfTime } from '../format/future-backups.ts';
+import { planRelease } from './many-holds.ts';
+import { isPattern } from '../plan/namespace-patterns.ts';
+import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
+import type { BackupLocation } from '../storage/backup-place.ts';
+
+const SEE_HOLDS = '`ordinal backup list SOURCE` shows which backups are held';
 
 interface Release {
   readonly released: string;
@@ -25,9 +33,9 @@ export async function releaseHold(
   { place, backup }: OpenedLocation,
   namespace?: string,
 ): Promise<Release> {
-  const action = '`ordinal backup list SOURCE` shows which backups are held';
+  const action = SEE_HOLDS;
   if (backup === undefined) {
-    const message = '`backup release` needs the name of a backup at the end of the source';
+    const message = '`backup release` needs the name of a backup at the end of the source, or -n';
     throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
   }
   const all = await describeRelatedBackups(place, scopeOf(backup), await place.list());
@@ -48,10 +56,44 @@ export async function releaseHold(
     const message = `the backup ${backup} is not held${namespace ? ` for namespace ${namespace}` : ''}`;
     throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
   }
-  const [file, lines] =
-    namespace && scopeOf(backup) === 'all'
-      ? [RELEASED_NAMESPACES_FILE, [...releasedNamespaces, namespace]]
-      : [HOLD_RELEASED_FILE, [JSON.stringify({ time: new Date(systemClock.now()).toISOString() })]];
-  await place.amend(backup, file, Buffer.from(`${lines.join('\n')}\n`));
+  await storeRelease(place, found, namespace ? [namespace] : undefined);
   return result;
+}
+
+/**
+ * Releases all holds of a namespace, or of those that match a pattern, in the location or on the
+ * backup that it names. Throws OrdinalError if there is none.
+ */
+export async function releaseNamespaces({ place, backup }: OpenedLocation, pattern: string) {
+  const all = inOrderOfTime(await describeBackups(place, await place.list()), systemClock.now());
+  const { releases, spared } = planRelease(all, pattern);
+  const held = all.filter(({ name }) => releases.has(name) && name === (backup ?? name));
+  if (held.length === 0) {
+    const what = isPattern(pattern) ? 'a deleted or excluded namespace that matches' : 'namespace';
+    const message = `no backup is held for ${what} ${pattern}`;
+    const action = spared.length > 0 ? sparedText(spared) : SEE_HOLDS;
+    throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
+  }
+  for (const one of held) await storeRelease(place, one, releases.get(one.name));
+  const backups = held.map(({ name }) => name);
+  return {
+    backups,
+    namespaces: [...new Set(backups.flatMap((name) => releases.get(name)!))],
+    spared,
+  };
+}
+
+export const sparedText = (namespaces: readonly string[]) =>
+  `a pattern does not release namespaces that are still backed up, so name each with -n: ${abbreviatedList(namespaces)}`;
+
+async function storeRelease(
+  place: BackupLocation,
+  { name, releasedNamespaces = [] }: DescribedBackup,
+  namespaces: readonly string[] | undefined,
+): Promise<void> {
+  const [file, lines] =
+    namespaces && scopeOf(name) === 'all'
+      ? [RELEASED_NAMESPACES_FILE, [...releasedNamespaces, ...namespaces]]
+      : [HOLD_RELEASED_FILE, [JSON.stringify({ time: new Date(systemClock.now()).toISOString() })]];
+  await place.amend(name, file, Buffer.from(`${lines.join('\n')}\n`));
 }

@@ -17,6 +17,7 @@ import {
 import { clusterScopes } from './backup-age.ts';
 import { scopeFilter } from './scope-filter.ts';
 import { originOf } from '../format/cluster-id.ts';
+import { matchesAnyNamespace } from '../plan/namespace-patterns.ts';
 
 interface Question {
   readonly set?: string | undefined;
@@ -47,7 +48,7 @@ export function selectBackupsToList<Backup extends DescribedBackup>(
       scopes: clusterScopes(ofCluster, excludeNamespace),
     };
   const found = scopesAskedFor(all, set, namespace).filter(
-    (scope) => !excludeNamespace.includes(namespaceIn(scope)),
+    (scope) => !matchesAnyNamespace(excludeNamespace, namespaceIn(scope)),
   );
   // If no scope matches, fall back to `all`, because earlier versions did not list every
   // application in the backup of a cluster.

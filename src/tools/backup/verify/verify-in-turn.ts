@@ -10,6 +10,7 @@ import { openLocation } from '../storage/open-place.ts';
 import { POLICIES_NOT_ENFORCED_TEXT } from './isolation.ts';
 import { nextNamespaces } from './plan/next-namespaces.ts';
 import { verifyBackup, type VerifyOptions, type VerifyResult } from './verify.ts';
+import { matchesAnyNamespace } from '../plan/namespace-patterns.ts';
 
 /**
  * Verifies the next namespace. An inconclusive result is not stored, so the same namespace would
@@ -68,7 +69,7 @@ async function planTurn({ client }: OpenCluster, options: VerifyOptions) {
     ? all.find(({ name }) => name === backup)
     : (all.findLast(({ info }) => originOf(info, here) === 'own') ?? all.at(-1));
   const order = (newest ? nextNamespaces(newest, all) : []).filter(
-    (one) => !options.excludeNamespace?.includes(one),
+    (one) => !matchesAnyNamespace(options.excludeNamespace, one),
   );
   if (!newest || order.length === 0) {
     const message = `${options.from} has no backup of a whole cluster with the data of a volume`;

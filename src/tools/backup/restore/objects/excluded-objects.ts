@@ -3,6 +3,7 @@ import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { homeNamespaceOf } from '../../objects/home-namespace.ts';
 import { groupKindOf, groupOf, isVolume, titleOf } from '../../objects/stored-objects.ts';
+import { isPattern, matchesNamespace } from '../../plan/namespace-patterns.ts';
 
 export interface Exclusions {
   readonly excludeNamespace?: readonly string[] | undefined;
@@ -27,7 +28,14 @@ export function withoutExcluded(
     }
     for (const one of found) excluded.add(one);
   };
-  for (const name of excludeNamespace) {
+  const namespaces = [...new Set(objects.map(homeNamespaceOf))];
+  const expand = (word: string) => {
+    if (!isPattern(word)) return word;
+    const found = namespaces.filter((one) => matchesNamespace(word, one));
+    if (found.length === 0) warn(`no namespace of the backup matches ${word}`);
+    return found;
+  };
+  for (const name of new Set(excludeNamespace.flatMap(expand))) {
     exclude(
       `namespace ${name}`,
       objects.filter((one) => homeNamespaceOf(one) === name),

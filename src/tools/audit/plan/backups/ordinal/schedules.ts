@@ -29,6 +29,7 @@ import {
 } from './subjects.ts';
 import { whyTargetIsUnsafe, targetVolumeOf, evidenceOfTargetVolume } from './targets.ts';
 import { EXCLUDE_ANNOTATION, isExcluded } from '../../../../backup/plan/excluded-claims.ts';
+import { matchesAnyNamespace } from '../../../../backup/plan/namespace-patterns.ts';
 
 const [CRON_JOBS, JOBS] = ['cronjobs.batch', 'jobs.batch'];
 /** The permissions that a backup needs to find PVCs and to read them through helper pods. */
@@ -67,7 +68,7 @@ export const ordinalSchedules: BackupSource = {
         return {
           doubt: `Its annotation ${EXCLUDE_ANNOTATION} keeps it out of ${kindAndNameOf(cronJob)}.`,
         };
-      if (run.excludedNamespaces.includes(namespaceOf(volume.claim)))
+      if (matchesAnyNamespace(run.excludedNamespaces, namespaceOf(volume.claim)))
         return { doubt: `${kindAndNameOf(cronJob)} excludes its namespace.` };
       const outcome = run.outcomeOf?.(uidOf(volume.claim)) ?? run.outcome;
       const ofAccess = doubtOfAccess(run, namespaceOf(volume.claim));
