@@ -1,151 +1,19 @@
 // Ninety nights of a cluster in which things break, beside the same nights of one namespace alone.
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { withHistory } from '../create/record-history.ts';
-import type { DescribedBackup } from '../format/backup-description.ts';
-import { type BackupInfo, nextBackupName, namespaceScope } from '../format/backup-format.ts';
+import { type BackupInfo, nextBackupName } from '../format/backup-format.ts';
 import { omissionsOf } from '../format/gaps.ts';
-import type { BackupLocation } from '../storage/backup-place.ts';
-import { unverifiedBackups, staleBackups } from './backup-age.ts';
-import { chooseForNamespaces } from './cluster-choice.ts';
-import { heldBackups } from './holds.ts';
-import { planRemoval } from './plan-removal.ts';
-import { hasRules, type RetentionPolicy } from './retention.ts';
-import { selectForAgeCheck, selectBackupsToList } from './select-listed.ts';
-import { inOrderOfTime } from '../format/future-backups.ts';
-import { lastBackup } from './last-backup.ts';
-
-const DAY_MS = 86_400_000;
-const here = { system: 'cluster' };
-const DEFAULT = { keepWithin: 2 * DAY_MS, keepDaily: 7, keepWeekly: 4, keepMonthly: 6 };
-const STATES = [
-  'healthy',
-  'verified',
-  'unread',
-  'changing',
-  'failing',
-  'deleted',
-  'excluded',
-] as const;
-type State = (typeof STATES)[number];
-
-interface Run {
-  readonly policy: RetentionPolicy;
-  readonly unlisted?: string[];
-  /** By the clock of the machine that takes the backup. */
-  readonly nowMs: number;
-  readonly identity: { readonly system: string };
-}
-
-const byName = (backups: DescribedBackup[]) =>
-  backups.toSorted((one, other) => (one.name < other.name ? -1 : 1));
-
-/** Each night runs the product's own steps on descriptions in memory. */
-class Location {
-  backups: DescribedBackup[] = [];
-  nowMs = Date.UTC(2026, 0, 1, 2);
-  readonly #deletions = new Map<string, number>();
-
-  async night(states: Record<string, State>, policy: RetentionPolicy, unlisted: string[] = []) {
-    this.nowMs += DAY_MS;
-    return await this.backUp(states, { policy, unlisted, nowMs: this.nowMs, identity: here });
-  }
-
-  async backUp(states: Record<string, State>, { policy, unlisted = [], nowMs, identity }: Run) {
-    const created = new Date(nowMs).toISOString();
-    const name = nextBackupName(created, undefined, this.names);
-    const those = (...wanted: State[]) =>
-      Object.keys(states).filter((one) => wanted.includes(states[one]!));
-    for (const one of those('deleted')) this.#deletions.set(`${identity.system} ${one}`, nowMs);
-    const read = those('healthy', 'verified', 'changing', 'failing');
-    const uidIn = (place: string) => `${place} ${this.#deletions.get(place)}`;
-    const objects = [...read, ...those('unread')].map((namespace) => ({
-      apiVersion: 'v1',
-      kind: unlisted.includes('persistentvolumeclaims') ? 'ConfigMap' : 'PersistentVolumeClaim',
-      metadata: {
-        namespace,
-        name: 'data',
-        uid: uidIn(`${identity.system} ${namespace}`),
-        creationTimestamp: '2025-01-01T00:00:00Z',
-      },
-      spec: { volumeName: 'volume' },
-    }));
-    const leftOut = [
-      ...unlisted,
-      ...those('unread').map((one) => `data of PVC ${one}/data`),
-      ...those('changing').map((one) => `a consistent copy of PVC ${one}/data`),
-    ].map((what) => ({ what, reason: '' }));
-    const measures = new Map(
-      read.map((one) => [`${one}/data`, { storedBytes: 1e6, compression: '' }]),
-    );
-    const begun = {
-      format: 1,
-      created,
-      ordinal: '',
-      identity,
-      leftOut,
-      excluded: those('excluded'),
-    };
-    const info = await withHistory({} as BackupLocation, {
-      name,
-      info: begun,
-      objects,
-      measures,
-      earlier: this.backups,
-    });
-    const related = byName([...this.backups, { name, info }]);
-    const { removable } = !hasRules(policy)
-      ? { removable: [] as DescribedBackup[] }
-      : await planRemoval(
-          { name, info, here: identity, policy },
-          { related, nowMs, isIntact: async () => true },
-        );
-    const verifications = those('verified', 'failing').map((one) => ({
-      scope: namespaceScope(one),
-      time: created,
-      ...(states[one] === 'failing' && { failure: 'it crashed' }),
-    }));
-    this.backups = byName([
-      ...this.backups.filter((one) => !removable.includes(one)),
-      { name, info, verifications },
-    ]);
-    return name;
-  }
-
-  get names() {
-    return this.backups.map(({ name }) => name);
-  }
-
-  withDataOf(namespace: string) {
-    const has = ({ info }: DescribedBackup) =>
-      info?.volumes?.some(({ claim, measure }) => measure && claim === `${namespace}/data`);
-    return this.backups.filter(has).map(({ name }) => name);
-  }
-
-  stale(question: Parameters<typeof selectBackupsToList>[1] = {}) {
-    const { judged, scopes } = selectForAgeCheck(this.backups, question, {
-      nowMs: this.nowMs,
-      here,
-    });
-    return staleBackups(judged, { nowMs: this.nowMs, maxAgeMs: DAY_MS / 2, scopes });
-  }
-
-  answersFor(namespace: string) {
-    const inOrder = inOrderOfTime(this.backups, this.nowMs);
-    const last = lastBackup(inOrder, { here, scope: 'all' });
-    const newest = this.backups.find(({ name }) => name === last?.name)!;
-    const { exceptions } = chooseForNamespaces({ ...newest, info: newest.info! }, this.backups, {});
-    const choice = exceptions.get(namespace) ?? newest.name;
-    const holds = [...heldBackups(this.backups).values()]
-      .flat()
-      .filter(({ group }) => group === `${namespace}/data`);
-    return {
-      restored: typeof choice === 'string' ? choice : 'refused',
-      isStale: this.stale().some((text) => text.includes(`namespace ${namespace}`)),
-      held: [...new Set(holds.map(({ before }) => before))].toSorted(),
-    };
-  }
-}
+import { unverifiedBackups } from './backup-age.ts';
+import { type RetentionPolicy } from './retention.ts';
+import { selectBackupsToList } from './select-listed.ts';
+import {
+  DAY_MS,
+  DEFAULT_POLICY,
+  here,
+  NightlyLocation,
+  STATES,
+  type State,
+} from '../testing/nightly-location.ts';
 
 const story = fc
   .array(fc.tuple(fc.constantFrom(...STATES), fc.constantFrom(1, 1, 2, 9, 35)), {
@@ -154,11 +22,15 @@ const story = fc
   })
   .map((spans) => spans.flatMap(([state, nights]) => Array<State>(nights).fill(state)))
   .map((states) => Array.from({ length: 90 }, (_, night) => states[night] ?? states.at(-1)!));
-const policies = fc.constantFrom<RetentionPolicy>(DEFAULT, { keep: 1 }, { keep: 3, keepWeekly: 2 });
+const policies = fc.constantFrom<RetentionPolicy>(
+  DEFAULT_POLICY,
+  { keep: 1 },
+  { keep: 3, keepWeekly: 2 },
+);
 
 test("other namespaces in the same backups do not affect a namespace's restore points or reported status", async () => {
   const property = fc.asyncProperty(story, story, story, policies, async (own, a, z, policy) => {
-    const [alone, together] = [new Location(), new Location()];
+    const [alone, together] = [new NightlyLocation(), new NightlyLocation()];
     let lastComplete: string | undefined;
     for (const [night, shop] of own.entries()) {
       const name = await alone.night({ shop }, policy);
@@ -190,7 +62,7 @@ test("a namespace's last good daily backups are kept, despite another cluster's 
     .array(fc.tuple(night, fc.constantFrom(1, 2, 10)), { minLength: 5, maxLength: 9 })
     .map((spans) => spans.flatMap(([one, count]) => Array.from({ length: count }, () => one)));
   const property = fc.asyncProperty(nights, async (all) => {
-    const [location, policy] = [new Location(), { keepDaily: KEPT_DAYS }];
+    const [location, policy] = [new NightlyLocation(), { keepDaily: KEPT_DAYS }];
     // These lists are written from the story alone, without any code of the product.
     const goodDays = [await location.night({ shop: 'healthy', other: 'healthy' }, policy)];
     const rehearsals: string[] = [];
@@ -219,7 +91,7 @@ test("a namespace's last good daily backups are kept, despite another cluster's 
 });
 
 test('a namespace keeps all its restore points after ten nightly backups that could not read it', async () => {
-  const [location, good] = [new Location(), [] as string[]];
+  const [location, good] = [new NightlyLocation(), [] as string[]];
   for (let night = 0; night < 20; night++) {
     const shop = night < 10 ? 'healthy' : 'unread';
     const name = await location.night({ shop, other: 'healthy' }, { keepDaily: KEPT_DAYS });
@@ -231,7 +103,7 @@ test('a namespace keeps all its restore points after ten nightly backups that co
 test.for(STATES)(
   'the number of kept backups stops growing while another namespace stays %s',
   async (state) => {
-    const location = new Location();
+    const location = new NightlyLocation();
     const counts = [];
     for (let night = 0; night < 90; night++) {
       await location.night(
@@ -246,7 +118,7 @@ test.for(STATES)(
 );
 
 test('the last backup of a deleted namespace is kept, even if one later backup could not list PVCs', async () => {
-  const location = new Location();
+  const location = new NightlyLocation();
   const last = await location.night({ shop: 'changing', other: 'unread' }, { keep: 1 });
   for (const unlisted of [['persistentvolumeclaims'], ['API keda.sh/v1'], []])
     await location.night({ shop: 'deleted', other: 'unread' }, { keep: 1 }, unlisted);
@@ -255,7 +127,7 @@ test('the last backup of a deleted namespace is kept, even if one later backup c
 });
 
 test('the last backup of a deleted namespace is kept, even if an older Ordinal version missed the deletion', async () => {
-  const location = new Location();
+  const location = new NightlyLocation();
   const last = await location.night({ shop: 'healthy', other: 'healthy' }, { keep: 1 });
   await location.night({ shop: 'deleted', other: 'unread' }, { keep: 1 });
   for (const { info } of location.backups)
@@ -265,7 +137,7 @@ test('the last backup of a deleted namespace is kept, even if an older Ordinal v
 });
 
 test('a backup held for two deleted namespaces is kept until both holds are released', async () => {
-  const location = new Location();
+  const location = new NightlyLocation();
   const last = await location.night({ a: 'verified', b: 'healthy' }, { keep: 1 });
   const isKeptAfter = async (...releasedNamespaces: string[]) => {
     Object.assign(location.backups[0]!, { releasedNamespaces });
@@ -280,11 +152,11 @@ test('a backup held for two deleted namespaces is kept until both holds are rele
 });
 
 test('only the namespace that has failed is restored from an older backup', async () => {
-  const location = new Location();
-  const monday = await location.night({ shop: 'healthy', other: 'healthy' }, DEFAULT);
+  const location = new NightlyLocation();
+  const monday = await location.night({ shop: 'healthy', other: 'healthy' }, DEFAULT_POLICY);
   const tuesday = await location.night(
     { shop: 'healthy', other: 'failing', young: 'failing' },
-    DEFAULT,
+    DEFAULT_POLICY,
   );
   expect(['shop', 'other', 'young'].map((one) => location.answersFor(one).restored)).toEqual([
     tuesday,
@@ -294,9 +166,9 @@ test('only the namespace that has failed is restored from an older backup', asyn
 });
 
 test("a manual backup of one set does not affect the age check of the cluster's backups", async () => {
-  const location = new Location();
-  await location.night({ shop: 'healthy', other: 'unread' }, DEFAULT);
-  await location.night({ shop: 'healthy', other: 'excluded' }, DEFAULT);
+  const location = new NightlyLocation();
+  await location.night({ shop: 'healthy', other: 'unread' }, DEFAULT_POLICY);
+  await location.night({ shop: 'healthy', other: 'excluded' }, DEFAULT_POLICY);
   expect(location.stale()).toEqual(['namespace other has no good backup']);
   expect(location.stale({ excludeNamespace: ['other'] })).toEqual([]);
   expect(location.stale({ namespace: 'shop' })).toEqual([]);
@@ -311,10 +183,10 @@ test("a manual backup of one set does not affect the age check of the cluster's 
 });
 
 test('a namespace without a verified backup is reported only after its turn for verification has passed', async () => {
-  const location = new Location();
+  const location = new NightlyLocation();
   const answers = [];
   for (let night = 0; night < 5; night++) {
-    await location.night({ shop: 'verified', other: 'healthy' }, DEFAULT);
+    await location.night({ shop: 'verified', other: 'healthy' }, DEFAULT_POLICY);
     const { judged, scopes } = selectBackupsToList(location.backups, {});
     answers.push(unverifiedBackups(judged, { nowMs: location.nowMs, maxAgeMs: DAY_MS, scopes }));
   }
