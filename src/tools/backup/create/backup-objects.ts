@@ -31,6 +31,8 @@ import { finishedJobNotes, isFinishedJob } from '../objects/stored-jobs.ts';
 import { podSpecsOf, sharedVolumesOf, volumeText } from '../objects/shared-volumes.ts';
 import { MEMBERS_MAX } from '../../../core/api/ordinal/ordinal-ranges.ts';
 import { quotedCommand } from '../../../core/base/pure/command.ts';
+import { matchesAnyNamespace } from '../plan/namespace-patterns.ts';
+import { isRehearsalPolicy } from '../plan/isolation-policy.ts';
 
 /** Annotations that `ordinal move` writes on the sets at both ends. */
 const MOVE = 'ordinal.dev/move';
@@ -50,14 +52,14 @@ export interface BackupObjects extends ReadObjects {
 export async function backupObjects(
   cluster: OpenCluster,
   named: SetName | undefined,
-  excluded: readonly string[] = [],
+  patterns: readonly string[] = [],
 ): Promise<BackupObjects> {
   if (named?.kind === CLAIM_SUBJECT) {
     const action = 'name its workload or its namespace, as in deploy/web or namespace/shop';
     throw new OrdinalError('ORD_BACKUP_WHAT', 'a PVC cannot be backed up by itself', { action });
   }
   const read = await readFor(cluster, named);
-  const included = read.objects.filter((one) => !excluded.includes(homeNamespaceOf(one)));
+  const { included, excluded, rehearsals } = selectNamespaces(read.objects, named, patterns);
   const oversized = included
     .filter(isSet)
     .filter(({ spec }) => (spec?.replicas ?? 1) > MEMBERS_MAX);
@@ -98,10 +100,11 @@ export async function backupObjects(
   const divided = sets.filter((set) => set.kind === 'OrdinalSet' && isMultiClusterSet(set));
   return {
     objects,
-    excluded: excluded.filter((name) => read.objects.some((one) => namespaceOf(one) === name)),
+    excluded,
     leftOut: [...read.leftOut, ...movedSets, ...tooLarge, ...rollouts.leftOut],
     notes: [
       ...read.notes,
+      ...rehearsals.map(rehearsalNote),
       ...rollouts.notes,
       ...finishedJobNotes(select([...objects, ...included.filter(isFinishedJob)])),
       ...divided.map(dividedNote),
@@ -115,6 +118,26 @@ export async function backupObjects(
     }),
   };
 }
+
+/** A cluster's backup skips isolated copies, because deleting one would hold the whole backup. */
+function selectNamespaces(
+  objects: readonly KubernetesObject[],
+  named: SetName | undefined,
+  patterns: readonly string[],
+) {
+  const all = [...new Set(objects.map(homeNamespaceOf))];
+  const excluded = all.filter((one) => matchesAnyNamespace(patterns, one));
+  const rehearsals = named ? [] : objects.filter(isRehearsalPolicy).map(namespaceOf);
+  const skipped = new Set([...excluded, ...rehearsals]);
+  const included = objects.filter((one) => !skipped.has(homeNamespaceOf(one)));
+  return { included, excluded, rehearsals };
+}
+
+const rehearsalNote = (namespace: string): OmittedItem => ({
+  what: `namespace ${namespace}`,
+  reason:
+    'it is an isolated copy, so the backup of the cluster skips it until its isolation is lifted',
+});
 
 /** Throws OrdinalError `ORD_BACKUP_WHAT` if the user has named such a set. */
 function oversizedGaps(sets: readonly AnySet[], named: SetName | undefined): OmittedItem[] {

@@ -7,7 +7,8 @@ import { namespaceScope, namespaceIn, scopeOf, type BackupInfo } from '../format
 import { originOf, recordedIdentity } from '../format/cluster-id.ts';
 import { backupViewsWithScope, namespacesIn } from '../format/scope-view.ts';
 import { checkHistoryBreaks, historyBreakText, restoreAdvice, unresolvedBreaks } from './holds.ts';
-import { lastBackup } from './last-backup.ts';
+import { lastBackup, type BackupChoiceOptions } from './last-backup.ts';
+import { matchesAnyNamespace } from '../plan/namespace-patterns.ts';
 
 export interface ClusterChoice {
   /** For each namespace that does not come from the newest backup: an older one, or the refusal. */
@@ -15,8 +16,7 @@ export interface ClusterChoice {
   readonly warnings: readonly string[];
 }
 
-interface Wishes {
-  readonly allowFailed?: boolean | undefined;
+interface Wishes extends Pick<BackupChoiceOptions, 'allowFailed' | 'onSmaller'> {
   readonly excludeNamespace?: readonly string[] | undefined;
 }
 
@@ -24,7 +24,7 @@ interface Wishes {
 export function chooseForNamespaces(
   newest: DescribedBackup & { readonly info: BackupInfo },
   all: readonly DescribedBackup[],
-  { allowFailed, excludeNamespace = [] }: Wishes,
+  { allowFailed, excludeNamespace, onSmaller }: Wishes,
 ): ClusterChoice {
   const here = recordedIdentity(newest.info);
   const line = all.filter(
@@ -42,7 +42,9 @@ export function chooseForNamespaces(
     .map(
       (one) => `${historyBreakText(one, all)}. ${restoreAdvice(one, { all, info: newest.info })}`,
     );
-  for (const namespace of [...namespaces].filter((one) => !excludeNamespace.includes(one))) {
+  for (const namespace of [...namespaces].filter(
+    (one) => !matchesAnyNamespace(excludeNamespace, one),
+  )) {
     const scope = namespaceScope(namespace);
     const commandFor = (name: string) =>
       commandLine(commandOf('ordinal', 'restore', `SOURCE/${name}`, `namespace/${namespace}`));
@@ -56,7 +58,10 @@ export function chooseForNamespaces(
         );
       if (!choice) continue;
       const chosen = line.find(({ name }) => name === choice.name)!;
-      warn(...choice.warnings, ...checkHistoryBreaks(chosen, all, { scope, commandFor }));
+      warn(
+        ...choice.warnings,
+        ...checkHistoryBreaks(chosen, all, { scope, commandFor, onSmaller }),
+      );
       if (choice.name !== newest.name) exceptions.set(namespace, choice.name);
     } catch (error) {
       if (!(error instanceof OrdinalError)) throw error;

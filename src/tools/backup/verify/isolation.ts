@@ -24,9 +24,8 @@ import type { ScratchNamespace } from './scratch-namespace.ts';
 import { repeatIfBroken } from '../../../core/volume-copy/broken-script.ts';
 import { sha256 } from '../format/backup-format.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
+import { ISOLATION_LABEL } from '../plan/isolation-policy.ts';
 
-/** The label of the NetworkPolicies. Its value is the name of the main one. */
-export const ISOLATION_LABEL = 'ordinal.dev/isolates';
 const FETCHES_FOR = 'ordinal.dev/fetches-for';
 /** The policy treats the probe that has this label as a pod of another namespace. */
 const OUTSIDE = 'ordinal.dev/outside';

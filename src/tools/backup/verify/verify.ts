@@ -151,7 +151,13 @@ async function verifyAndStore(cluster: OpenCluster, options: VerifyOptions, find
   await storeSuccess(subject, work);
   await removeExpiredBackups(
     place,
-    { name, info, here: recordedIdentity(info), policy: options },
+    {
+      name,
+      info,
+      here: recordedIdentity(info),
+      policy: options,
+      source: options.from.replace(`/${name}`, ''),
+    },
     work,
   );
 }

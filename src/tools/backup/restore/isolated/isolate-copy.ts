@@ -1,7 +1,7 @@
 // Cuts the namespace of `restore --isolated` off from the cluster before anything is restored into
 // it, with the NetworkPolicies and the test of `backup verify`.
 import type { LabelSelector } from '../../../../core/api/generated/types.ts';
-import { nameOf, namespacedName } from '../../../../core/api/meta/object.ts';
+import { namespacedName } from '../../../../core/api/meta/object.ts';
 import {
   ignoring,
   isAlreadyExists,
@@ -25,9 +25,13 @@ import { workloadObjects } from '../../objects/set-objects.ts';
 import { podSpecsOf, sharedVolumesOf, volumeText } from '../../objects/shared-volumes.ts';
 import { isTemporaryObject, titleOf } from '../../objects/stored-objects.ts';
 import { isolate, isolateAndCheck, labelFetchingHelpers } from '../../verify/isolation.ts';
-import { ISOLATION_LABEL } from '../../verify/isolation.ts';
 import { listWorkloads } from '../blockers/claim-workloads.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
+import {
+  ISOLATION_LABEL,
+  isRehearsalPolicy,
+  REHEARSAL_POLICY,
+} from '../../plan/isolation-policy.ts';
 
 export interface IsolatedCopy {
   readonly backup: ReadBackup;
@@ -46,8 +50,7 @@ export interface CopyIsolation {
   readonly reachIfLifted: readonly string[];
 }
 
-const POLICY = 'ordinal-isolated';
-const OWN_POLICIES = `${ISOLATION_LABEL}=${POLICY}`;
+const OWN_POLICIES = `${ISOLATION_LABEL}=${REHEARSAL_POLICY}`;
 
 function cannotIsolate(reason: string, action: string): OrdinalError {
   const message = `the copy cannot be isolated from the original: ${reason}`;
@@ -63,10 +66,12 @@ const OVERRIDE =
 export async function planIsolation(client: Client, copy: IsolatedCopy) {
   const { namespace, wanted } = copy;
   const { items } = await client.resource(networkPolicies).list({ namespace });
-  const own = items.filter(({ metadata }) => metadata.labels?.[ISOLATION_LABEL] === POLICY);
+  const own = items.filter(
+    ({ metadata }) => metadata.labels?.[ISOLATION_LABEL] === REHEARSAL_POLICY,
+  );
   const pods = (await listPods(client, namespace)).filter((pod) => !isTemporaryObject(pod));
   const [present] = [...(await listWorkloads(client, namespace)), ...pods];
-  if (present && !own.some((one) => nameOf(one) === POLICY)) {
+  if (present && !own.some(isRehearsalPolicy)) {
     const reason = `that would also cut off ${titleOf(present)}`;
     throw cannotIsolate(reason, 'name an unused namespace with --new-namespace');
   }
@@ -114,7 +119,7 @@ export async function withIsolation<T>(
     const [podTemplate] = objectsOf(wanted).flatMap((one) => podTemplateOf(one) ?? []);
     const isolation = {
       scratch: { name: namespace, owner: job.owner },
-      policy: POLICY,
+      policy: REHEARSAL_POLICY,
       member: withoutPlacement({ name: 'the copy', template: podTemplate ?? {} }),
       apiUsers: apiUsersOf(wanted),
       fetchers,
