@@ -334,6 +334,9 @@ describe.skipIf(noGnuPrograms)('a break', () => {
       const last = await backUp(nightly);
       expect(await place().list()).toEqual([good.name, last.name]);
       await expect(read(keys)).rejects.toMatchObject({ code: 'ORD_BACKUP_BREAK' });
+      warnings = [];
+      await readBackup({ place: place(), backup: last.name }, 'shop.web', { ...work, ...keys });
+      expect(warnings).toEqual([expect.stringContaining(`since the backup ${good.name}`)]);
       expect((await read({ ...keys, isRehearsal: true })).name).toBe(last.name);
       await expect(releaseHold({ place: place(), backup: last.name })).rejects.toThrow('not held');
       await releaseHold({ place: place(), backup: good.name });

@@ -28,7 +28,7 @@ import type { BackupLocation } from '../storage/backup-place.ts';
 import { identityOf, originOf } from './cluster-id.ts';
 import { keyError, openDecryption, type DecryptionOptions } from './encryption.ts';
 import { withFieldOwners, type FieldOwners } from './field-owners.ts';
-import { checkHistoryBreaks } from '../retention/holds.ts';
+import { checkHistoryBreaks, historyBreakText, unresolvedBreaks } from '../retention/holds.ts';
 import { describeRelatedBackups } from '../retention/read-history.ts';
 import { failureText, lastBackup, type BackupChoiceOptions } from '../retention/last-backup.ts';
 import { parseNamespaceFacts, type NamespaceFacts } from '../objects/namespace-facts.ts';
@@ -39,6 +39,7 @@ import { archiveReader } from './archive-reader.ts';
 import type { VolumeReader } from './volume-data.ts';
 import { systemClock } from '../../../core/base/clock.ts';
 import { futureWarnings, inOrderOfTime } from './future-backups.ts';
+import { refuseSeveralClusters } from '../retention/several-clusters.ts';
 
 export interface ReadBackup {
   readonly name: string;
@@ -59,6 +60,8 @@ export interface ReadOptions
   readonly isOperated?: boolean | undefined;
   /** Narrows the candidates for the last backup, unless the newest is from this cluster. */
   readonly narrow?: (backups: readonly DescribedBackup[]) => Promise<readonly DescribedBackup[]>;
+  /** The caller has chosen the backup that it names, and has warned of its breaks. */
+  readonly areBreaksReported?: boolean;
   readonly warn?: ((message: string) => void) | undefined;
 }
 
@@ -89,6 +92,13 @@ export async function readBackup(
   const described = { name, info, verifications };
   const failure = failureText(scope ? backupViewForScope(described, scope) : described);
   if (failure) options.warn?.(`the backup ${failure}`);
+  if (backup !== undefined && info.breaks && !options.areBreaksReported) {
+    const all = await describeRelatedBackups(place, scopeOf(name), await place.list());
+    for (const one of unresolvedBreaks(described, all, scope))
+      options.warn?.(
+        `warning: in ${name}, ${historyBreakText(one, all)}; name that held backup for the earlier data`,
+      );
+  }
   const read = await readerOf(place, { ...description, name }, options);
   const suffix = isEncrypted(info) ? ENCRYPTED_SUFFIX : '';
   const objects = parseObjects((await read(OBJECTS_FILE + suffix)).toString(), name);
@@ -237,6 +247,7 @@ export async function latestBackupName(
   const isClear = origins.includes('own') && origins.at(-1) !== 'unknown';
   const narrowed = narrow && !isClear ? await narrow(candidates) : candidates;
   const choice = lastBackup(narrowed, { ...options, here, scope });
+  refuseSeveralClusters(narrowed, { ...options, here, scope, all: related });
   for (const warning of choice?.warnings ?? []) warn?.(warning);
   if (choice) {
     const chosen = related.find(({ name }) => name === choice.name)!;

@@ -46,11 +46,10 @@ export async function openClusterBackups(place: BackupLocation, source: ClusterS
   const chosen = [name, ...exceptions.values()].filter((one) => typeof one === 'string');
   const sources: ReadBackup[] = [];
   for (const backup of new Set(chosen)) {
-    const whole = await readBackup(
-      { place, backup },
-      source.allowFailed ? undefined : 'all',
-      source,
-    );
+    const whole = await readBackup({ place, backup }, source.allowFailed ? undefined : 'all', {
+      ...source,
+      areBreaksReported: true,
+    });
     sources.push(partOf(whole, (namespace) => choiceFor(namespace) === backup));
   }
   const backup = {

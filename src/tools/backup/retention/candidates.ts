@@ -4,8 +4,21 @@ import type { DescribedBackup } from '../format/backup-description.ts';
 import { timeOfName, type ClusterIdentity } from '../format/backup-format.ts';
 import { clusterLabels, originOf } from '../format/cluster-id.ts';
 
+/** A part of the backup of a cluster: one namespace, or all but some. */
+export interface BackupPart {
+  readonly only?: string;
+  readonly except?: readonly string[];
+}
+
 /** Writes the command that was given, with the name of this backup added to its source. */
-export type CommandForBackup = (backup: string) => string;
+export type CommandForBackup = (backup: string, part?: BackupPart) => string;
+
+export const partArguments = ({ only, except = [] }: BackupPart = {}) =>
+  only ? [`namespace/${only}`] : except.map((one) => `--exclude-namespace=${one}`);
+
+/** For the library, where no command was given. */
+export const restoreCommandFor: CommandForBackup = (backup, part) =>
+  commandLine(commandOf('ordinal', 'restore', `SOURCE/${backup}`, ...partArguments(part)));
 
 interface Listing {
   readonly all: readonly DescribedBackup[];
@@ -15,11 +28,7 @@ interface Listing {
 
 /** One line for each backup. Each line begins with a line break. */
 export function candidateLines(names: readonly string[], listing: Listing): string {
-  const {
-    all,
-    here,
-    commandFor = (name: string) => commandLine(commandOf('ordinal', 'restore', `SOURCE/${name}`)),
-  } = listing;
+  const { all, here, commandFor = restoreCommandFor } = listing;
   const labels = clusterLabels(all);
   const lineOf = (name: string) => {
     const { info } = all.find((one) => one.name === name) ?? {};

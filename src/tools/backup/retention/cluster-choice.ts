@@ -1,7 +1,6 @@
 // Chooses a backup for each namespace when a whole cluster is restored and no backup is named.
 // Pure.
 import { OrdinalError } from '../../../core/base/errors.ts';
-import { commandOf, commandLine } from '../../../core/base/pure/command.ts';
 import type { DescribedBackup } from '../format/backup-description.ts';
 import { namespaceScope, namespaceIn, scopeOf, type BackupInfo } from '../format/backup-format.ts';
 import { originOf, recordedIdentity } from '../format/cluster-id.ts';
@@ -9,6 +8,7 @@ import { backupViewsWithScope, namespacesIn } from '../format/scope-view.ts';
 import { checkHistoryBreaks, historyBreakText, restoreAdvice, unresolvedBreaks } from './holds.ts';
 import { lastBackup, type BackupChoiceOptions } from './last-backup.ts';
 import { matchesAnyNamespace } from '../plan/namespace-patterns.ts';
+import { restoreCommandFor } from './candidates.ts';
 
 export interface ClusterChoice {
   /** For each namespace that does not come from the newest backup: an older one, or the refusal. */
@@ -16,7 +16,10 @@ export interface ClusterChoice {
   readonly warnings: readonly string[];
 }
 
-interface Wishes extends Pick<BackupChoiceOptions, 'allowFailed' | 'onSmaller'> {
+export interface NamespaceChoiceOptions extends Pick<
+  BackupChoiceOptions,
+  'allowFailed' | 'onSmaller' | 'commandFor'
+> {
   readonly excludeNamespace?: readonly string[] | undefined;
 }
 
@@ -24,8 +27,10 @@ interface Wishes extends Pick<BackupChoiceOptions, 'allowFailed' | 'onSmaller'> 
 export function chooseForNamespaces(
   newest: DescribedBackup & { readonly info: BackupInfo },
   all: readonly DescribedBackup[],
-  { allowFailed, excludeNamespace, onSmaller }: Wishes,
+  options: NamespaceChoiceOptions,
 ): ClusterChoice {
+  const { allowFailed, excludeNamespace, onSmaller } = options;
+  const commandForPart = options.commandFor ?? restoreCommandFor;
   const here = recordedIdentity(newest.info);
   const line = all.filter(
     ({ name, info }) =>
@@ -46,8 +51,7 @@ export function chooseForNamespaces(
     (one) => !matchesAnyNamespace(excludeNamespace, one),
   )) {
     const scope = namespaceScope(namespace);
-    const commandFor = (name: string) =>
-      commandLine(commandOf('ordinal', 'restore', `SOURCE/${name}`, `namespace/${namespace}`));
+    const commandFor = (name: string) => commandForPart(name, { only: namespace });
     const warn = (...texts: readonly string[]) =>
       warnings.push(...texts.map((text) => `namespace ${namespace}: ${text}`));
     try {

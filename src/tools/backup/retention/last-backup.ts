@@ -8,9 +8,9 @@ import {
   type DescribedBackup,
 } from '../format/backup-description.ts';
 import { scopeOf, type ClusterIdentity, namespaceIn } from '../format/backup-format.ts';
-import { groupByCluster, originOf } from '../format/cluster-id.ts';
+import { originOf } from '../format/cluster-id.ts';
 import { backupViewForScope } from '../format/scope-view.ts';
-import { candidateLines, type CommandForBackup } from './candidates.ts';
+import { type CommandForBackup } from './candidates.ts';
 
 export interface ChosenBackup {
   readonly name: string;
@@ -33,7 +33,7 @@ export interface BackupChoiceOptions {
   readonly onSmaller?: (() => void) | undefined;
 }
 
-const NAME_ONE = 'add the name of the backup that you want to the source';
+export const NAME_ONE = 'add the name of the backup that you want to the source';
 
 /**
  * Chooses the backup to restore from the candidates `all`, which are sorted oldest first. Throws
@@ -60,7 +60,6 @@ export function lastBackup(
   if (!last) throw allFailed(newest);
   const complete = eligible.findLast(isUsableBackup);
   if (!last.info) throw unreadable(last, complete);
-  if (!hasOwn) refuseSeveralClusters(backups, preferences);
   const newer = backups.slice(backups.indexOf(last) + 1).filter(isAlike);
   const warnings = newer
     .filter((one) => eligible.includes(one))
@@ -118,18 +117,4 @@ function unreadable(last: DescribedBackup, complete: DescribedBackup | undefined
     ? `to restore an older one, add /${complete.name} to the source`
     : 'see `ordinal backup list SOURCE`';
   return new OrdinalError(code, message, { action });
-}
-
-/** Nothing in a location tells production from a rehearsal that was restored from it. */
-function refuseSeveralClusters(
-  backups: readonly DescribedBackup[],
-  { here, allowFailed, commandFor }: BackupChoiceOptions,
-): void {
-  const names = groupByCluster(backups).map(
-    (own) => (own.findLast((one) => allowFailed || !failureOf(one)) ?? own.at(-1)!).name,
-  );
-  if (names.length < 2) return;
-  const lines = candidateLines(names, { all: backups, here, commandFor });
-  const message = `this location has backups of ${names.length} other clusters, so nothing was changed; these are their last ones:${lines}`;
-  throw new OrdinalError('ORD_BACKUP_AMBIGUOUS', message, { action: NAME_ONE });
 }

@@ -1,0 +1,80 @@
+// Lists the choices when a location has the backups of several other clusters, because nothing in
+// it tells production from a rehearsal. Each cluster is judged as if it were alone. Pure.
+import { OrdinalError } from '../../../core/base/errors.ts';
+import { failureOf, type DescribedBackup } from '../format/backup-description.ts';
+import { namespaceIn, scopeOf } from '../format/backup-format.ts';
+import { groupByCluster, originOf } from '../format/cluster-id.ts';
+import { backupViewForScope, scopesIn } from '../format/scope-view.ts';
+import { matchesAnyNamespace } from '../plan/namespace-patterns.ts';
+import { candidateLines, restoreCommandFor } from './candidates.ts';
+import { chooseForNamespaces, type NamespaceChoiceOptions } from './cluster-choice.ts';
+import { heldFor, lossText, unresolvedBreaks } from './holds.ts';
+import { NAME_ONE, type BackupChoiceOptions } from './last-backup.ts';
+
+interface Listing extends BackupChoiceOptions, NamespaceChoiceOptions {
+  /** All backups that may be held for the candidates, the oldest first. */
+  readonly all: readonly DescribedBackup[];
+}
+
+/** Throws OrdinalError `ORD_BACKUP_AMBIGUOUS`, unless a candidate is of this cluster. */
+export function refuseSeveralClusters(
+  candidates: readonly DescribedBackup[],
+  listing: Listing,
+): void {
+  const { all, here, scope, allowFailed } = listing;
+  const backups = candidates.filter(({ info }) => !info?.previous);
+  if (backups.some(({ info }) => originOf(info, here) === 'own')) return;
+  const works = (one: DescribedBackup) =>
+    allowFailed || !failureOf(backupViewForScope(one, scope ?? scopeOf(one.name)));
+  const names = groupByCluster(backups).map((own) => (own.findLast(works) ?? own.at(-1)!).name);
+  if (names.length < 2) return;
+  const commandFor = (name: string) => {
+    const last = all.find((one) => one.name === name)!;
+    const [first, ...others] =
+      scope === 'all' ? clusterChoices(last, listing) : ownChoices(last, listing);
+    return [first, ...heldChoices(last, listing), ...others].join('\n    ');
+  };
+  const lines = candidateLines(names, { all, here, commandFor });
+  const message = `this location has backups of ${names.length} other clusters, so nothing was changed; these are their last ones:${lines}`;
+  throw new OrdinalError('ORD_BACKUP_AMBIGUOUS', message, { action: NAME_ONE });
+}
+
+/** A backup that a restore would not choose by itself gets no command on its cluster's line. */
+function ownChoices(last: DescribedBackup, listing: Listing): string[] {
+  const { all, scope, commandFor = restoreCommandFor } = listing;
+  const command = commandFor(last.name);
+  return unresolvedBreaks(last, all, scope).some(({ state }) => state === 'total')
+    ? ['its last backup does not continue the earlier data', `for the new data: ${command}`]
+    : [command];
+}
+
+/** A named backup is restored as it is, so each namespace from another one needs its own command. */
+function clusterChoices(last: DescribedBackup, listing: Listing): string[] {
+  const { all, commandFor = restoreCommandFor } = listing;
+  const { exceptions } = chooseForNamespaces({ ...last, info: last.info! }, all, listing);
+  const stored = new Set((last.info?.contains ?? scopesIn(last)).map(namespaceIn));
+  const except = [...exceptions.keys()].filter((one) => stored.has(one));
+  const [commands, refusals] = [[commandFor(last.name, { except })], [] as string[]];
+  for (const [only, choice] of exceptions) {
+    if (typeof choice === 'string') commands.push(commandFor(choice, { only }));
+    else {
+      const reason =
+        choice.code === 'ORD_BACKUP_BREAK' ? 'it has lost its earlier data' : choice.message;
+      const anyway = stored.has(only)
+        ? `; for its new data: ${commandFor(last.name, { only })}`
+        : '';
+      refusals.push(`that leaves out namespace ${only}, because ${reason}${anyway}`);
+    }
+  }
+  return [commands.join(' && '), ...refusals];
+}
+
+function heldChoices(last: DescribedBackup, listing: Listing): string[] {
+  const { all, scope, excludeNamespace, commandFor = restoreCommandFor } = listing;
+  return unresolvedBreaks(last, all, scope).flatMap((one) => {
+    const [[held = one.before], only] = [heldFor(one, all), namespaceIn(one.group)];
+    if (matchesAnyNamespace(excludeNamespace, only)) return [];
+    const command = commandFor(held, scope === 'all' ? { only } : {});
+    return `for the earlier data, which is held because ${lossText(one)}: ${command}`;
+  });
+}
