@@ -30,6 +30,7 @@ import { isClaim } from '../objects/stored-objects.ts';
 import { withoutCredentials } from './without-credentials.ts';
 import { withoutUnstorableNamespaces } from './unfit-namespaces.ts';
 import { isPattern } from '../plan/namespace-patterns.ts';
+import { withoutOutdatedMemberRevisions } from '../objects/rollouts.ts';
 
 export interface BackupOptions
   extends Partial<OperationContext>, EncryptionOptions, RetentionPolicy, BackupHooks {
@@ -130,7 +131,8 @@ async function backUpOnce(cluster: OpenCluster, options: BackupOptions, work: Op
         !isSetName(set) &&
         !set.custom && { setKind: set.kind, covers: coveredScopes(objects) }),
     };
-    return { objects, leftOut, details, namespace: await facts() };
+    const current = await withoutOutdatedMemberRevisions(cluster.client, objects);
+    return { objects: current, leftOut, details, namespace: await facts() };
   };
   const wanted = { ...options, cluster, source: target, set: set && setKeyOf(set) };
   const written = await withFullSnapshotsIfNeeded(({ mayOmit }) =>

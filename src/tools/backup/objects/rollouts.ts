@@ -5,30 +5,30 @@ import {
   controllerOf,
   controllerReference,
   isControlledBy,
-  namespacedName,
 } from '../../../core/api/meta/object.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { ignoring, isNotFound, StatusError } from '../../../core/api/meta/status-error.ts';
 import { reportedStall } from '../../../core/api/ordinal/accepted-spec.ts';
-import { ordinalSets, type AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { RESTORED_INVALID } from '../../../core/api/ordinal/mistakes-policy.ts';
-import { controllerRevisions, statefulSets } from '../../../core/api/resources.ts';
+import { type AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { controllerRevisions } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
-import { pollUntilDefined } from '../../../core/client/until-seen.ts';
-import type { OmittedItem } from '../format/backup-format.ts';
+import type { BackupInfo, OmittedItem } from '../format/backup-format.ts';
 import { isUnexpectedObjectError, titleOf } from './stored-objects.ts';
-import { withInvalidSetAnnotation } from './invalid-sets.ts';
 import { listPods } from './list-pods.ts';
 import type { ReadObjects } from './read-objects.ts';
-import { isRevision, ordinalInName, setAtRevision } from './set-objects.ts';
+import { isRevision, ordinalInName, setAtRevision, isSet } from './set-objects.ts';
+import {
+  canKeepRevisions,
+  memberRevisionsIn,
+  revisionOfPod,
+  revisionsByOrdinal,
+  withMemberRevisions,
+  type MemberRevisions,
+} from './member-revisions.ts';
+import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 
 /** On the stored revision of a set whose update was undone: all members run this revision. */
 const UNDONE = 'ordinal.dev/update-undone';
-/**
- * How long to wait for the controller to record a new set's revision, which it normally does at
- * once. If no controller runs yet, the restore tries again later.
- */
-const FIRST_STATUS_MS_MAX = 10_000;
 
 /** The revisions to store, and the members that a restore will give another template. */
 export async function readRollouts(client: Client, sets: readonly AnySet[]): Promise<ReadObjects> {
@@ -44,13 +44,13 @@ export async function readRollouts(client: Client, sets: readonly AnySet[]): Pro
     try {
       // No revision is stored for a set that an operator manages. On restore, the operator would
       // overwrite the old template before the set's controller has seen it.
-      const revision = controllerOf(set) ? undefined : await currentRevision(client, set);
-      if (revision) objects.push(revision);
       const pods = await listPods(client, namespaceOf(set));
-      const changing = pods.filter((pod) => changesTemplate(set, pod, revision)).map(nameOf);
+      const stored = controllerOf(set) ? [] : await revisionsToStore(client, set, pods);
+      objects.push(...stored);
+      const changing = pods.filter((pod) => changesTemplate(set, pod, stored)).map(nameOf);
       const reason = `${changing.join(', ')} will be restored with another revision of the pod template than the one running now`;
       if (changing.length > 0) notes.push({ what, reason });
-      if (revision && isUndone(set)) notes.push({ what, reason: UNDONE_NOTE });
+      if (stored.length > 0 && isUndone(set)) notes.push({ what, reason: UNDONE_NOTE });
     } catch (error) {
       if (!(error instanceof StatusError) && !isUnexpectedObjectError(error)) throw error;
       leftOut.push({ what, reason: error.message });
@@ -76,13 +76,48 @@ const isUndone = (set: AnySet) =>
 function isRollingOut(set: AnySet): boolean {
   const { currentRevision: current, updateRevision, replicas, updatedReplicas } = set.status ?? {};
   if (!current) return false;
-  const hasOtherMembers = (updatedReplicas ?? 0) < (replicas ?? 0);
+  const hasOtherMembers = (updatedReplicas ?? 0) < (replicas ?? 0) || !!set.status?.rollout;
   return current !== updateRevision || hasOtherMembers || !isObserved(set) || isUndone(set);
 }
 
-async function currentRevision(client: Client, set: AnySet) {
-  const { currentRevision: name = '', updateRevision } = set.status ?? {};
-  if (name === updateRevision && isObserved(set) && !isUndone(set)) return undefined;
+/** The set's current revision comes first, because earlier versions restore only the first one. */
+async function revisionsToStore(client: Client, set: AnySet, pods: readonly Pod[]) {
+  const { currentRevision: current = '', updateRevision } = set.status ?? {};
+  const isOfTemplate = (name: string) =>
+    name === updateRevision && isObserved(set) && !isUndone(set);
+  const revisions = revisionsByOrdinal(set, pods);
+  const others = [...revisions.values()].filter((name) => !isOfTemplate(name));
+  if (canKeepRevisions(set) && !isUndone(set) && (others.length > 0 || !isOfTemplate(current))) {
+    const names = [...new Set([current, ...others])];
+    const all = await Promise.all(names.map((name) => readRevision(client, set, name)));
+    if (all.every((one) => one !== undefined)) return withMemberRevisions(all, revisions);
+  }
+  const only = isOfTemplate(current) ? undefined : await readRevision(client, set, current);
+  return only ? [only] : [];
+}
+
+/**
+ * Drops the members' revisions of each set whose rollout has advanced while its volumes were read.
+ * A member may then have data that its recorded revision cannot read.
+ */
+export async function withoutOutdatedMemberRevisions(
+  client: Client,
+  objects: readonly KubernetesObject[],
+): Promise<KubernetesObject[]> {
+  const [revisions, outdated] = [objects.filter(isRevision), new Set<KubernetesObject>()];
+  for (const set of objects.filter(isSet)) {
+    const stored = revisions.filter((one) => isControlledBy(one, set));
+    if (!memberRevisionsIn(stored)) continue;
+    const now = revisionsByOrdinal(set, await listPods(client, namespaceOf(set)));
+    if (!jsonEqual(withMemberRevisions(stored, now), stored))
+      for (const one of stored) outdated.add(one);
+  }
+  return objects.map((one) =>
+    outdated.has(one) ? { ...one, metadata: { ...one.metadata, annotations: {} } } : one,
+  );
+}
+
+async function readRevision(client: Client, set: AnySet, name: string) {
   const place = { namespace: namespaceOf(set), name };
   const api = client.resource(controllerRevisions);
   const revision = await api.get(place).catch(ignoring(isNotFound));
@@ -97,62 +132,43 @@ async function currentRevision(client: Client, set: AnySet) {
  * True if a restore would give this member another pod template than it runs now. A restored set
  * creates each pod as if that pod had been deleted.
  */
-function changesTemplate(set: AnySet, pod: Pod, stored: ControllerRevision | undefined): boolean {
+function changesTemplate(set: AnySet, pod: Pod, revisions: readonly ControllerRevision[]): boolean {
   const ordinal = ordinalInName(nameOf(pod), nameOf(set));
   if (ordinal === undefined || !isControlledBy(pod, set)) return false;
   const { updateStrategy, paused, ordinals } = set.spec ?? {};
   const firstUpdated = (ordinals?.start ?? 0) + (updateStrategy?.rollingUpdate?.partition ?? 0);
   const isRolling = (updateStrategy?.type || 'RollingUpdate') === 'RollingUpdate';
+  if (memberRevisionsIn(revisions) && Number(ordinal) >= firstUpdated) return false;
+  const [stored] = revisions;
   const isHeld = isRolling && (paused === true || Number(ordinal) < firstUpdated);
-  const running = pod.metadata.labels?.['controller-revision-hash'];
+  const running = revisionOfPod(pod);
   if (stored && (isHeld || isUndone(set))) return running !== nameOf(stored);
   return isUndone(set) || (isObserved(set) && running !== set.status?.updateRevision);
 }
 
-/** The set as it is to be restored, and as it was before its rollout if one is in progress. */
+export interface SetVersions {
+  readonly wanted: KubernetesObject;
+  /** The set with each older template of its rollout. The first is from before the rollout. */
+  readonly earlier?: readonly AnySet[];
+  readonly memberRevisions?: MemberRevisions | undefined;
+}
+
 export function setVersionsToRestore(
   set: AnySet,
   objects: readonly KubernetesObject[],
-): { readonly wanted: AnySet; readonly earlier?: AnySet } {
-  const revision = objects.filter(isRevision).find((one) => isControlledBy(one, set));
-  if (!revision) return { wanted: set };
-  const earlier = setAtRevision(set, revision);
-  return revision.metadata.annotations?.[UNDONE] ? { wanted: earlier } : { wanted: set, earlier };
+): SetVersions {
+  const revisions = objects.filter(isRevision).filter((one) => isControlledBy(one, set));
+  const earlier = revisions.map((one) => setAtRevision(set, one));
+  if (!earlier[0]) return { wanted: set };
+  if (revisions[0]?.metadata.annotations?.[UNDONE]) return { wanted: earlier[0] };
+  return { wanted: set, earlier, memberRevisions: memberRevisionsIn(revisions) };
 }
 
-/**
- * Only the controller may write `status.currentRevision`. So the set is created with its old
- * template and no members, and is then updated as it was in the original cluster.
- */
-export function withoutMembers(earlier: AnySet): AnySet {
-  if (!earlier.spec) return earlier;
-  const { clusters: _clusters, minAvailable: _quorum, ...spec } = earlier.spec;
-  const retention = { ...spec.persistentVolumeClaimRetentionPolicy, whenScaled: 'Retain' };
-  return {
-    ...earlier,
-    spec: { ...spec, replicas: 0, persistentVolumeClaimRetentionPolicy: retention },
-  };
-}
-
-/**
- * Applies the real spec to a set that was created from `withoutMembers`. Throws OrdinalError
- * `ORD_TIMEOUT`.
- */
-export async function resumeRollout(client: Client, set: AnySet, signal?: AbortSignal) {
-  const api = client.resource(set.kind === 'OrdinalSet' ? ordinalSets : statefulSets);
-  const name = namespacedName(set);
-  await pollUntilDefined(async () => (await api.get(name)).status?.currentRevision || undefined, {
-    what: `the controller has recorded the old revision of ${titleOf(set)}`,
-    timeoutMs: FIRST_STATUS_MS_MAX,
-    ...(signal && { signal }),
-  });
-  const marked = withInvalidSetAnnotation(set) && {
-    op: 'add',
-    path: `/metadata/annotations/${RESTORED_INVALID.replace('/', '~1')}`,
-    value: 'true',
-  };
-  await api.patch(name, {
-    type: 'json',
-    body: [{ op: 'replace', path: '/spec', value: set.spec }, ...(marked ? [marked] : [])],
-  });
-}
+/** True if the description says that members of the set may return with another revision. */
+export const notesOtherRevisions = (
+  { notes = [], leftOut = [] }: BackupInfo,
+  set: KubernetesObject,
+) =>
+  [...notes, ...leftOut].some(
+    ({ what, reason }) => what === `rollout of ${titleOf(set)}` && reason !== UNDONE_NOTE,
+  );

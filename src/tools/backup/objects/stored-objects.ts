@@ -31,6 +31,7 @@ import { BACKUP_MANAGER, MANAGED_BY } from '../../../core/volume-copy/leased-job
 import { UNEXAMINED } from '../../../core/volume-guard/plan/reason.ts';
 import { statusToBackUp } from '../../catalog/plan/judge-recovery.ts';
 import { REPLACED_DATA } from '../plan/restore-record.ts';
+import { RESTORED_REVISIONS } from '../../../core/api/ordinal/restored-revisions.ts';
 
 /**
  * The kinds that are never backed up, as `group/Kind`. They hold the state of controllers, nodes
@@ -183,6 +184,7 @@ function isBuiltIn(object: KubernetesObject): boolean {
 
 /** These annotations are valid only in the cluster that wrote them. */
 const LOCAL_ANNOTATIONS = [
+  RESTORED_REVISIONS,
   RESTORING_ANNOTATION,
   INCOMPLETE_RESTORE_ANNOTATION,
   RESTORED_UID,

@@ -41,8 +41,7 @@ export async function withProvisioningClasses(
       ? replaced.reduce((one, old) => withClass(one, old, fallback), object)
       : object;
   return all.map(({ object, earlier, ...rest }) => {
-    if (!isClaim(object))
-      return { ...rest, object: change(object), earlier: earlier && change(earlier) };
+    if (!isClaim(object)) return { ...rest, object: change(object), earlier: earlier?.map(change) };
     const { selector: _selector, ...spec } = change(object).spec ?? {};
     return { ...rest, object: { ...object, spec: { storageClassName: fallback, ...spec } } };
   });

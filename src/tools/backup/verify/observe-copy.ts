@@ -18,6 +18,11 @@ import { awaitWorkloads, belongsTo } from '../restore/await-members.ts';
 import { containerWithData } from './plan/server-crash.ts';
 import type { MemberResult, Observation } from './plan/verdict.ts';
 import type { VerificationScope } from './trial-parts.ts';
+import type { ReadBackup } from '../format/read-backup.ts';
+import { titleOf } from '../objects/stored-objects.ts';
+import { notesOtherRevisions } from '../objects/rollouts.ts';
+import { hasRecordedRevision } from '../objects/member-revisions.ts';
+import { liveSet } from '../restore/in-place/restored-members.ts';
 
 const OUTPUT_CHARACTERS_MAX = 4000;
 /**
@@ -31,6 +36,7 @@ const LOG_LIMITS = { tailLines: '200', limitBytes: `${2 ** 20}` };
 const LOG_MS_MAX = 10_000;
 
 export interface RestoredCopy extends VerificationScope {
+  readonly backup: ReadBackup;
   readonly original: SetName;
   readonly namespace: string;
   readonly run?: string | undefined;
@@ -88,7 +94,8 @@ async function runIn(
   }
 }
 
-async function lookAt(client: Client, { original, namespace, workloads, wanted }: RestoredCopy) {
+async function lookAt(client: Client, copy: RestoredCopy) {
+  const { original, namespace, workloads, wanted } = copy;
   const objects = wanted.map(({ object }) => object);
   const [all, nowMs] = [await listPods(client, namespace), systemClock.now()];
   const [recorded, near, originals] = await Promise.all([
@@ -107,6 +114,7 @@ async function lookAt(client: Client, { original, namespace, workloads, wanted }
       .map(({ message = '' }) => message),
     settings: settingsOf(pod, objects),
     lacksOperator: !original.custom && !!controllerOf(workload),
+    mayHaveOtherRevision: await mayHaveOtherRevision(client, { pod, workload }, copy),
   });
   const pods = workloads.flatMap((workload) =>
     all.filter((pod) => belongsTo(workload, pod)).map((pod) => describe(pod, workload)),
@@ -119,6 +127,21 @@ async function lookAt(client: Client, { original, namespace, workloads, wanted }
     originals,
     nowMs,
   };
+}
+
+async function mayHaveOtherRevision(
+  client: Client,
+  { pod, workload }: { readonly pod: Pod; readonly workload: KubernetesObject },
+  { wanted, backup }: RestoredCopy,
+): Promise<boolean> {
+  const {
+    original = workload,
+    earlier,
+    memberRevisions,
+  } = wanted.find(({ object }) => titleOf(object) === titleOf(workload)) ?? {};
+  if (!memberRevisions) return !!earlier || notesOtherRevisions(backup.info, original);
+  const live = await liveSet(client, workload);
+  return !live || !hasRecordedRevision(pod, live, memberRevisions);
 }
 
 function settingsOf(pod: Pod, objects: readonly KubernetesObject[]): string[] {

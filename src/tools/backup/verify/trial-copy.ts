@@ -62,7 +62,7 @@ export function trialCopy(
   return wanted.filter(isCopied).map(({ object, earlier, skipped, ...rest }) => ({
     ...rest,
     object: withOwner(unpaused(withOperatorCa(confineToNamespace(object, members))), trial.owner),
-    earlier: earlier && confineToNamespace(earlier, members),
+    earlier: earlier?.map((one) => confineToNamespace(one, members)),
     skipped: skipped?.by === 'operator' ? skipped : undefined,
   }));
 }
@@ -162,7 +162,7 @@ function confinedPod({ priorityClassName: _class, priority: _priority, ...pod }:
 
 /** How the pods could affect the original in spite of NetworkPolicies; undefined if they cannot. */
 export function isolationLeakOf(wanted: readonly ObjectToRestore[]): string | undefined {
-  const sets = wanted.flatMap(({ object, earlier }) => [object, ...(earlier ? [earlier] : [])]);
+  const sets = wanted.flatMap(({ object, earlier }) => [object, ...(earlier ?? [])]);
   for (const set of sets.filter(isWorkload).flatMap(overrideVariantsOf)) {
     const spec = set.spec?.template.spec;
     if (spec?.hostNetwork) return `the pods of ${set.kind} ${nameOf(set)} use the host's network`;

@@ -78,7 +78,7 @@ export function verificationScopeOf(
 function withNeeds({ object, earlier }: ObjectToRestore, all: readonly ObjectToRestore[]) {
   const objects = all.map((one) => one.object);
   const versions = isSet(object)
-    ? [object, earlier ?? object].flatMap(overrideVariantsOf)
+    ? [object, ...(earlier ?? [])].flatMap(overrideVariantsOf)
     : [object];
   const own = new Set(versions.flatMap((version) => workloadObjects(objects, version)));
   const needs = all.filter((one) => own.has(one.object));

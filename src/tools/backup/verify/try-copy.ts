@@ -10,7 +10,6 @@ import type { OperationContext } from '../../../core/volume-copy/operation-conte
 import { REFUSED } from '../../../core/volume-guard/give-back.ts';
 import { isUnexamined } from '../../../core/volume-guard/plan/reason.ts';
 import { deleteRetainedVolumes, isProvisionedFor } from '../create/retained-copies.ts';
-import type { ReadBackup } from '../format/read-backup.ts';
 import { activeOrdinalsOf, namedPodTemplatesOf } from '../objects/claim-users.ts';
 import { isSet } from '../objects/set-objects.ts';
 import { isClaim } from '../objects/stored-objects.ts';
@@ -26,7 +25,6 @@ import { withScratchNamespace, type ScratchNamespace } from './scratch-namespace
 import { isolationLeakOf, trialCopy } from './trial-copy.ts';
 
 interface Attempt extends RestoredCopy {
-  readonly backup: ReadBackup;
   readonly withoutIsolation?: boolean | undefined;
   readonly storageClass?: string | undefined;
   /** Called before the copy is deleted. */

@@ -6,6 +6,7 @@ import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { memoizedPair } from '../cache/memoize.ts';
 import { desiredOrdinals, listedOrdinals } from '../ordinals.ts';
 import type { Snapshot } from '../snapshot.ts';
+import { recordedRollout } from '../../../../core/api/ordinal/restored-revisions.ts';
 
 export interface RolloutHistory {
   /** The members that this rollout has updated to its revision. */
@@ -18,8 +19,8 @@ export interface RolloutHistory {
   readonly revisions: ReadonlyMap<number, string>;
 }
 
-const parsed = memoizedPair(({ status }: AnySet, update: string): RolloutHistory => {
-  const { revision = '', updated, working, previous = [] } = status?.rollout ?? {};
+const parsed = memoizedPair((set: AnySet, update: string): RolloutHistory => {
+  const { revision = update, updated, working, previous = [] } = recordedRollout(set) ?? {};
   const revisions = new Map<number, string>();
   for (const entry of [...previous, { revision, members: updated }]) {
     for (const ordinal of listedOrdinals(entry.members)) revisions.set(ordinal, entry.revision);

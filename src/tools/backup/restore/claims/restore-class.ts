@@ -129,7 +129,7 @@ export async function withExistingClasses(
       if (await isUsable(client, name)) continue;
       const other = await defaultClassOf(client);
       object = withClass(object, name, other);
-      earlier &&= withClass(earlier, name, other);
+      earlier = earlier?.map((one) => withClass(one, name, other));
       warn(
         `the claim templates of ${titleOf(object)} get the default storage class${other ? ` "${other}"` : ''}, because "${name}" does not exist; change your manifests too`,
       );

@@ -80,7 +80,7 @@ function isolatedObjects(
       ...wanted,
       object: harmless(object),
       reach,
-      earlier: earlier && harmless(earlier),
+      earlier: earlier?.map(harmless),
       caveat: caveats.join('; ') || undefined,
     };
   });

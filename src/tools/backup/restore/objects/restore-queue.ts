@@ -13,7 +13,7 @@ import type { ObjectCreator } from './create-objects.ts';
 import { dependsOnMissing } from './object-needs.ts';
 import { withoutNodePorts } from '../../objects/renamed-objects.ts';
 import type { ObjectToRestore } from './restore-selection.ts';
-import { resumeRollout, withoutMembers } from '../../objects/rollouts.ts';
+import { resumeRollout, withoutMembers } from './resume-rollout.ts';
 import { isSet } from '../../objects/set-objects.ts';
 import { statusRestoreSteps } from '../operators/status-stages.ts';
 
@@ -125,12 +125,13 @@ export class RestoreQueue {
     if (missing) {
       throw new OrdinalError('ORD_RESTORE', `it must not start without ${titleOf(missing)}`);
     }
-    const { earlier, volume } = this.#wanted.get(object) ?? {};
+    const { earlier, memberRevisions, volume } = this.#wanted.get(object) ?? {};
     // If the PVC has been deleted since it was filled, it must not come back empty.
     if (volume) return await this.#maker.completeOne(object);
-    if (earlier && isSet(object)) {
-      const finish = () => resumeRollout(this.#client, object, this.#work.signal);
-      return await this.#maker.makeOne(object, { first: withoutMembers(earlier), finish });
+    if (earlier?.[0] && isSet(object)) {
+      const rollout = { set: object, earlier, memberRevisions };
+      const finish = () => resumeRollout(this.#client, rollout, this.#work);
+      return await this.#maker.makeOne(object, { first: withoutMembers(earlier[0]), finish });
     }
     const invalid = withInvalidSetAnnotation(object);
     if (invalid) {

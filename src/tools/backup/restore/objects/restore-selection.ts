@@ -22,7 +22,7 @@ import {
 } from '../../objects/operated-objects.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { inNamespace, renameSet } from '../../objects/renamed-objects.ts';
-import { setVersionsToRestore } from '../../objects/rollouts.ts';
+import { setVersionsToRestore, type SetVersions } from '../../objects/rollouts.ts';
 import {
   CLAIM_SUBJECT,
   isSetName,
@@ -34,6 +34,7 @@ import { isRevision, isSet } from '../../objects/set-objects.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
 import { suspendedJob } from '../../objects/stored-jobs.ts';
 import { machineSpecificObjects } from './machine-objects.ts';
+import type { MemberRevisions } from '../../objects/member-revisions.ts';
 
 export interface RestoreSelection {
   readonly set: SetName | undefined;
@@ -49,8 +50,9 @@ export interface ObjectToRestore {
   readonly volume?: VolumeFiles | undefined;
   /** For a PVC that is restored by itself: the pod that used it. */
   readonly member?: Member | undefined;
-  /** A set as it was before the rollout that is in progress. */
-  readonly earlier?: AnySet | undefined;
+  /** A set with each older template of its rollout. The first is from before the rollout. */
+  readonly earlier?: readonly AnySet[] | undefined;
+  readonly memberRevisions?: MemberRevisions | undefined;
   /** Present if the restore deliberately skips the object. */
   readonly skipped?: SkipReason | undefined;
   /** Why the object cannot be restored, unless it exists already. */
@@ -100,12 +102,15 @@ export function selectObjects(backup: ReadBackup, choice: RestoreSelection): Obj
   }
   const ownerAt = ownerIndex(originals, { set, backup });
   const owner = originals[ownerAt];
-  const versions = originals.map((one) =>
+  const versions = originals.map((one): SetVersions =>
     isSet(one) ? setVersionsToRestore(one, found) : { wanted: one },
   );
   const rename = (objects: KubernetesObject[]) => renamed(objects, ownerAt, choice);
   const objects = rename(versions.map(({ wanted }) => wanted));
-  const earlier = rename(versions.map((one) => ('earlier' in one && one.earlier) || one.wanted));
+  const depth = Math.max(0, ...versions.flatMap((one) => one.earlier?.length ?? []));
+  const earlier = Array.from({ length: depth }, (_, at) =>
+    rename(versions.map((one) => one.earlier?.[at] ?? one.wanted)),
+  );
   const data = dataOf(backup);
   const ofMachines = machineSpecificObjects(backup.objects);
   const wanted = originals.map((original, index) => ({
@@ -113,7 +118,8 @@ export function selectObjects(backup: ReadBackup, choice: RestoreSelection): Obj
     object: awaitingOtherClusters(objects[index]!),
     ...suspendedJob(objects[index]!),
     volume: isClaim(original) ? data.get(keyOf(original)) : undefined,
-    earlier: 'earlier' in versions[index]! ? (earlier[index] as AnySet) : undefined,
+    earlier: versions[index]?.earlier?.map((_, at) => earlier[at]![index] as AnySet),
+    memberRevisions: versions[index]?.memberRevisions,
     skipped: ofMachines.has(original)
       ? OF_MACHINE
       : (skippedCopy(original, objects[index]!) ?? skippedOf(original, { backup, owner, data })),

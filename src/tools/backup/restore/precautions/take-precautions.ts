@@ -120,7 +120,7 @@ async function sharedFiles({ backup, wanted, exists }: Part): Promise<string[]> 
   const texts: string[] = [];
   const originals = wanted.flatMap(({ original }) => original ?? []);
   for (const { object, earlier, original } of wanted.filter(willRun)) {
-    const versions = earlier ? [object, earlier] : [object];
+    const versions = [object, ...(earlier ?? [])];
     const volumes = new Set(versions.flatMap((one) => sharedFilesOf(one, originals)));
     if (volumes.size === 0 || !original) continue;
     // A set may have changed its kind since the backup, so its PVCs count as the original too.

@@ -16,6 +16,8 @@ export interface ObservedPod {
   readonly settings: readonly string[];
   /** The original has an operator, which does not manage the copy. */
   readonly lacksOperator: boolean;
+  /** The backup was taken during a rollout, and the pod is not known to have the same revision. */
+  readonly mayHaveOtherRevision?: boolean;
 }
 
 export interface ObservedCopy {
@@ -34,6 +36,8 @@ export interface ObservedCopy {
  * CPU, or was stopped from outside.
  */
 export const INCONCLUSIVE_EXIT_CODES = new Set([124, 126, 127, 129, 130, 132, 137, 143]);
+const OTHER_REVISION =
+  'the backup was taken during a rollout, so another revision may have written its data';
 export const DNS_FAILURE_PATTERN =
   /(not|n't|unable to|failed to) (resolve|translate host)|name resolution|service not known|no such host|unknown ?(server )?host|host not found|bad address|getaddrinfo|\bENOTFOUND|EAI_AGAIN|NXDOMAIN/i;
 const UNREACHABLE =
@@ -85,7 +89,7 @@ export function lastCrashOf(seen: ObservedPod, copy: ObservedCopy) {
   const excuse = isOwnExit
     ? (outsideStop(seen, server) ??
       sameCrashInOriginal(pod, { container: server.name, exitCode }, copy) ??
-      missingSurroundings(seen, server, copy))
+      (seen.mayHaveOtherRevision ? OTHER_REVISION : missingSurroundings(seen, server, copy)))
     : `it was stopped, or could not run (${reason})`;
   const mayBeProbe = !events && !!(server.livenessProbe ?? server.startupProbe);
   const isExamined = logs[server.name] !== undefined && !mayBeProbe;
