@@ -53,7 +53,9 @@ export async function awaitWorkingPods(
       ...(await ownerObstacles(client, subject)),
     ].join('; ');
     const nowMs = monotonicMs(systemClock);
-    probation = nextStabilityState(probation, { pods, isComplete: !obstacles, nowMs, minReadyMs });
+    // An application that is scaled to zero has nothing to observe.
+    const period = { nowMs, minReadyMs: pods.length > 0 ? minReadyMs : 0 };
+    probation = nextStabilityState(probation, { pods, isComplete: !obstacles, ...period });
     const { state, sinceMs } = probation;
     if (state === 'ready' && sinceMs === nowMs)
       work.warn(`the pods are ready; checking that they stay so for ${humanDuration(minReadyMs)}`);

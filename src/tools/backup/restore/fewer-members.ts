@@ -13,7 +13,7 @@ import type { SetName } from '../objects/set-name.ts';
 import { isSet } from '../objects/set-objects.ts';
 import { titleOf } from '../objects/stored-objects.ts';
 import { restoreArguments } from '../plan/restore-record.ts';
-import { storedSubject } from './in-place/in-place-plan.ts';
+import { storedSubject, stallNote } from './in-place/in-place-plan.ts';
 import { restoreRecordFor, type ReplaceOptions } from './in-place/previous-data.ts';
 import { liveSet } from './in-place/restored-members.ts';
 
@@ -46,6 +46,16 @@ export async function warnOfFewerMembers(
     const again = commandOf('ordinal', ...restoreArguments(record, namespace));
     const scale = commandOf('kubectl', 'scale', set, `--replicas=${before}`, '-n', namespace);
     const owner = controllerOf(live);
+    for (const note of stallNote(live)) warn(note);
+    if (now === 0) {
+      const start = owner
+        ? `give ${owner.kind} ${owner.name} its earlier size`
+        : `run ${quoted(scale)}`;
+      warn(
+        `${titleOf(live)} is scaled to zero, so no pod starts on the restored data. To start all members afterwards, ${start}`,
+      );
+      continue;
+    }
     const how = owner
       ? `give ${owner.kind} ${owner.name} its earlier size, and run ${quoted(again)}`
       : `run ${quoted(scale, again)}`;

@@ -35,6 +35,7 @@ import { finishedJobsOf } from '../objects/stored-jobs.ts';
 import { refuseInvalidOptions } from './invalid-options.ts';
 import { withIsolation, type CopyIsolation } from './isolated/isolate-copy.ts';
 import { takePrecautions, type PrecautionOptions } from './precautions/take-precautions.ts';
+import { refuseUnmountedClaims } from './claims/unmounted-claims.ts';
 
 export interface RestoreOptions extends ReplaceOptions, Exclusions, PrecautionOptions {
   readonly newName?: string | undefined;
@@ -252,6 +253,8 @@ async function restoreMissing(
     members.length > 0
       ? await replaceData(cluster, { backup, members, suspend, kept: kept.map(nameOf) }, work)
       : [];
+  // A GitOps tool may have applied another manifest while the volumes were filled.
+  await refuseUnmountedClaims(cluster.client, selected, 'the restored data is not in use');
   const filled = created.filter((claim) => !hasKeptData(claim)).length;
   if (kept.length > 0) {
     const names = members.map(({ member }) => member.name).join(', ');

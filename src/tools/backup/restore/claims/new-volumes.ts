@@ -48,12 +48,15 @@ import {
 } from '../plan/own-volume.ts';
 import { rereadClaim, patchClaim } from './claim-identity.ts';
 import { bindingOf, type ClaimBinding } from './restore-class.ts';
+import { retryOnConflict } from '../../../../core/client/retry-on-conflict.ts';
 
 /**
  * After a failure or Ctrl-C, the command waits this long for a helper pod that is checking whether
  * a volume is empty.
  */
 const LAST_LOOK_MS_MAX = 30_000;
+/** Kubernetes writes to a PersistentVolume a few times while it binds or releases it. */
+const VOLUME_TRIES_MAX = 5;
 
 /**
  * Creates a PVC from the backup with the given spec and additional annotations. Returns undefined
@@ -73,15 +76,17 @@ export async function createClaimFromBackup(
   if (!created || !formerUid) return created;
   // Kubernetes binds no PVC to a Released volume, so the volume is pointed at the new PVC. It stays
   // reserved if the restore later gives it back.
-  const volume = await client.resource(persistentVolumes).get({ name: nameOf(own) });
-  if (volume.spec?.claimRef?.uid !== formerUid) return created;
-  const uid = uidOf(created);
-  await patchVolume(client, volume, {
-    annotations: {
-      [BOUND_BY_CONTROLLER]: null,
-      ...(hasUnfinishedCopy(volume) && { [UNFINISHED_COPY_ANNOTATION]: uid }),
-    },
-    spec: { claimRef: { uid, resourceVersion: null } },
+  await retryOnConflict(VOLUME_TRIES_MAX, async () => {
+    const volume = await client.resource(persistentVolumes).get({ name: nameOf(own) });
+    if (volume.spec?.claimRef?.uid !== formerUid) return;
+    const uid = uidOf(created);
+    await patchVolume(client, volume, {
+      annotations: {
+        [BOUND_BY_CONTROLLER]: null,
+        ...(hasUnfinishedCopy(volume) && { [UNFINISHED_COPY_ANNOTATION]: uid }),
+      },
+      spec: { claimRef: { uid, resourceVersion: null } },
+    });
   });
   return created;
 }
@@ -106,9 +111,11 @@ export async function setUnfinishedCopyAnnotation(
   claim: PersistentVolumeClaim,
   copy: 'unfinished' | 'complete',
 ) {
-  const volume = await handWrittenVolume(client, claim);
   const annotations = { [UNFINISHED_COPY_ANNOTATION]: copy === 'unfinished' ? uidOf(claim) : null };
-  if (volume) await patchVolume(client, volume, { annotations }).catch(ignoring(isForbidden));
+  await retryOnConflict(VOLUME_TRIES_MAX, async () => {
+    const volume = await handWrittenVolume(client, claim);
+    if (volume) await patchVolume(client, volume, { annotations }).catch(ignoring(isForbidden));
+  });
 }
 
 const OWN_COPY = { is: 'own-copy', of: 'an interrupted restore' } as const;

@@ -6,19 +6,19 @@ import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { localShell } from '../../../../core/volume-copy/local-shell.fixture.ts';
 import { mountsOtherPart, refuseForeignEntries } from './foreign-entries.ts';
 
-const claim = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'data-db-0' } };
-
 /** The entries that the refusal names. */
-async function foreign(mounts: readonly object[], folders: readonly string[]) {
+async function foreign(mounts: readonly object[], folders: readonly string[], name = 'shared') {
+  const claim = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name } };
+  const volumes = [{ name: 'share', persistentVolumeClaim: { claimName: 'shared' } }];
   const path = mkdtempSync(join(tmpdir(), 'ordinal-entries-'));
   for (const folder of folders) mkdirSync(join(path, folder), { recursive: true });
-  const volumeMounts = mounts.map((mount) => ({ name: 'data', ...mount }));
+  const volumeMounts = mounts.map((mount) => ({ name: 'share', ...mount }));
   const set = {
     apiVersion: 'apps.ordinal.dev/v1alpha1',
     kind: 'OrdinalSet',
     metadata: { name: 'db' },
     spec: {
-      template: { spec: { containers: [{ volumeMounts }] } },
+      template: { spec: { containers: [{ volumeMounts }], volumes } },
       volumeClaimTemplates: [{ metadata: { name: 'data' } }],
     },
   } as KubernetesObject;
@@ -41,6 +41,12 @@ test.for<[object[], string[], string | undefined]>([
     expect(await foreign(mounts, folders)).toBe(named);
   },
 );
+
+test("a member's own PVC may have the directory of an earlier version", async () => {
+  expect(
+    await foreign([{ name: 'data', subPath: 'v15' }], ['v14', 'v15'], 'data-db-0'),
+  ).toBeUndefined();
+});
 
 test.for([
   ['wiki', 'blog', true],

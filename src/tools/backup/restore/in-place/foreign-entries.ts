@@ -70,6 +70,8 @@ interface Mounted {
 
 /** Throws OrdinalError `ORD_RESTORE_IN_PLACE`. */
 export async function refuseForeignEntries(shell: Shell, { claim, path, workloads }: Mounted) {
+  // A member's own PVC may have directories that it no longer mounts, as after an upgrade.
+  if (workloads.some((one) => isSet(one) && memberClaimParts(nameOf(claim), one))) return;
   const subPaths = subPathsOf(nameOf(claim), workloads);
   if (subPaths.length === 0) return;
   const found = (await outputOf(shell, foreignEntriesScript(path, subPaths))).match(

@@ -9,7 +9,7 @@ import {
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
 import { ignoring, isNotFoundOrForbidden } from '../../../../core/api/meta/status-error.ts';
-import { isMultiClusterSet } from '../../../../core/api/ordinal/any-set.ts';
+import { isMultiClusterSet, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { isRestoreBlockerPod } from '../../../../core/api/ordinal/restore-blocker.ts';
 import {
   RESTORING_ANNOTATION,
@@ -42,7 +42,9 @@ import { checkDatabase } from '../operators/check-own-databases.ts';
 import { manualStopAdvice, manualStopOf } from '../operators/manual-stop.ts';
 import { isExcluded } from '../../plan/excluded-claims.ts';
 import type { Client } from '../../../../core/client/client.ts';
-import { quotedCommand } from '../../../../core/base/pure/command.ts';
+import { unmountedClaimsProblem } from '../claims/unmounted-claims.ts';
+import { refuseStuckRollouts } from './stuck-rollout.ts';
+import { reportedStall } from '../../../../core/api/ordinal/accepted-spec.ts';
 
 export interface InPlacePlan {
   /** The workloads that use the PVCs: as they are now, or else as in the backup. */
@@ -86,7 +88,7 @@ export async function planInPlace(
   const { workloads, missing } = isOfClaim
     ? { workloads: await usersOfClaims(client, { namespace, claims }), missing: [] }
     : await presentWorkloads(cluster, { stored, claims, refuse });
-  if (isOfClaim) for (const one of workloads) refuseChanged(one, [], refuse);
+  if (isOfClaim) for (const one of workloads) refuseMembersElsewhere(one, refuse);
   const isWanted = (claim: string) => claims.includes(claim);
   const members = await restoredMembers(client, backup, { namespace, workloads, isWanted });
   if (members.length === 0) {
@@ -107,6 +109,7 @@ export async function planInPlace(
   else if (workloads.some((one) => isSet(one) && (one.spec?.replicas ?? 1) > 1))
     work.warn(`only PVC ${subject.name} is restored; members that replicate undo this or diverge`);
   refuseOtherPods({ ...plan, view, refuse, subject }, stored);
+  await refuseStuckRollouts(client, members);
   for (const { member } of added)
     work.warn(
       `the backup has no member ${member.name}, so its PVCs count as replaced data and are deleted; its operator then adds it again`,
@@ -129,7 +132,9 @@ async function presentWorkloads(
     const present = isSet(object)
       ? await liveSet(client, object)
       : live.find((one) => one.kind === object.kind && nameOf(one) === nameOf(object));
-    if (present) refuseChanged(present, own, refuse);
+    if (present) refuseMembersElsewhere(present, refuse);
+    const unmounted = present && unmountedClaimsProblem({ live: present, stored: object }, own);
+    if (unmounted) throw refuse(unmounted.reason, unmounted.action);
     workloads.push(present ?? object);
     if (!present || present.metadata.annotations?.[RESTORING_ANNOTATION]) missing.push(object);
   }
@@ -144,27 +149,14 @@ async function usersOfClaims(
   return claimWorkloads(claims, { live, stored: [], pods: [] }).map(({ object }) => object);
 }
 
-function refuseChanged(
-  workload: KubernetesObject,
-  claims: readonly string[],
-  refuse: Refuse,
-): void {
-  if (isSet(workload)) {
-    const moved = moveObstacle(workload);
-    if (moved) throw refuse(moved.reason, moved.action);
-    if (isMultiClusterSet(workload)) {
-      const action = 'delete it with its PVCs, and restore it in each cluster';
-      throw refuse('it has members in other clusters', action);
-    }
+function refuseMembersElsewhere(workload: KubernetesObject, refuse: Refuse): void {
+  if (!isSet(workload)) return;
+  const moved = moveObstacle(workload);
+  if (moved) throw refuse(moved.reason, moved.action);
+  if (isMultiClusterSet(workload)) {
+    const action = 'delete it with its PVCs, and restore it in each cluster';
+    throw refuse('it has members in other clusters', action);
   }
-  const [still] = claimWorkloads(claims, { live: [workload], stored: [], pods: [] });
-  const dropped = claims.filter((claim) => !still?.claims.includes(claim));
-  if (dropped.length === 0) return;
-  const copy = ['restore', 'SOURCE', `pvc/${dropped[0]}`, '--new-name', 'NAME'];
-  throw refuse(
-    `${workload.kind} ${nameOf(workload)} no longer uses PVC ${dropped.join(', ')}, so it would not see the restored data`,
-    `make it use that PVC again, or get a copy with ${quotedCommand('ordinal', ...copy, '-n', namespaceOf(workload))}`,
-  );
 }
 
 interface PlanCheckContext extends InPlacePlan {
@@ -206,9 +198,10 @@ function refuseNewerData(
   );
   const lacks = (claims: readonly KubernetesObject[]) =>
     `the backup has no data of PVC ${claims.map(nameOf).join(', ')}`;
+  const larger = sets.filter((set) => used.some((claim) => isMemberClaim(claim, set)));
   if (used.length > 0)
     throw refuse(
-      lacks(used),
+      [lacks(used), ...larger.flatMap(stallNote)].join('. '),
       'choose another backup. Or store the present data with `ordinal backup`, scale these members away, and restore the earlier backup by its name. Scaling down can delete their PVCs, and undoing the restore does not bring those back',
     );
   if (recreated.length > 0)
@@ -222,6 +215,15 @@ function refuseNewerData(
     templates.some((one) => namedClaims(one).has(nameOf(claim))),
   );
   if (named.length > 0) warn(`${lacks(named)}, so it keeps its present data`);
+}
+
+/** For advice to scale a set, whose spec may already have that number of replicas. */
+export function stallNote(set: AnySet): string[] {
+  const stall = reportedStall(set);
+  if (!stall) return [];
+  return [
+    `${set.kind} ${nameOf(set)} is stalled, and ignores a change of replicas that came with its last bad edit, so correct that first: ${stall.message}`,
+  ];
 }
 
 /**

@@ -17,6 +17,7 @@ import type { ObjectToRestore } from '../objects/restore-selection.ts';
 import { liveSet, restoredMembers, type RestoredMember, absentClaims } from './restored-members.ts';
 import type { SetName } from '../../objects/set-name.ts';
 import { isSet, memberClaimParts } from '../../objects/set-objects.ts';
+import { refuseStuckRollouts } from './stuck-rollout.ts';
 
 export interface MemberName {
   readonly set: SetName;
@@ -45,6 +46,7 @@ export async function planMember(
   }
   const claims = members.flatMap(({ volumes }) => volumes.map(({ stored }) => stored));
   await checkMember(cluster.client, set, { backup, claims });
+  await refuseStuckRollouts(cluster.client, members);
   return { name, set, members };
 }
 

@@ -21,6 +21,7 @@ import type { RestoreSelection, ObjectToRestore } from '../objects/restore-selec
 import { waysToReachOriginal, servicesByNamespace, sharedFilesOf } from './reach.ts';
 import { releasedVolumes, reserveVolumeAdvice, swapVolumeAdvice } from './released-volumes.ts';
 import { droppedDataSources } from './data-sources.ts';
+import { refuseUnmountedClaims } from '../claims/unmounted-claims.ts';
 
 export interface PrecautionOptions {
   /** Restores a copy into `newNamespace` that cannot affect the original. */
@@ -74,6 +75,7 @@ export async function takePrecautions(
       namespaceOf(object) !== namespaceOf(original ?? {});
     const isCopy = newName !== undefined || (newNamespace !== undefined && wanted.some(isMoved));
     const part = { backup, wanted, exists, isCopy };
+    if (!isReplacing) await refuseUnmountedClaims(client, wanted, 'nothing was restored');
     if (isolated)
       await planIsolation(client, { ...part, namespace: newNamespace!, mayReachOriginal });
     const shared = isCopy && !isolated ? await sharedFiles(part) : [];

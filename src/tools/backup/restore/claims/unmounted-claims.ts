@@ -1,0 +1,69 @@
+// A restore leaves an existing workload as it is. If that has other PVCs than in the backup, it
+// would never see the restored data.
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { OrdinalError } from '../../../../core/base/errors.ts';
+import { quotedCommand } from '../../../../core/base/pure/command.ts';
+import type { Client } from '../../../../core/client/client.ts';
+import { byNamespace } from '../../objects/claim-users.ts';
+import { isSet, memberClaimParts } from '../../objects/set-objects.ts';
+import { containersOf, podSpecsOf } from '../../objects/shared-volumes.ts';
+import { groupKindOf } from '../../objects/stored-objects.ts';
+import { claimWorkloads, listWorkloads } from '../blockers/claim-workloads.ts';
+import type { ObjectToRestore } from '../objects/restore-selection.ts';
+
+const usedClaims = (workload: KubernetesObject, claims: readonly string[]) =>
+  claimWorkloads(claims, { live: [workload], stored: [], pods: [] })[0]?.claims ?? [];
+
+function mounts(workload: KubernetesObject, claim: string): boolean {
+  const template = isSet(workload) ? memberClaimParts(claim, workload)?.template : undefined;
+  return podSpecsOf(workload).some((spec) => {
+    const volumes = spec.volumes?.filter((one) => one.persistentVolumeClaim?.claimName === claim);
+    return containersOf(spec)
+      .flatMap(({ volumeMounts = [], volumeDevices = [] }) => [...volumeMounts, ...volumeDevices])
+      .some(({ name }) => name === template || volumes?.some((one) => one.name === name));
+  });
+}
+
+/** Says which of the PVCs the workload uses in the backup, but not now. Undefined if none. */
+export function unmountedClaimsProblem(
+  { live, stored }: Record<'live' | 'stored', KubernetesObject>,
+  claims: readonly string[],
+) {
+  const still = usedClaims(live, claims);
+  const dropped = usedClaims(stored, claims).filter(
+    (claim) => !still.includes(claim) || (mounts(stored, claim) && !mounts(live, claim)),
+  );
+  if (dropped.length === 0) return undefined;
+  const copy = ['restore', 'SOURCE', `pvc/${dropped[0]}`, '--new-name', 'NAME'];
+  return {
+    reason: `${live.kind} ${nameOf(live)} no longer uses PVC ${dropped.join(', ')}, so it would not see the restored data`,
+    action: `make it use that PVC again, or get a copy with ${quotedCommand('ordinal', ...copy, '-n', namespaceOf(live))}`,
+  };
+}
+
+/** The same for a StatefulSet and the OrdinalSet that it has become. */
+const identityOf = (one: KubernetesObject) => `${isSet(one) ? 'set' : one.kind}/${nameOf(one)}`;
+
+/** Throws OrdinalError `ORD_RESTORE`, whose message begins with `outcome`. */
+export async function refuseUnmountedClaims(
+  client: Client,
+  wanted: readonly ObjectToRestore[],
+  outcome: string,
+): Promise<void> {
+  const workloads = wanted
+    .map(({ object }) => object)
+    .filter((one) => isSet(one) || groupKindOf(one) === 'apps/Deployment');
+  for (const claims of byNamespace(
+    wanted.flatMap(({ object, volume }) => (volume ? object : [])),
+  )) {
+    const namespace = namespaceOf(claims[0]!);
+    const near = workloads.filter((one) => namespaceOf(one) === namespace);
+    for (const live of near.length > 0 ? await listWorkloads(client, namespace) : []) {
+      const stored = near.find((one) => identityOf(one) === identityOf(live));
+      const problem = stored && unmountedClaimsProblem({ live, stored }, claims.map(nameOf));
+      if (!problem) continue;
+      const message = `${outcome}: in namespace ${namespace}, ${problem.reason}`;
+      throw new OrdinalError('ORD_RESTORE', message, { action: problem.action });
+    }
+  }
+}
