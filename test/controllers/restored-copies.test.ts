@@ -139,6 +139,24 @@ test('an isolated copy has no active schedule, route, open policy or writable sh
   const policies = await cluster.client.resource(networkPolicies).list(copy);
   expect(policies.items.map(({ metadata }) => metadata.name)).toEqual(['ordinal-isolated']);
   expect(await restore(open(), isolated)).toMatchObject({ hasWritten: false });
+  const exposed = {
+    metadata: { ...copy, name: 'exposed' },
+    spec: { type: 'LoadBalancer', ports: [{ port: 80 }] },
+  };
+  await expect(cluster.create(services, exposed)).rejects.toThrow('exceeded quota');
+});
+
+test('the backup of a cluster skips an isolated copy, and the namespaces that match a pattern', async () => {
+  const { metadata, copy, options } = await shop();
+  await restore(open(), { ...options, isolated: true, mayReachOriginal: true });
+  const [preview, from] = [await cluster.namespace('pr'), join(root, 'with-rehearsal')];
+  await backup(open(), { to: from, excludeNamespace: ['pr-*'] });
+  const namespacesOf = async (...excludeNamespace: string[]) => {
+    const { objects } = await previewRestore(open(), { from, excludeNamespace });
+    const names = objects.map(({ object }) => object.metadata.name);
+    return [metadata.namespace, copy.namespace, preview].filter((one) => names.includes(one));
+  };
+  expect([await namespacesOf(), await namespacesOf('sh*')]).toEqual([[metadata.namespace], []]);
 });
 
 test('the advice to lift the isolation or resume a schedule names what it would reach', async () => {
@@ -159,7 +177,10 @@ test('the advice to lift the isolation or resume a schedule names what it would 
   );
   expect(beforeLift).toContain(`db.${metadata.namespace}.svc`);
   expect(beforeLift).toContain('s3://bucket/shop');
-  expect(afterLift).toContain(`delete namespace ${copy.namespace}`);
+  expect(beforeLift).toContain('Helm chart to the copy can end the isolation');
+  expect(afterLift).toMatch(
+    new RegExp(`deployments.*delete pods.*delete namespace ${copy.namespace}`, 's'),
+  );
   expect(afterLift).toMatch(new RegExp(`not waited for the pods.*get pods -n ${copy.namespace}`));
   expect(stdout).not.toMatch(/hunter2|without --isolated/);
 });

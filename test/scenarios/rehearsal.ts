@@ -84,13 +84,17 @@ export const rehearsalScenario: Scenario = {
       return;
     }
     expect(`${code} ${stderr}`).toMatch(/^0 .*Ingress \S+ is not created/s);
+    expect(stderr).toContain('started after the NetworkPolicy was blocked at once');
     await db.copyIn(copy).running([0]);
     await db.copyIn(copy).expectData([0]);
     const states = await copy.kubectl('get', 'cronjob,ingress', '-o=jsonpath={..suspend}{..host}');
     expect(states).toBe('true');
 
-    const [, lift = ''] = /^ {2}kubectl (.*)$/m.exec(stdout) ?? [];
+    const [lift = '', ...cleanUp] = stdout.match(/(?<=^ {2}kubectl ).*/gm) ?? [];
     await cluster.api.kubectl(lift.split(' '));
     await copy.until('the worker of the copy reaches the original', () => hasWritten(copy));
+    // The last command deletes the namespace, which the suite does itself.
+    for (const command of cleanUp.slice(0, -1)) await cluster.api.kubectl(command.split(' '));
+    expect(await copy.kubectl('get', 'sts,cronjob,pods', '-o=name')).toBe('');
   },
 };

@@ -18,10 +18,7 @@ import { backupReadOptionsOf, type SourceOptions } from './source-options.ts';
 import { printJson, printUntrusted as print } from '../print-untrusted.ts';
 import { textTable } from '../text-table.ts';
 import { warn } from '../until-interrupted.ts';
-import {
-  type CopyIsolation,
-  liftCommand,
-} from '../../tools/backup/restore/isolated/isolate-copy.ts';
+import { type CopyIsolation } from '../../tools/backup/restore/isolated/isolate-copy.ts';
 import { commandWriter } from '../../core/shell/command-writer.ts';
 import { terminalConfirmation } from '../confirm.ts';
 import { announceChange } from '../chosen-cluster.ts';
@@ -82,10 +79,7 @@ export async function restoreFrom(
       : 'to replace the data of a running application, use --in-place';
     throw new OrdinalError('ORD_RESTORE_NOTHING', message, { action });
   }
-  const isolation = result.isolation && {
-    ...result.isolation,
-    lift: write.command(liftCommand(result.isolation.namespace)),
-  };
+  const isolation = result.isolation && withWrittenCommands(result.isolation, options);
   if (options.output === 'json') return printJson({ ...result, isolation, replaced });
   const older = result.olderBackups
     ? `, and some namespaces from ${abbreviatedList(result.olderBackups)}`
@@ -96,7 +90,7 @@ export async function restoreFrom(
       ? `${countWithNoun(made, 'object')} and ${countWithNoun(volumes, 'volume')}`
       : `the data of ${member}${made === 0 ? '' : ` and ${countWithNoun(made, 'missing object')}`}`;
   print(`restored ${what} from backup ${backup}${older}${existing}\n${undoText()}`);
-  if (isolation) print(isolationText(isolation, options));
+  if (isolation) print(isolationText(isolation));
   if (member === undefined) print(readinessText(backup, options));
   if (result.toApplyAgain.length === 0) return;
   print(
@@ -117,17 +111,24 @@ function readinessText(backup: string, options: RestoreCommandOptions): string {
   return `The restore has not waited for the pods. To see whether they are ready, run: ${command}\n`;
 }
 
-function isolationText(isolation: CopyIsolation, options: RestoreCommandOptions): string {
-  const { namespace, notIsolated, lift, reachIfLifted } = isolation;
+function withWrittenCommands(isolation: CopyIsolation, options: RestoreCommandOptions) {
+  // The writer recognizes a command by its indentation.
+  const written = (line: string) => commandWriter(options).message(`  ${line}`).trimStart();
+  return { ...isolation, lift: written(isolation.lift), cleanUp: isolation.cleanUp.map(written) };
+}
+
+function isolationText(isolation: CopyIsolation): string {
+  const { namespace, notIsolated, lift, reachIfLifted, cleanUp } = isolation;
   const lines = [
     `NetworkPolicies let the pods of namespace ${namespace} reach only each other and DNS.`,
     ...notIsolated.map((one) => `Not isolated: ${one}.`),
-    "Without them, the copy can use the original's credentials and change its data.",
+    'Applying manifests or a Helm chart to the copy can end the isolation, because their NetworkPolicies, CronJobs and writable mounts return.',
+    "Without the isolation, the copy can use the original's credentials and change its data.",
     ...reachIfLifted.map((one) => `Would then reach the original: ${one}.`),
     'To lift the isolation anyway, run:',
     `  ${lift}`,
-    'A rehearsal does not need that. It normally ends by deleting the namespace with all that is in it:',
-    `  ${kubectlCommand(options, 'delete', 'namespace', namespace)}`,
+    'A rehearsal does not need that. It normally ends by deleting the workloads, so that no pod outlives the NetworkPolicies, and then the namespace with all that is in it:',
+    ...cleanUp.map((line) => `  ${line}`),
   ];
   return `${lines.join('\n')}\n`;
 }

@@ -30,6 +30,8 @@ export interface HelperRequest extends Omit<HelperAdmissionRequest, 'name' | 'co
    */
   readonly image?: string | undefined;
   readonly defaultImage?: string;
+  /** A shell command that starts with the container. Its output is the pod's log. */
+  readonly firstCommand?: string;
 }
 
 /** The helper pod settings that a program other than tar may need. */
@@ -62,7 +64,7 @@ export interface Helper extends LeasedJob, Shell {
  * Keeps the helper pod running. A shell in `wait` exits at once on SIGTERM, which `sleep` as PID 1
  * would ignore.
  */
-const IDLE = ['sh', '-c', 'trap "exit 0" TERM; while :; do sleep 3600 & wait $!; done'];
+const IDLE = 'trap "exit 0" TERM; while :; do sleep 3600 & wait $!; done';
 /**
  * Matches the transient errors in a new namespace, until its default ServiceAccount exists and its
  * quota usage has been computed.
@@ -94,7 +96,8 @@ export async function planHelper(
   const { defaultImage = DEFAULT_HELPER_IMAGE } = request;
   const image =
     request.image ?? work.image ?? ((await isOrdinalCluster(client)) ? 'host' : defaultImage);
-  const container = { name: HELPER_CONTAINER, image, command: IDLE };
+  const script = request.firstCommand ? `${request.firstCommand} & ${IDLE}` : IDLE;
+  const container = { name: HELPER_CONTAINER, image, command: ['sh', '-c', script] };
   const admission = { ...request, name: newJobName(), container };
   let refusal: string | undefined;
   const admit = async () =>

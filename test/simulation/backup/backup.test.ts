@@ -1,13 +1,11 @@
 // Backup and restore of random clusters; `npm run sim -- --backup --seeds 1000` runs more.
-import { spawnSync } from 'node:child_process';
 import { expect, test, describe } from 'vitest';
 import { runBackup } from './run-backup.ts';
 import { runCrashing, type CrashingStory } from './run-crashing.ts';
 import { runOwned, type OwnedStory } from './run-owned.ts';
 import { runStatic, type StaticStory, runBlindBackup } from './run-static.ts';
 import type { BackupRun } from './stage.ts';
-
-const hasGnuTar = spawnSync('tar', ['--version']).stdout?.includes('GNU tar');
+import { hasGnuTar } from './small-application.ts';
 
 /**
  * `sign` shows in the trace that a script has reached its situation. A failure prints the trace.

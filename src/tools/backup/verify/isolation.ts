@@ -25,6 +25,7 @@ import { repeatIfBroken } from '../../../core/volume-copy/broken-script.ts';
 import { sha256 } from '../format/backup-format.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
 import { ISOLATION_LABEL } from '../plan/isolation-policy.ts';
+import { NEW_POD_BLOCKED_TEXT, newPodUntestedText, probeFromNewPod } from './new-pod-probe.ts';
 
 const FETCHES_FOR = 'ordinal.dev/fetches-for';
 /** The policy treats the probe that has this label as a pod of another namespace. */
@@ -158,23 +159,35 @@ interface Probe {
   readonly port: number;
 }
 
+export interface IsolationCheck {
+  /** Why the namespace is not known to be isolated. */
+  readonly doubt?: string;
+  /** A clause that says why new pods may not be isolated at once, although running ones are. */
+  readonly startCaveat?: string | undefined;
+}
+
 /**
- * Creates the policy while two pods connect to each other. Returns why the namespace is not known
- * to be isolated, or undefined if connections that worked before now fail in both directions.
+ * Creates the policy while two pods connect to each other. Their connections must then fail in both
+ * directions. A third pod shows whether the policy applies from a pod's start.
  */
 export async function isolateAndCheck(
   cluster: OpenCluster,
   isolation: Isolation,
   work: OperationContext,
-): Promise<string | undefined> {
+): Promise<IsolationCheck> {
   const { scratch, member } = isolation;
-  const request = { namespace: scratch.name, member, volumes: [], owner: scratch.owner, count: 2 };
+  const request = {
+    namespace: scratch.name,
+    member,
+    volumes: [],
+    owner: scratch.owner,
+    count: 2,
+    placement: 'near-member',
+  } as const;
   const helpers: Helper[] = [];
   try {
     for (const labels of [{}, { [OUTSIDE]: scratch.owner.uid }]) {
-      helpers.push(
-        await createHelper(cluster, { ...request, labels, placement: 'near-member' }, work),
-      );
+      helpers.push(await createHelper(cluster, { ...request, labels }, work));
     }
     const starting = helpers.map(async (helper, index) => {
       await helper.start();
@@ -183,21 +196,33 @@ export async function isolateAndCheck(
     });
     const probes = (await Promise.all(starting)) as [Probe, Probe];
     for (const probe of probes) {
-      if (!(await listen(probe))) return 'the helper image has no Node.js to test connections with';
+      if (!(await listen(probe)))
+        return { doubt: 'the helper image has no Node.js to test connections with' };
     }
-    if (!(await becomes(probes, true, work))) return 'two test pods could not reach each other';
+    if (!(await becomes(probes, true, work)))
+      return { doubt: 'two test pods could not reach each other' };
     await isolate(cluster.client, isolation);
     const isBlocked = await becomes(probes, false, work);
-    // A probe that has stopped listening looks like a blocked one.
-    const listening = await Promise.all(
-      probes.map((one) => connects(one, { ...one, address: '127.0.0.1' })),
-    );
-    if (listening.includes(false)) return 'a test pod stopped listening';
-    return isBlocked ? undefined : POLICIES_NOT_ENFORCED_TEXT;
+    if ((await Promise.all(probes.map(isListening))).includes(false))
+      return { doubt: NOT_LISTENING };
+    if (!isBlocked) return { doubt: POLICIES_NOT_ENFORCED_TEXT };
+    // The third pod takes the place of the first, because a quota may allow only two.
+    const [inside, target] = probes;
+    await inside.helper.end();
+    const startCaveat =
+      (await probeFromNewPod(cluster, { request, target }, work)) ??
+      ((await isListening(target)) ? undefined : newPodUntestedText(NOT_LISTENING));
+    work.warn(startCaveat ? `warning: ${startCaveat}` : NEW_POD_BLOCKED_TEXT);
+    return { startCaveat };
   } finally {
     await Promise.all(helpers.map((helper) => helper.remove()));
   }
 }
+
+const NOT_LISTENING = 'a test pod stopped listening';
+
+/** A probe that has stopped listening looks like a blocked one. */
+const isListening = (probe: Probe) => connects(probe, { ...probe, address: '127.0.0.1' });
 
 async function addressOf(client: Client, namespace: string, { owner }: Helper): Promise<string> {
   const labelSelector = `batch.kubernetes.io/job-name=${owner.name}`;

@@ -20,13 +20,7 @@ import {
 } from '../../../core/api/meta/status-error.ts';
 import { ordinalSets } from '../../../core/api/ordinal/any-set.ts';
 import { SCRATCH_LABEL } from '../../../core/api/ordinal/restore-marks.ts';
-import {
-  cronJobs,
-  daemonSets,
-  jobs,
-  networkPolicies,
-  resourceQuotas,
-} from '../../../core/api/other-resources.ts';
+import { cronJobs, daemonSets, jobs, networkPolicies } from '../../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import {
   configMaps,
@@ -52,6 +46,7 @@ import { timeoutOf, type OperationContext } from '../../../core/volume-copy/oper
 import { deleteNamespace, deleteClaim } from '../../../core/volume-guard/guard.ts';
 import { isUnexamined } from '../../../core/volume-guard/plan/reason.ts';
 import { titleOf } from '../objects/stored-objects.ts';
+import { applyCopyQuota } from './copy-quota.ts';
 
 const TRIAL_COPY = { is: 'own-copy', of: 'the verification' } as const;
 const TEMPORARY = 'temporary';
@@ -64,16 +59,6 @@ const LOCK = `${BACKUP_MANAGER}-verify`;
 const ABANDONED_MS = 60_000;
 const CLEANUP_MS_MAX = 180_000;
 const NAMESPACE_DELETION_MS_MAX = 30_000;
-/**
- * The ResourceQuota limits that keep a third-party operator from exposing the copy or scheduling
- * work for it.
- */
-const NO_SIDE_EFFECTS = {
-  'services.loadbalancers': '0',
-  'services.nodeports': '0',
-  'count/ingresses.networking.k8s.io': '0',
-  'count/cronjobs.batch': '0',
-};
 /**
  * Kinds that are skipped if listing them is forbidden, because such a user cannot have created any.
  * Kubernetes also returns Forbidden for kinds that the cluster lacks.
@@ -170,11 +155,7 @@ async function openNamespace(client: Client, { name, original }: ScratchRequest)
     const message = `cannot create a scratch namespace: ${errorMessage(cause)}`;
     throw new OrdinalError('ORD_VERIFY', message, { action, cause });
   });
-  const quota = { metadata: { namespace: name, name: LOCK }, spec: { hard: NO_SIDE_EFFECTS } };
-  await client
-    .resource(resourceQuotas)
-    .create({ apiVersion: 'v1', kind: 'ResourceQuota', ...quota })
-    .catch(ignoring(isForbidden));
+  await applyCopyQuota(client, { namespace: name, name: LOCK });
   return { isNew: true, isTemporary: true };
 }
 

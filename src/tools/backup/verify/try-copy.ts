@@ -27,6 +27,8 @@ import { isolationLeakOf, trialCopy } from './trial-copy.ts';
 interface Attempt extends RestoredCopy {
   readonly withoutIsolation?: boolean | undefined;
   readonly storageClass?: string | undefined;
+  /** Receives a limit of the isolation that does not prevent the verification. */
+  readonly onCaveat: (clause: string) => void;
   /** Called before the copy is deleted. */
   readonly onSeen: (seen: Observation) => void;
 }
@@ -75,7 +77,8 @@ export async function runTrialCopy(
     const { backup: source, fetchers } = labelFetchingHelpers(backup, scratch.owner);
     const policy = 'ordinal-verify';
     const isolation = { scratch, policy, member: withoutPlacement(member), apiUsers, fetchers };
-    await cutOff(cluster, { ...isolation, isChecked: !withoutIsolation }, work);
+    const caveat = await cutOff(cluster, { ...isolation, isChecked: !withoutIsolation }, work);
+    if (caveat) attempt.onCaveat(caveat);
     const owners = [scratch.owner];
     try {
       const restoring = { backup: source, wanted, owners, ignorePlacement: false, provisionsAll };
@@ -108,13 +111,15 @@ async function cutOff(
   cluster: OpenCluster,
   { isChecked, ...isolation }: Isolation & { readonly isChecked: boolean },
   work: OperationContext,
-): Promise<void> {
+): Promise<string | undefined> {
   if (!isChecked) {
     work.warn('the isolation is not checked: the copy may be able to reach the original');
-    return await isolate(cluster.client, isolation);
+    await isolate(cluster.client, isolation);
+    return undefined;
   }
-  const doubt = await isolateAndCheck(cluster, isolation, work);
+  const { doubt, startCaveat } = await isolateAndCheck(cluster, isolation, work);
   if (doubt) throw notIsolated(doubt);
+  return startCaveat;
 }
 
 /**

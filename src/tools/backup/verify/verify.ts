@@ -206,7 +206,8 @@ async function examine(
     options.onLogs?.(failing.length > 0 ? failing : seen.pods);
     throw errorOf(report);
   };
-  await runTrialCopy(cluster, { ...options, ...parts, namespace, onSeen }, work);
+  const onCaveat = (clause: string) => void report.notExamined.push(clause);
+  await runTrialCopy(cluster, { ...options, ...parts, namespace, onSeen, onCaveat }, work);
 }
 
 function errorOf({ backup, result, reason }: VerifyResult): OrdinalError {

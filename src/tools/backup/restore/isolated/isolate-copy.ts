@@ -1,7 +1,7 @@
 // Cuts the namespace of `restore --isolated` off from the cluster before anything is restored into
 // it, with the NetworkPolicies and the test of `backup verify`.
 import type { LabelSelector } from '../../../../core/api/generated/types.ts';
-import { namespacedName } from '../../../../core/api/meta/object.ts';
+import { namespacedName, nameOf } from '../../../../core/api/meta/object.ts';
 import {
   ignoring,
   isAlreadyExists,
@@ -17,13 +17,13 @@ import { createLeasedJob, newJobName } from '../../../../core/volume-copy/leased
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { withoutPlacement } from '../../../../core/volume-copy/plan/placement.ts';
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
-import { commandLine, commandOf } from '../../../../core/base/pure/command.ts';
+import { commandLine, commandOf, type Command } from '../../../../core/base/pure/command.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { podTemplateOf } from '../../objects/claim-users.ts';
 import { listPods } from '../../objects/list-pods.ts';
-import { workloadObjects } from '../../objects/set-objects.ts';
+import { workloadObjects, isSet } from '../../objects/set-objects.ts';
 import { podSpecsOf, sharedVolumesOf, volumeText } from '../../objects/shared-volumes.ts';
-import { isTemporaryObject, titleOf } from '../../objects/stored-objects.ts';
+import { isTemporaryObject, titleOf, groupKindOf, groupOf } from '../../objects/stored-objects.ts';
 import { isolate, isolateAndCheck, labelFetchingHelpers } from '../../verify/isolation.ts';
 import { listWorkloads } from '../blockers/claim-workloads.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
@@ -32,6 +32,8 @@ import {
   isRehearsalPolicy,
   REHEARSAL_POLICY,
 } from '../../plan/isolation-policy.ts';
+import { applyCopyQuota } from '../../verify/copy-quota.ts';
+import { isCustom } from '../../../catalog/plan/judge-recovery.ts';
 
 export interface IsolatedCopy {
   readonly backup: ReadBackup;
@@ -44,10 +46,12 @@ export interface CopyIsolation {
   readonly namespace: string;
   /** Clauses that say in which ways the copy may still reach the original. */
   readonly notIsolated: readonly string[];
-  /** The command that deletes the NetworkPolicies. */
+  /** The command that deletes the NetworkPolicies and the quota. */
   readonly lift: string;
   /** Clauses that say what reaches the original after `lift`, once the CronJobs are resumed too. */
   readonly reachIfLifted: readonly string[];
+  /** The commands that delete the copy and its namespace, in their order. */
+  readonly cleanUp: readonly string[];
 }
 
 const OWN_POLICIES = `${ISOLATION_LABEL}=${REHEARSAL_POLICY}`;
@@ -56,6 +60,8 @@ function cannotIsolate(reason: string, action: string): OrdinalError {
   const message = `the copy cannot be isolated from the original: ${reason}`;
   return new OrdinalError('ORD_RESTORE_REACH', message, { action });
 }
+const NO_QUOTA =
+  'you may not create a ResourceQuota, so an operator can add LoadBalancers, Ingresses and CronJobs';
 const OVERRIDE =
   'rehearse in another cluster, or add --may-reach-original if the application never connects to the original';
 
@@ -128,24 +134,28 @@ export async function withIsolation<T>(
     if (isTested) {
       // The test needs open connections first, so it cannot use the policies of an earlier run.
       await deletePolicies(client, namespace);
-      const doubt = await isolateAndCheck(cluster, isolation, work);
+      const { doubt, startCaveat } = await isolateAndCheck(cluster, isolation, work);
       if (doubt) {
         await deletePolicies(client, namespace).catch((error) => work.warn(errorMessage(error)));
         throw cannotIsolate(`${doubt}; nothing was restored into namespace ${namespace}`, OVERRIDE);
       }
+      if (startCaveat) gaps.push(startCaveat);
     } else await isolate(client, isolation);
+    const hasQuota = await applyQuota(client, copy);
     const notIsolated = [
       ...gaps,
+      ...(hasQuota ? [] : [NO_QUOTA]),
       ...(podTemplate && !isTested
         ? ['this run has not tested whether the cluster enforces NetworkPolicies']
         : []),
       ...(isolation.apiUsers.length > 0 ? ['pods with RoleBindings reach the API server'] : []),
     ];
-    const lift = commandLine(liftCommand(namespace));
+    const lift = commandLine(liftCommand(namespace, hasQuota));
     const reachIfLifted = wanted.flatMap(({ object, reach = [] }) =>
       reach.map((text) => `${titleOf(object)} ${text}`),
     );
-    const report = { namespace, notIsolated, lift, reachIfLifted };
+    const cleanUp = cleanUpCommands(copy).map(commandLine);
+    const report = { namespace, notIsolated, lift, reachIfLifted, cleanUp };
     return { ...(await restore(backup)), isolation: report };
   } finally {
     await job.remove();
@@ -170,5 +180,35 @@ async function deletePolicies(client: Client, namespace: string): Promise<void> 
 }
 
 /** The command that ends the isolation of a copy. */
-export const liftCommand = (namespace: string) =>
-  commandOf('kubectl', 'delete', 'networkpolicy', '-n', namespace, '-l', OWN_POLICIES);
+async function applyQuota(client: Client, { namespace, wanted }: IsolatedCopy): Promise<boolean> {
+  const all = [...objectsOf(wanted), ...(await listWorkloads(client, namespace))];
+  const cronJobs = new Set(all.filter((one) => groupKindOf(one) === 'batch/CronJob').map(nameOf));
+  const labels = { [ISOLATION_LABEL]: REHEARSAL_POLICY };
+  return await applyCopyQuota(client, { namespace, name: REHEARSAL_POLICY, labels }, cronJobs.size);
+}
+
+function liftCommand(namespace: string, hasQuota: boolean): Command {
+  const kinds = hasQuota ? 'networkpolicy,resourcequota' : 'networkpolicy';
+  return commandOf('kubectl', 'delete', kinds, '-n', namespace, '-l', OWN_POLICIES);
+}
+
+/**
+ * Before Kubernetes 1.33, the deletion of a namespace may remove its NetworkPolicies while its pods
+ * still run. Owners come before what they would create again.
+ */
+function cleanUpCommands({ namespace, wanted }: IsolatedCopy): Command[] {
+  const objects = objectsOf(wanted);
+  const custom = [
+    ...objects.filter((one) => isCustom(one) && !isSet(one)),
+    ...objects.filter(({ kind }) => kind === 'OrdinalSet'),
+  ];
+  const kinds = [
+    ...new Set(custom.map((one) => `${one.kind.toLowerCase()}.${groupOf(one)}`)),
+    'cronjobs,jobs,deployments,replicasets,statefulsets,daemonsets',
+  ];
+  return [
+    commandOf('kubectl', 'delete', kinds.join(), '--all', '-n', namespace),
+    commandOf('kubectl', 'delete', 'pods', '--all', '-n', namespace),
+    commandOf('kubectl', 'delete', 'namespace', namespace),
+  ];
+}

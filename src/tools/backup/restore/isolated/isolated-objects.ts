@@ -20,6 +20,7 @@ import {
   selectObjects,
   type RestoreSelection,
   type ObjectToRestore,
+  type SkipReason,
 } from '../objects/restore-selection.ts';
 import { operatorCaText, withDatabaseCaveat, withOperatorCa } from '../operators/own-databases.ts';
 import { isRoute, waysToReachOriginal, servicesByNamespace } from '../precautions/reach.ts';
@@ -34,7 +35,12 @@ export function objectsToRestore(
   return (isolated ? isolatedObjects(all, { backup, set }) : all).map(withDatabaseCaveat);
 }
 
-function isolatedObjects(
+const OF_RELEASE: SkipReason = {
+  by: 'helm',
+  reason: 'it describes the original, and applying its chart with Helm can end the isolation',
+};
+
+export function isolatedObjects(
   all: readonly ObjectToRestore[],
   { backup, set }: { readonly backup: ReadBackup; readonly set: SetName | undefined },
 ): ObjectToRestore[] {
@@ -53,6 +59,7 @@ function isolatedObjects(
       isElsewhere: false,
     });
   return all.map((wanted): ObjectToRestore => {
+    if (wanted.skipped?.by === 'helm') return { ...wanted, skipped: OF_RELEASE };
     if (wanted.skipped) return wanted;
     const { object, earlier } = wanted;
     const reach = reachIfLifted(wanted);

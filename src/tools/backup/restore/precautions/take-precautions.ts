@@ -22,6 +22,7 @@ import { waysToReachOriginal, servicesByNamespace, sharedFilesOf } from './reach
 import { releasedVolumes, reserveVolumeAdvice, swapVolumeAdvice } from './released-volumes.ts';
 import { droppedDataSources } from './data-sources.ts';
 import { refuseUnmountedClaims } from '../claims/unmounted-claims.ts';
+import { isolationChanges } from '../isolated/isolation-changes.ts';
 
 export interface PrecautionOptions {
   /** Restores a copy into `newNamespace` that cannot affect the original. */
@@ -81,6 +82,13 @@ export async function takePrecautions(
     const shared = isCopy && !isolated ? await sharedFiles(part) : [];
     if (shared.length > 0 && !mayReachOriginal) throw sharesFiles(shared);
     const reaching = isolated || isReplacing ? [] : await reachingObjects(client, part);
+    for (const { object, text } of isCopy && !isolated
+      ? isolationChanges(wanted, { backup, set })
+      : []) {
+      // A NetworkPolicy gives a plain copy no access that it would lack without it.
+      if (object.kind === 'NetworkPolicy') warn(`${titleOf(object)} ${text}`);
+      else reaching.push(`${titleOf(object)} ${text}`);
+    }
     for (const text of [...shared, ...reaching]) warn(`warning: ${text}`);
     if (reaching.length > 0) warn(isCopy ? ADVICE_FOR_COPY : ADVICE_FOR_CLUSTER);
     if (reaching.length > 0 && !mayReachOriginal) doubts.push('it can reach the original');
