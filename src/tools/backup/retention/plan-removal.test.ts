@@ -56,3 +56,12 @@ test('backups that have failed their verification do not count for --keep', () =
   const all = [backupOf(16), backupOf(17), backupOf(18), ...failed];
   expect(expiredBackups(all, { keep: 2 })).toEqual([all[0]]);
 });
+
+test('a backup from the future expires no others', async () => {
+  const related = [backupOf(19), backupOf(20), backupOf(31)];
+  const { removable } = await planRemoval(
+    { name: nameOf(31), info: related[2]!.info!, here, policy: { keep: 1 } },
+    { related, nowMs: Date.UTC(2026, 11, 22), isIntact: async () => true },
+  );
+  expect(removable).toEqual([]);
+});

@@ -1,0 +1,13 @@
+import { expect, test } from 'vitest';
+import { refuseInvalidOptions } from './invalid-options.ts';
+
+test.for([
+  { inPlace: true, newNamespace: 'copy' },
+  { inPlace: true, ordinal: 1 },
+  { inPlace: true, excludeKind: ['Deployment'] },
+  { inPlace: true, storageClass: 'fast' },
+  { ordinal: 1, newName: 'copy' },
+  { ordinal: 1, set: 'pvc/db' },
+])('a restore does not overwrite the original while it ignores a part of %o', (options) => {
+  expect(() => refuseInvalidOptions({ set: 'sts/db', ...options })).toThrow(/--in-place|ordinal/);
+});
