@@ -79,6 +79,7 @@ import type { UnlabelledDependents } from './unlabelled-dependents.ts';
 import type { ClaimNameConflicts } from './volumes/claim-names.ts';
 import type { LostVolumes } from './volumes/lost-volumes.ts';
 import type { VolumeWatcher } from './volumes/volume-watcher.ts';
+import { recordedRollout } from '../../core/api/ordinal/restored-revisions.ts';
 
 export interface SyncContext {
   readonly kind: SetKind;
@@ -411,7 +412,7 @@ export async function truncateRevisionHistory(
   },
   { client }: Pick<SyncContext, 'client'>,
 ): Promise<void> {
-  const { rollout, accepted } = set.status ?? {};
+  const [rollout, accepted] = [recordedRollout(set), set.status?.accepted];
   const recorded = [rollout, accepted, ...(rollout?.previous ?? [])];
   const ofLostPods = recorded.flatMap((record) => record?.revision ?? []);
   const current = new Set([...history.live.map(nameOf), ...ofLostPods]);

@@ -25,6 +25,7 @@ import {
 import { isBelowPartition, isInUpdateRange } from './reach.ts';
 import { cannotStart } from './unstartable.ts';
 import { verifyFailureOf, verificationOf } from './verify.ts';
+import { recordedRollout } from '../../../../core/api/ordinal/restored-revisions.ts';
 
 export interface DownMembers {
   /** The outdated members that are down, and get the update revision now. */
@@ -95,10 +96,10 @@ function mayBeUpdated(snapshot: Snapshot, member: Member): boolean {
 function isRolling(snapshot: Snapshot, members: readonly Member[]): boolean {
   const { set, revisions } = snapshot;
   if (set.kind !== 'OrdinalSet' || set.spec?.updateStrategy?.type !== 'RollingUpdate') return false;
-  if (set.spec.paused === true && set.status?.rollout) return true;
+  if (set.spec.paused === true && recordedRollout(set)) return true;
   const update = internedNameOf(revisions.update);
   const isUnfinished = ({ revisionName, pod }: Member) =>
-    pod ? revisionName !== update : set.status?.rollout !== undefined;
+    pod ? revisionName !== update : recordedRollout(set) !== undefined;
   return nameOf(revisions.current) !== update || members.some(isUnfinished);
 }
 
