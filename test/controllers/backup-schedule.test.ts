@@ -131,7 +131,7 @@ test('the backup age check fails while the bucket refuses deletions, unless the 
   await apply();
   await run('db-backup');
   for (const [key, object] of new Map(bucket.objects)) {
-    for (const day of ['20200101T', '20200110T'])
+    for (const day of ['20200101T', '20200110T', '20200111T'])
       bucket.objects.set(key.replace(/\d{8}T/, day), object);
   }
   expect(await run('db-backup')).toMatch(/^0 .*could not be deleted/s);

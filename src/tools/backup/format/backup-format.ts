@@ -180,7 +180,7 @@ function backupName(created: string, set: string | undefined): string {
 }
 
 /** How far the clocks of two machines may differ before a time counts as wrong. */
-const CLOCK_SKEW_MS_MAX = 10 * 60_000;
+export const CLOCK_SKEW_MS_MAX = 10 * 60_000;
 
 export const isInFuture = (name: string, nowMs: number) =>
   timeOfName(name) > nowMs + CLOCK_SKEW_MS_MAX;

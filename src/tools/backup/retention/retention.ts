@@ -1,6 +1,11 @@
 // Which backups of one set a retention policy keeps. Pure.
 import { failureOf, isUsableBackup, type DescribedBackup } from '../format/backup-description.ts';
-import { timeOfName, type ClusterIdentity, scopeOf } from '../format/backup-format.ts';
+import {
+  timeOfName,
+  type ClusterIdentity,
+  scopeOf,
+  CLOCK_SKEW_MS_MAX,
+} from '../format/backup-format.ts';
 import { originOf } from '../format/cluster-id.ts';
 import { isClaimIncomplete, mayLackClaimData } from '../format/gaps.ts';
 import { scopesIn, backupViewForScope } from '../format/scope-view.ts';
@@ -60,10 +65,14 @@ export function expiredBackups(
 
 /**
  * When the period of `keepWithin` begins. It is measured from the second-newest backup, because one
- * backup with a clock that is ahead would otherwise delete all others.
+ * backup with a clock that is ahead would otherwise delete all others. The newest counts instead if
+ * the two are too close for a wrong clock.
  */
-const keptSinceMs = (backups: readonly DescribedBackup[], { keepWithin }: RetentionPolicy) =>
-  keepWithin === undefined ? Infinity : timeOfName(backups.at(-2)?.name ?? '') - keepWithin;
+function keptSinceMs(backups: readonly DescribedBackup[], { keepWithin }: RetentionPolicy): number {
+  if (keepWithin === undefined) return Infinity;
+  const timeAt = (index: number) => timeOfName(backups.at(index)?.name ?? '');
+  return timeAt(timeAt(-1) - timeAt(-2) <= CLOCK_SKEW_MS_MAX ? -1 : -2) - keepWithin;
+}
 
 function lastOfPeriods(newestFirst: readonly DescribedBackup[], policy: RetentionPolicy) {
   return Object.entries(PERIODS).flatMap(([rule, periodOf]) => {
