@@ -299,7 +299,10 @@ describe.skipIf(!hasGnuTar)('a restore', () => {
         };
         // Only restic reports files that it could not read.
         const unread = { what: 'some files', reason: 'unreadable' };
-        const refill = { mounted: [], save: (output: BackupOutput) => output.gaps.set('', unread) };
+        const refill = {
+          mounted: [],
+          save: (output: BackupOutput) => output.leftOut.set('', unread),
+        };
         await (await previousData(cluster, replaced, work)).save?.([refill as never]);
       });
       expect(outcome).toMatch(refusalWith('it would lack some files'));

@@ -4,7 +4,7 @@ import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { isMultiClusterSet, type AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
-import type { DividedSet, OmittedItem } from '../format/backup-format.ts';
+import type { DividedSet, LeftOutItem } from '../format/backup-format.ts';
 import { isClaimOfActiveMember, namedClaims, namedPodTemplatesOf } from '../objects/claim-users.ts';
 import { homeNamespaceOf } from '../objects/home-namespace.ts';
 import {
@@ -78,7 +78,7 @@ export async function backupObjects(
     const message = `cannot back up ${titleOf(set)}: ${reason}`;
     throw new OrdinalError('ORD_BACKUP_MOVED', message, { action });
   }
-  const tooLarge = oversizedGaps(oversized, named);
+  const tooLarge = oversizedLeftOut(oversized, named);
   const isMoved = (object: KubernetesObject) =>
     moved.some(({ set }) => set === object || isClaimOf(set, object));
   const sets = allSets.filter((set) => !isMoved(set));
@@ -133,14 +133,14 @@ function selectNamespaces(
   return { included, excluded, rehearsals };
 }
 
-const rehearsalNote = (namespace: string): OmittedItem => ({
+const rehearsalNote = (namespace: string): LeftOutItem => ({
   what: `namespace ${namespace}`,
   reason:
     'it is an isolated copy, so the backup of the cluster skips it until its isolation is lifted',
 });
 
 /** Throws OrdinalError `ORD_BACKUP_WHAT` if the user has named such a set. */
-function oversizedGaps(sets: readonly AnySet[], named: SetName | undefined): OmittedItem[] {
+function oversizedLeftOut(sets: readonly AnySet[], named: SetName | undefined): LeftOutItem[] {
   return sets.flatMap((set) => {
     const reason = `it has ${set.spec?.replicas} replicas, and at most ${MEMBERS_MAX} are supported`;
     if (named?.kind === set.kind && named.name === nameOf(set))
@@ -203,19 +203,19 @@ export function moveObstacle(set: AnySet): { reason: string; action: string } | 
   };
 }
 
-const dividedNote = (set: AnySet): OmittedItem => ({
+const dividedNote = (set: AnySet): LeftOutItem => ({
   what: titleOf(set),
   reason: `${nameOf(set)} has members in other clusters, whose data needs a backup in each of them`,
 });
 
-function exclusionNote(claim: KubernetesObject): OmittedItem[] {
+function exclusionNote(claim: KubernetesObject): LeftOutItem[] {
   const value = claim.metadata.annotations?.[EXCLUDE_ANNOTATION]?.trim();
   if (!value || /^false$/i.test(value)) return [];
   const reason = `its annotation ${EXCLUDE_ANNOTATION} leaves out ${isExcluded(claim) ? 'all its data' : value}`;
   return [{ what: `excluded data of ${titleOf(claim)}`, reason }];
 }
 
-function volumeNote(object: KubernetesObject): OmittedItem[] {
+function volumeNote(object: KubernetesObject): LeftOutItem[] {
   if (!isVolume(object)) return [];
   const { spec, status } = object;
   const note = (reason: string) => [{ what: titleOf(object), reason }];
@@ -227,7 +227,7 @@ function volumeNote(object: KubernetesObject): OmittedItem[] {
   return isRetained ? note('its data is not in the backup, because it has no PVC') : [];
 }
 
-function sharedVolumeNote(workload: KubernetesObject): OmittedItem[] {
+function sharedVolumeNote(workload: KubernetesObject): LeftOutItem[] {
   const volumes = podSpecsOf(workload)
     .flatMap(sharedVolumesOf)
     .filter(({ hostPath }) => !/^(Socket|CharDevice)$/.test(hostPath?.type ?? ''));

@@ -8,9 +8,9 @@ import {
   operationContextOf,
   type OperationContext,
 } from '../../../core/volume-copy/operation-context.ts';
-import { isClaimIncomplete } from '../format/gaps.ts';
+import { isClaimIncomplete } from '../format/left-out.ts';
 import { backUpClaims } from './backup-claims.ts';
-import type { OmittedItem } from '../format/backup-format.ts';
+import type { LeftOutItem } from '../format/backup-format.ts';
 import { backupObjects } from './backup-objects.ts';
 import type { EncryptionOptions } from '../format/encryption.ts';
 import { readNamespaceFacts } from '../objects/namespace-facts.ts';
@@ -60,7 +60,7 @@ export interface BackupResult {
   readonly newBytes: number;
   readonly seconds: number;
   /** What could not be read. If this is not empty, the backup is partial. */
-  readonly leftOut: readonly OmittedItem[];
+  readonly leftOut: readonly LeftOutItem[];
   /** The UIDs of the PVCs whose data is complete in the backup. */
   readonly claims: readonly string[];
 }
@@ -100,7 +100,7 @@ async function backUpOnce(cluster: OpenCluster, options: BackupOptions, work: Op
     if (!isPattern(name) && !excluded.includes(name))
       work.warn(`there is no namespace ${name} to exclude`);
   const startMs = monotonicMs(systemClock);
-  let [leftOut, stored]: [OmittedItem[], string[]] = [[], []];
+  let [leftOut, stored]: [LeftOutItem[], string[]] = [[], []];
   const collect = async (output: BackupOutput, mayOmit: boolean): Promise<BackupContent> => {
     const readFacts = () =>
       set && readNamespaceFacts(cluster.client, { namespace: set.namespace, stored: objects });
@@ -117,7 +117,7 @@ async function backUpOnce(cluster: OpenCluster, options: BackupOptions, work: Op
     };
     const missing = await backUpClaims(cluster, claims, work);
     const unread = [...missing].map(([key, reason]) => ({ what: `data of PVC ${key}`, reason }));
-    leftOut = [...read.leftOut, ...unread, ...output.gaps.values()];
+    leftOut = [...read.leftOut, ...unread, ...output.leftOut.values()];
     const isStored = (key: string) =>
       output.measures.has(key) && !isClaimIncomplete({ leftOut }, key);
     stored = objects.filter((one) => isClaim(one) && isStored(keyOf(one))).map(uidOf);

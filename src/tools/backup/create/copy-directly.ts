@@ -148,7 +148,10 @@ export async function copyWhileInUse(
       await output.volumes.write(helper, { claims }, work);
       if (!(await hasChanged?.())) return;
       for (const key of claims.map(keyOf))
-        output.gaps.set(key, { what: `a consistent copy of PVC ${key}`, reason: KEEPS_CHANGING });
+        output.leftOut.set(key, {
+          what: `a consistent copy of PVC ${key}`,
+          reason: KEEPS_CHANGING,
+        });
     });
   });
 }

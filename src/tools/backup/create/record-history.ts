@@ -3,7 +3,7 @@ import { keyOf, namespaceOf, type KubernetesObject } from '../../../core/api/met
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import type { DescribedBackup } from '../format/backup-description.ts';
 import { type BackupInfo, namespaceScope, timeOfName } from '../format/backup-format.ts';
-import { mayLackClaimData } from '../format/gaps.ts';
+import { mayLackClaimData } from '../format/left-out.ts';
 import { byNamespace } from '../objects/claim-users.ts';
 import { coveredScopes } from '../objects/named-objects.ts';
 import { isClaim } from '../objects/stored-objects.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { namespaceScope, type BackupInfo } from '../format/backup-format.ts';
-import { omissionsOf, mayLackClaimData } from '../format/gaps.ts';
+import { leftOutFor, mayLackClaimData } from '../format/left-out.ts';
 import { withoutUnstorableNamespaces } from './unfit-namespaces.ts';
 
 const secret = (namespace: string, mib: number) =>
@@ -38,7 +38,7 @@ test('a namespace with an object that cannot be stored is left out, and only tha
   expect(objects).toEqual([read.objects[0]]);
   const info = { leftOut, contains: [] } as unknown as BackupInfo;
   const scopes = ['all', namespaceScope('shop'), namespaceScope('odd'), 'odd.db'];
-  expect(scopes.map((scope) => omissionsOf(info, scope).length)).toEqual([0, 0, 1, 1]);
+  expect(scopes.map((scope) => leftOutFor(info, scope).length)).toEqual([0, 0, 1, 1]);
   expect([mayLackClaimData(info, 'shop/data'), mayLackClaimData(info, 'odd/data')]).toEqual([
     false,
     true,

@@ -1,8 +1,8 @@
 // Finds the namespaces that would stop the backup of a whole cluster, before any volume is copied.
 import { namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
-import type { OmittedItem } from '../format/backup-format.ts';
-import { allObjectsOmission } from '../format/gaps.ts';
+import type { LeftOutItem } from '../format/backup-format.ts';
+import { allObjectsText } from '../format/left-out.ts';
 import { byNamespace, claimUsers } from '../objects/claim-users.ts';
 import { coveredScopes } from '../objects/named-objects.ts';
 import { isClaim } from '../objects/stored-objects.ts';
@@ -11,7 +11,7 @@ import { volumeRecords } from './volume-records.ts';
 
 interface Selected {
   readonly objects: readonly KubernetesObject[];
-  readonly leftOut: readonly OmittedItem[];
+  readonly leftOut: readonly LeftOutItem[];
 }
 
 const mibOf = (bytes: number) => `${Math.ceil(bytes / 2 ** 20)} MiB`;
@@ -48,11 +48,11 @@ export async function withoutUnstorableNamespaces<T extends Selected>(
     reasons.set(largest.namespace, reason);
     bytes = await storedBytesOf(kept());
   }
-  const gaps = [...reasons].map(([namespace, reason]) => ({
-    what: allObjectsOmission(namespace),
+  const items = [...reasons].map(([namespace, reason]) => ({
+    what: allObjectsText(namespace),
     reason,
   }));
-  return { ...read, objects: kept(), leftOut: [...read.leftOut, ...gaps] };
+  return { ...read, objects: kept(), leftOut: [...read.leftOut, ...items] };
 }
 
 /** Runs the steps that a backup later runs on all namespaces at once. */

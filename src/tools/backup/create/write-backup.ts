@@ -28,7 +28,7 @@ import {
 } from '../format/backup-format.ts';
 import { RAW_FORMAT, scopeOf, SUMS_FILE, ignoreDamaged } from '../format/backup-format.ts';
 import { EXTENDED_FORMAT, isEncrypted } from '../format/backup-format.ts';
-import type { BackupInfo, ClusterIdentity, OmittedItem } from '../format/backup-format.ts';
+import type { BackupInfo, ClusterIdentity, LeftOutItem } from '../format/backup-format.ts';
 import type { BackupLocation } from '../storage/backup-place.ts';
 import { identityOf, legacyClusterIdOf, originOf } from '../format/cluster-id.ts';
 import { openEncryption, type Encryption, type EncryptionOptions } from '../format/encryption.ts';
@@ -52,7 +52,7 @@ import { loadYamlWriter, objectsFile, withEncryptedContent } from './objects-fil
 
 export interface BackupContent {
   readonly objects: readonly KubernetesObject[];
-  readonly leftOut: readonly OmittedItem[];
+  readonly leftOut: readonly LeftOutItem[];
   readonly details?: Pick<
     BackupInfo,
     'notes' | 'claimsWithoutData' | 'divided' | 'setKind' | 'covers' | 'previous' | 'excluded'
@@ -107,7 +107,7 @@ export async function writeBackup(
     written,
     sums: new Map<string, string>(),
     measures: new Map<string, VolumeMeasure>(),
-    gaps: new Map<string, OmittedItem>(),
+    leftOut: new Map<string, LeftOutItem>(),
     idleWork,
     cleanups: [] as Promise<void>[],
     onVolume: stopChecking,

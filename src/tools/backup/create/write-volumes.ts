@@ -98,14 +98,14 @@ export async function writeVolumes(
 
 /** Takes complete volumes out of the backup, so that they can be written again. */
 export async function discardVolumes(
-  { volumes, measures, gaps, written }: BackupOutput,
+  { volumes, measures, leftOut, written }: BackupOutput,
   claims: readonly PersistentVolumeClaim[],
 ): Promise<void> {
   await volumes.discard(claims);
   for (const key of claims.map(keyOf)) {
     written.bytes -= measures.get(key)?.storedBytes ?? 0;
     measures.delete(key);
-    gaps.delete(key);
+    leftOut.delete(key);
   }
 }
 

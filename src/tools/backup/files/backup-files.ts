@@ -7,7 +7,7 @@ import { volumeRecords } from '../create/volume-records.ts';
 import { describeBackups } from '../format/backup-description.ts';
 import { scopeName, scopeOf, type VolumeFiles } from '../format/backup-format.ts';
 import type { DecryptionOptions } from '../format/encryption.ts';
-import { omissionsOf } from '../format/gaps.ts';
+import { leftOutFor } from '../format/left-out.ts';
 import { readBackup, type ReadBackup } from '../format/read-backup.ts';
 import { CLAIM_SUBJECT, parseNonSetSubject, setKeyOf } from '../objects/set-name.ts';
 import { openLocation, type OpenedLocation } from '../storage/open-place.ts';
@@ -45,7 +45,7 @@ export async function openFiles(source: FileSource, work: OperationContext): Pro
   const scope = source.set === undefined ? undefined : await scopeFor(source.set, source, open);
   const backup = await readBackup(open, scope, { ...source, warn: work.warn });
   for (const { what, reason } of scope
-    ? omissionsOf(backup.info, scope)
+    ? leftOutFor(backup.info, scope)
     : (backup.info.leftOut ?? [])) {
     work.warn(`the backup ${backup.name} is partial; it lacks ${what}: ${reason}`);
   }

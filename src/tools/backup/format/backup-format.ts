@@ -98,9 +98,9 @@ export interface BackupInfo {
   /** The public keys that the backup is encrypted to. */
   readonly recipients?: readonly string[];
   /** A backup that lists anything here is partial. */
-  readonly leftOut?: readonly OmittedItem[];
+  readonly leftOut?: readonly LeftOutItem[];
   /** How a restore will differ from the original, although nothing failed. */
-  readonly notes?: readonly OmittedItem[];
+  readonly notes?: readonly LeftOutItem[];
   /** `shop/data-web-0`: PVCs whose data could not be read. They are in `leftOut` too. */
   readonly claimsWithoutData?: readonly string[];
   /** The sets that have members in other clusters as well. */
@@ -146,8 +146,8 @@ export interface DividedSet {
   readonly home: string;
 }
 
-export interface OmittedItem {
-  /** Describes what was left out. gaps.ts parses the name of the missing object from this text. */
+export interface LeftOutItem {
+  /** What was left out. left-out.ts parses the name of the missing object from this text. */
   readonly what: string;
   readonly reason: string;
 }

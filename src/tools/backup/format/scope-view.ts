@@ -2,12 +2,12 @@
 // and the age check judge these views, so one namespace's problems never affect another. Pure.
 import type { DescribedBackup } from './backup-description.ts';
 import { namespaceScope, namespaceIn, scopeOf } from './backup-format.ts';
-import { omissionsOf, namespaceOfOmission } from './gaps.ts';
+import { leftOutFor, namespaceOfLeftOut } from './left-out.ts';
 import type { Verification } from './verifications.ts';
 
 /**
- * The backup with only the gaps, breaks and verifications that concern `scope`. The view of `all`
- * has the problems that belong to no single namespace.
+ * The backup with only the left-out items, breaks and verifications that concern `scope`. The
+ * view of `all` has the problems that belong to no single namespace.
  */
 export function backupViewForScope(backup: DescribedBackup, scope: string): DescribedBackup {
   const { name, info, verifications = [] } = backup;
@@ -25,7 +25,7 @@ export function backupViewForScope(backup: DescribedBackup, scope: string): Desc
       info && !isWhole
         ? {
             ...info,
-            leftOut: omissionsOf(info, scope),
+            leftOut: leftOutFor(info, scope),
             ...(info.breaks && {
               breaks: info.breaks.filter(({ scopes }) => scopes.includes(scope)),
             }),
@@ -39,7 +39,7 @@ export function backupViewForScope(backup: DescribedBackup, scope: string): Desc
 export function scopesIn({ name, info }: DescribedBackup): string[] {
   if (scopeOf(name) !== 'all') return [scopeOf(name), ...(info?.covers ?? [])];
   const { contains = [], volumes = [], leftOut = [] } = info ?? {};
-  const partial = leftOut.flatMap((gap) => namespaceOfOmission(gap) ?? []).map(namespaceScope);
+  const partial = leftOut.flatMap((item) => namespaceOfLeftOut(item) ?? []).map(namespaceScope);
   return [...new Set(['all', ...contains, ...volumes.flatMap(({ scopes }) => scopes), ...partial])];
 }
 
@@ -64,7 +64,7 @@ export function backupViewsWithScope(
   );
   const mayHave = ({ name, info }: DescribedBackup) => {
     if (scopeOf(name) !== 'all') return false;
-    if (!info?.volumes || omissionsOf(info, scope).some(namespaceOfOmission)) return true;
+    if (!info?.volumes || leftOutFor(info, scope).some(namespaceOfLeftOut)) return true;
     // A backup of an earlier version may contain an application without volumes, because those
     // versions recorded only the applications that have volumes.
     return !info.contains && !hasVolumes;

@@ -9,7 +9,7 @@ import type { WithWritablePath } from '../../../core/volume-copy/volume-archive.
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import type { LossReason } from '../../../core/volume-guard/plan/reason.ts';
 import type { ArchiveVisitOptions } from '../files/visit-archive.ts';
-import type { BackupInfo, OmittedItem, VolumeFiles } from './backup-format.ts';
+import type { BackupInfo, LeftOutItem, VolumeFiles } from './backup-format.ts';
 import type { VolumeMeasure } from './volume-record.ts';
 
 type Claims = readonly PersistentVolumeClaim[];
@@ -67,7 +67,7 @@ export interface WriteTotals {
   /** Receives the size of each complete volume. */
   readonly measures: Map<string, VolumeMeasure>;
   /** Receives what the stored data of a volume lacks. */
-  readonly gaps: Map<string, OmittedItem>;
+  readonly leftOut: Map<string, LeftOutItem>;
 }
 
 /** Gets volumes out of one backup. Damage is reported as OrdinalError `ORD_BACKUP_DAMAGED`. */

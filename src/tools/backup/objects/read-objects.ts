@@ -25,7 +25,7 @@ import { listAll } from '../../../core/client/list-all.ts';
 import { withAcceptedSpecs } from '../../../core/workload/accepted-set.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { discoverKinds } from '../../../core/client/served-kinds.ts';
-import type { OmittedItem } from '../format/backup-format.ts';
+import type { LeftOutItem } from '../format/backup-format.ts';
 import { kindsOfLatestRevision, renderedKinds } from './helm-release.ts';
 import { isBackedUp, isBackedUpKind, isTemporaryObject } from './stored-objects.ts';
 import type { SetName } from './set-name.ts';
@@ -59,8 +59,8 @@ const METRICS_GROUPS = /^((custom|external)\.)?metrics\.k8s\.io\//;
 export interface ReadObjects {
   /** Includes the objects that a backup does not store. */
   readonly objects: readonly KubernetesObject[];
-  readonly leftOut: readonly OmittedItem[];
-  readonly notes: readonly OmittedItem[];
+  readonly leftOut: readonly LeftOutItem[];
+  readonly notes: readonly LeftOutItem[];
 }
 
 /** The objects that may belong to the set. Throws if any of them cannot be read. */
@@ -102,7 +102,7 @@ export async function readSetNeighbours(client: Client, set: SetName): Promise<R
     const reason = reasonOf(outcome.reason);
     if (kind.group !== roles.group)
       return { what: `${qualifiedResource(kind)} of ${namespace}`, reason };
-    // The built-in role `edit` cannot list Roles or RoleBindings. That gap is reported only for a
+    // The built-in role `edit` cannot list Roles or RoleBindings. That is reported only for a
     // set with its own ServiceAccount, because no other set needs them.
     const what = `${kind.kind}s of the ServiceAccount ${account}`;
     return account === undefined ? [] : { what, reason };
@@ -164,7 +164,7 @@ export async function readNamespace(
 
 async function keptKinds(client: Client) {
   const { kinds, failures } = await discoverKinds(client);
-  const [leftOut, notes]: [OmittedItem[], OmittedItem[]] = [[], []];
+  const [leftOut, notes]: [LeftOutItem[], LeftOutItem[]] = [[], []];
   for (const [version, error] of failures) {
     const entry = { what: `API ${version}`, reason: reasonOf(error) };
     if (!METRICS_GROUPS.test(version)) leftOut.push(entry);
@@ -234,7 +234,7 @@ async function listInAnyVersion(
 }
 
 /** Snapshots stay in the storage system of their cluster, and nothing recreates them. */
-async function snapshotNotes(client: Client): Promise<OmittedItem[]> {
+async function snapshotNotes(client: Client): Promise<LeftOutItem[]> {
   const list = await listAll(client.resource(volumeSnapshots), {}).catch(() => undefined);
   const isOfUser = (one: KubernetesObject) =>
     !isTemporaryObject(one) && !one.metadata.ownerReferences?.length;

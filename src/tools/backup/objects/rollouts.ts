@@ -12,7 +12,7 @@ import { reportedStall } from '../../../core/api/ordinal/accepted-spec.ts';
 import { type AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { controllerRevisions } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
-import type { BackupInfo, OmittedItem } from '../format/backup-format.ts';
+import type { BackupInfo, LeftOutItem } from '../format/backup-format.ts';
 import { isUnexpectedObjectError, titleOf } from './stored-objects.ts';
 import { listPods } from './list-pods.ts';
 import type { ReadObjects } from './read-objects.ts';
@@ -33,8 +33,8 @@ const UNDONE = 'ordinal.dev/update-undone';
 /** The revisions to store, and the members that a restore will give another template. */
 export async function readRollouts(client: Client, sets: readonly AnySet[]): Promise<ReadObjects> {
   const objects: KubernetesObject[] = [];
-  const leftOut: OmittedItem[] = [];
-  const notes: OmittedItem[] = [];
+  const leftOut: LeftOutItem[] = [];
+  const notes: LeftOutItem[] = [];
   for (const set of sets) {
     const stall = set.status?.accepted && reportedStall(set);
     if (stall) notes.push({ what: titleOf(set), reason: `${STALLED_NOTE}: ${stall.message}` });

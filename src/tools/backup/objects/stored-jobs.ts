@@ -2,7 +2,7 @@
 import type { Job } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { quotedCommand } from '../../../core/base/pure/command.ts';
-import type { OmittedItem } from '../format/backup-format.ts';
+import type { LeftOutItem } from '../format/backup-format.ts';
 import { byNamespace } from './claim-users.ts';
 import {
   groupKindOf,
@@ -31,7 +31,7 @@ export const isFinishedJob = (object: KubernetesObject) =>
 
 export const finishedJobsOf = (namespace: string) => `finished Jobs of namespace ${namespace}`;
 
-export function finishedJobNotes(objects: readonly KubernetesObject[]): OmittedItem[] {
+export function finishedJobNotes(objects: readonly KubernetesObject[]): LeftOutItem[] {
   return byNamespace(objects.filter(isFinishedJob)).map((jobs) => {
     const names = jobs.slice(0, NAMES_MAX).map(nameOf).join(', ');
     const more = jobs.length > NAMES_MAX ? ` and ${jobs.length - NAMES_MAX} more` : '';

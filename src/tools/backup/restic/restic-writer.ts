@@ -246,13 +246,13 @@ export class ResticWriter implements VolumeWriter {
   }
 
   async #finalPass(pass: Pass, work: OperationContext): Promise<void> {
-    const { measures, written, gaps } = this.#wanted.tally;
+    const { measures, written, leftOut } = this.#wanted.tally;
     const { snapshot, contents, unread } = await this.#pass(pass, work);
     const { claim, bytes } = snapshot;
     this.#written.set(claim, snapshot);
     written.bytes += bytes;
     measures.set(claim, { storedBytes: bytes, compression: 'restic', ...contents });
-    if (unread) gaps.set(claim, { what: `some files of PVC ${claim}`, reason: unread });
+    if (unread) leftOut.set(claim, { what: `some files of PVC ${claim}`, reason: unread });
   }
 
   async #pass(

@@ -20,7 +20,7 @@ import {
   namespaceIn,
 } from '../format/backup-format.ts';
 import type { DecryptionOptions } from '../format/encryption.ts';
-import { omissionsOf } from '../format/gaps.ts';
+import { leftOutFor } from '../format/left-out.ts';
 import { subjectObjects } from '../objects/named-objects.ts';
 import { restoreHookWarnings } from '../objects/restore-hooks.ts';
 import { openLocation, type OpenedLocation } from '../storage/open-place.ts';
@@ -224,7 +224,7 @@ async function linkNameOf({ client }: OpenCluster): Promise<string | undefined> 
 }
 
 /** A partial backup is never restored silently. */
-export function warnOfGaps(
+export function warnOfLeftOut(
   backup: ReadBackup,
   set: SetName | undefined,
   { warn }: OperationContext,
@@ -232,7 +232,7 @@ export function warnOfGaps(
   const { name, info, objects } = backup;
   const scope =
     set && (set.kind === CLAIM_SUBJECT ? namespaceScope(set.namespace) : scopeName(setKeyOf(set)));
-  for (const { what, reason } of scope ? omissionsOf(info, scope) : (info.leftOut ?? [])) {
+  for (const { what, reason } of scope ? leftOutFor(info, scope) : (info.leftOut ?? [])) {
     warn(`the backup ${name} is partial; it lacks ${what}: ${reason}`);
   }
   const restored = set ? subjectObjects(objects, storedSubject(backup, set)) : objects;

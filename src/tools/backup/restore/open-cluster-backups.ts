@@ -3,8 +3,8 @@
 import { OrdinalError, errorMessage } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { type DescribedBackup, describeBackups } from '../format/backup-description.ts';
-import { type OmittedItem, scopeOf } from '../format/backup-format.ts';
-import { namespaceOfOmission } from '../format/gaps.ts';
+import { type LeftOutItem, scopeOf } from '../format/backup-format.ts';
+import { namespaceOfLeftOut } from '../format/left-out.ts';
 import {
   type ReadBackup,
   readBackup,
@@ -104,8 +104,8 @@ async function checkUnfinished(
 /** `isWanted` gets an empty name for the objects that belong to no namespace. */
 function partOf(backup: ReadBackup, isWanted: (namespace: string) => boolean): ReadBackup {
   const { objects, volumes, info } = backup;
-  const isOfPart = (gap: OmittedItem) => {
-    const namespace = namespaceOfOmission(gap);
+  const isOfPart = (item: LeftOutItem) => {
+    const namespace = namespaceOfLeftOut(item);
     return namespace === undefined || isWanted(namespace);
   };
   return {

@@ -12,7 +12,7 @@ import {
 import { isClaim } from '../objects/stored-objects.ts';
 import { missingFromNamespace } from '../objects/namespace-facts.ts';
 import { warnOfFewerMembers } from './fewer-members.ts';
-import { openBackup, warnOfGaps } from './open-backup.ts';
+import { openBackup, warnOfLeftOut } from './open-backup.ts';
 import { objectWithDependents } from '../objects/operated-objects.ts';
 import type { ReplaceOptions } from './in-place/previous-data.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
@@ -176,7 +176,7 @@ async function openParts(cluster: OpenCluster, options: RestoreOptions, onSmalle
     refusals = [],
   } = await openBackup(cluster, { ...options, mayContinue: isOriginal, onSmaller });
   const backup = { ...whole, objects: withoutExcluded(whole.objects, options, work.warn) };
-  for (const part of split(backup)) warnOfGaps(part, set, work);
+  for (const part of split(backup)) warnOfLeftOut(part, set, work);
   if (isOriginal) await reportOwners(cluster.client, { backup, set }, work);
   if (isOriginal && options.ordinal === undefined)
     await warnOfFewerMembers(cluster.client, { backup, subject: set, options }, work);

@@ -4,7 +4,7 @@
 import { isPartial, type DescribedBackup } from '../format/backup-description.ts';
 import { scopeOf, timeOfName, type BackupInfo } from '../format/backup-format.ts';
 import { groupByCluster, originOf, recordedIdentity } from '../format/cluster-id.ts';
-import { mayLackClaimData } from '../format/gaps.ts';
+import { mayLackClaimData } from '../format/left-out.ts';
 import type {
   HistoryBreak,
   VolumeDataLoss,

@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type BackupInfo, nextBackupName } from '../format/backup-format.ts';
-import { omissionsOf } from '../format/gaps.ts';
+import { leftOutFor } from '../format/left-out.ts';
 import { unverifiedBackups } from './backup-age.ts';
 import { type RetentionPolicy } from './retention.ts';
 import { selectBackupsToList } from './select-listed.ts';
@@ -202,7 +202,7 @@ test.for<[string, string]>([
   ['secrets outside shop', 'all blog.db'],
   ['a text of a later version', 'all shop.namespace.shop shop.db blog.db'],
 ])(
-  'an omission recorded as "%s" is reported only for the backup scopes %s',
+  'a left-out item recorded as "%s" is reported only for the backup scopes %s',
   ([what, concerned]) => {
     const volumes = [
       { claim: 'shop/data-db-0', scopes: ['shop.db', 'shop.namespace.shop'] },
@@ -210,6 +210,6 @@ test.for<[string, string]>([
     ];
     const info = { leftOut: [{ what }], volumes } as unknown as BackupInfo;
     const scopes = ['all', 'shop.namespace.shop', 'shop.db', 'blog.db'];
-    expect(scopes.filter((scope) => omissionsOf(info, scope).length > 0).join(' ')).toBe(concerned);
+    expect(scopes.filter((scope) => leftOutFor(info, scope).length > 0).join(' ')).toBe(concerned);
   },
 );

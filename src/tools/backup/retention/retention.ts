@@ -7,7 +7,7 @@ import {
   CLOCK_SKEW_MS_MAX,
 } from '../format/backup-format.ts';
 import { originOf } from '../format/cluster-id.ts';
-import { isClaimIncomplete, mayLackClaimData } from '../format/gaps.ts';
+import { isClaimIncomplete, mayLackClaimData } from '../format/left-out.ts';
 import { scopesIn, backupViewForScope } from '../format/scope-view.ts';
 import { unresolvedBreaks } from './holds.ts';
 

@@ -23,7 +23,7 @@ import { groupOf } from '../objects/stored-objects.ts';
 import { missingProbeCaveat } from '../restore/await-working.ts';
 import { adaptToClusterStorage } from '../restore/claims/fit-storage.ts';
 import { selectObjects } from '../restore/objects/restore-selection.ts';
-import { openBackup, warnOfGaps, type BackupSource } from '../restore/open-backup.ts';
+import { openBackup, warnOfLeftOut, type BackupSource } from '../restore/open-backup.ts';
 import { removeExpiredBackups } from '../retention/remove-old.ts';
 import { hasRules, type RetentionPolicy } from '../retention/retention.ts';
 import { openLocation } from '../storage/open-place.ts';
@@ -118,7 +118,7 @@ async function verifyAndStore(cluster: OpenCluster, options: VerifyOptions, find
   report.backup = name;
   const set = opened.set ?? (await subjectOf(cluster, backup));
   checkSubject(set, backup, options);
-  warnOfGaps(backup, set, work);
+  warnOfLeftOut(backup, set, work);
   const subject = { place, backup: name, scope: scopeName(setKeyOf(set)) };
   const affecting = (claims: readonly string[]) => {
     const keys = claims.map((claim) => `${set.namespace}/${claim}`);

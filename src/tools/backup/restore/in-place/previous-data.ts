@@ -212,8 +212,8 @@ async function collectPrevious(
       : subjectObjects(backup.objects, storedSubject(backup, subject));
   const records = await coordinationRecords(cluster.client, sets);
   for (const refill of refills) await refill.save(output);
-  const [gap] = output.gaps.values();
-  if (gap) throw new OrdinalError('ORD_VOLUME_DATA', `it would lack ${gap.what}: ${gap.reason}`);
+  const [item] = output.leftOut.values();
+  if (item) throw new OrdinalError('ORD_VOLUME_DATA', `it would lack ${item.what}: ${item.reason}`);
   const known = new Set(objects.map(uidOf));
   return {
     objects: [

@@ -67,7 +67,7 @@ const OVERRIDE =
 
 /**
  * Changes nothing. Throws OrdinalError `ORD_RESTORE_REACH` if the isolation would cut off another
- * application, or is known to have a gap that the user has not accepted.
+ * application, or is known to have a leak that the user has not accepted.
  */
 export async function planIsolation(client: Client, copy: IsolatedCopy) {
   const { namespace, wanted } = copy;
@@ -85,7 +85,7 @@ export async function planIsolation(client: Client, copy: IsolatedCopy) {
     (one) => !own.includes(one) && (one.spec?.egress?.length || one.spec?.ingress?.length),
   );
   const onHost = objectsOf(wanted).filter((one) => podSpecsOf(one).some((it) => it.hostNetwork));
-  const gaps = [
+  const leaks = [
     ...allowing.map((one) => `the existing ${titleOf(one)} allows more connections`),
     ...onHost.map((one) => `the pods of ${titleOf(one)} use the host's network`),
     ...objectsOf(wanted).flatMap((one) =>
@@ -94,9 +94,9 @@ export async function planIsolation(client: Client, copy: IsolatedCopy) {
         .map((volume) => `${titleOf(one)} can write to the original's ${volumeText(volume)}`),
     ),
   ];
-  if (gaps.length > 0 && !copy.mayReachOriginal)
-    throw cannotIsolate(abbreviatedList(gaps, '; '), OVERRIDE);
-  return { gaps, isRunning: !!present };
+  if (leaks.length > 0 && !copy.mayReachOriginal)
+    throw cannotIsolate(abbreviatedList(leaks, '; '), OVERRIDE);
+  return { leaks, isRunning: !!present };
 }
 
 /** Includes the sets that an operator is going to create. */
@@ -111,7 +111,7 @@ export async function withIsolation<T>(
 ): Promise<T & { readonly isolation: CopyIsolation }> {
   const { client } = cluster;
   const { namespace, wanted, mayReachOriginal } = copy;
-  const { gaps, isRunning } = await planIsolation(client, copy);
+  const { leaks, isRunning } = await planIsolation(client, copy);
   await client
     .resource(namespaces)
     .create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } })
@@ -139,11 +139,11 @@ export async function withIsolation<T>(
         await deletePolicies(client, namespace).catch((error) => work.warn(errorMessage(error)));
         throw cannotIsolate(`${doubt}; nothing was restored into namespace ${namespace}`, OVERRIDE);
       }
-      if (startCaveat) gaps.push(startCaveat);
+      if (startCaveat) leaks.push(startCaveat);
     } else await isolate(client, isolation);
     const hasQuota = await applyQuota(client, copy);
     const notIsolated = [
-      ...gaps,
+      ...leaks,
       ...(hasQuota ? [] : [NO_QUOTA]),
       ...(podTemplate && !isTested
         ? ['this run has not tested whether the cluster enforces NetworkPolicies']

@@ -97,7 +97,7 @@ export async function restoreObjects(
   );
   await queue.create([...claims, ...after]);
   await queue.finish();
-  reportOmissions(all, maker, work);
+  reportSkippedObjects(all, maker, work);
   const { left } = queue;
   const made = [...new Set([...maker.created, ...filled])].filter((one) => !left.has(one)).length;
   const hasWritten = maker.hasWritten || filled.size > 0;
@@ -210,7 +210,7 @@ function storedLabelsOf(backup: ReadBackup, name: string) {
   return stored ? storedLabels(stored.metadata.labels ?? {}) : backup.namespace?.labels;
 }
 
-function reportOmissions(
+function reportSkippedObjects(
   all: readonly ObjectToRestore[],
   { created, differing }: ObjectCreator,
   { warn }: OperationContext,

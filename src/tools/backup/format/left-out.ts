@@ -1,12 +1,11 @@
 // Finds out which namespaces, applications and PVCs the entries of `leftOut` concern. All versions
 // have stored these entries as text, so the text is read. An unknown text concerns everything.
 // Pure.
-import { namespaceIn, type BackupInfo, type OmittedItem } from './backup-format.ts';
+import { namespaceIn, type BackupInfo, type LeftOutItem } from './backup-format.ts';
 
 const OF_OBJECT = /\b(PVC|StatefulSet|OrdinalSet) ([a-z0-9-]+)\/(\S+)( and its PVCs)?$/;
 const OF_NAMESPACE = /^all objects of the namespace ([a-z0-9-]+)$/;
-export const allObjectsOmission = (namespace: string) =>
-  `all objects of the namespace ${namespace}`;
+export const allObjectsText = (namespace: string) => `all objects of the namespace ${namespace}`;
 /**
  * `API keda.sh/v1`, `secrets`, `roles.rbac.authorization.k8s.io of shop` or `pods outside shop`.
  */
@@ -16,16 +15,16 @@ const WORKLOAD_GROUPS =
   /^(|apps|apps\.ordinal\.dev|policy|(networking|rbac\.authorization)\.k8s\.io)$/;
 const WORKLOAD_SCOPE = /^[^.]+\.(deployment\.)?[^.]+$/;
 
-function objectOf({ what }: OmittedItem) {
+function objectOf({ what }: LeftOutItem) {
   const [, kind, namespace, name, withClaims] = OF_OBJECT.exec(what) ?? [];
   if (!namespace || !name) return undefined;
   const claim = kind === 'PVC' ? `${namespace}/${name}` : undefined;
   return { namespace, name, claim, includesClaims: withClaims !== undefined };
 }
 
-const wholeNamespaceOf = ({ what }: OmittedItem) => OF_NAMESPACE.exec(what)?.[1];
+const wholeNamespaceOf = ({ what }: LeftOutItem) => OF_NAMESPACE.exec(what)?.[1];
 
-function kindOf({ what }: OmittedItem) {
+function kindOf({ what }: LeftOutItem) {
   const match = OF_KIND.exec(what);
   if (!match) return undefined;
   const [, api, resource, group = '', exceptIn] = match;
@@ -33,21 +32,21 @@ function kindOf({ what }: OmittedItem) {
 }
 
 /** Undefined if a whole kind or API is missing. */
-export const namespaceOfOmission = (gap: OmittedItem) =>
-  objectOf(gap)?.namespace ?? wholeNamespaceOf(gap);
+export const namespaceOfLeftOut = (item: LeftOutItem) =>
+  objectOf(item)?.namespace ?? wholeNamespaceOf(item);
 
 /**
  * The entries of `leftOut` that concern `scope`. For the scope `all`, these are the entries that
  * belong to no namespace.
  */
-export function omissionsOf({ leftOut = [], volumes }: BackupInfo, scope: string): OmittedItem[] {
-  if (scope === 'all') return leftOut.filter((gap) => !namespaceOfOmission(gap));
+export function leftOutFor({ leftOut = [], volumes }: BackupInfo, scope: string): LeftOutItem[] {
+  if (scope === 'all') return leftOut.filter((item) => !namespaceOfLeftOut(item));
   const [namespace, isWorkload] = [namespaceIn(scope), WORKLOAD_SCOPE.test(scope)];
-  return leftOut.filter((gap) => {
-    const [object, kind] = [objectOf(gap), kindOf(gap)];
+  return leftOut.filter((item) => {
+    const [object, kind] = [objectOf(item), kindOf(item)];
     if (kind)
       return kind.exceptIn !== namespace && (!isWorkload || WORKLOAD_GROUPS.test(kind.group));
-    if (!object) return (wholeNamespaceOf(gap) ?? namespace) === namespace;
+    if (!object) return (wholeNamespaceOf(item) ?? namespace) === namespace;
     if (object.namespace !== namespace) return false;
     if (!object.claim) return !isWorkload || scope === `${namespace}.${object.name}`;
     return volumes?.find(({ claim }) => claim === object.claim)?.scopes.includes(scope) ?? true;
@@ -56,7 +55,7 @@ export function omissionsOf({ leftOut = [], volumes }: BackupInfo, scope: string
 
 /** True if the data of the PVC `shop/data` is missing, incomplete or not from one moment. */
 export const isClaimIncomplete = ({ leftOut = [] }: Pick<BackupInfo, 'leftOut'>, claim: string) =>
-  leftOut.some((gap) => objectOf(gap)?.claim === claim);
+  leftOut.some((item) => objectOf(item)?.claim === claim);
 
 /** False if the backup has all data of the PVC, or proves that the PVC did not exist. */
 export function mayLackClaimData(info: BackupInfo, claim: string): boolean {
@@ -67,10 +66,10 @@ export function mayLackClaimData(info: BackupInfo, claim: string): boolean {
   // In a backup of an earlier version, the PVC's absence is no proof: those versions recorded no
   // break for a deleted PVC if anything was left out.
   if (!contains) return true;
-  return leftOut.some((gap) => {
-    const [object, kind] = [objectOf(gap), kindOf(gap)];
+  return leftOut.some((item) => {
+    const [object, kind] = [objectOf(item), kindOf(item)];
     if (kind) return kind.resource === 'persistentvolumeclaims' && kind.exceptIn !== namespace;
-    if (!object) return (wholeNamespaceOf(gap) ?? namespace) === namespace;
+    if (!object) return (wholeNamespaceOf(item) ?? namespace) === namespace;
     return (
       object.includesClaims && object.namespace === namespace && claim.includes(`-${object.name}-`)
     );
