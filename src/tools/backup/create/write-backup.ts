@@ -76,7 +76,7 @@ export async function writeBackup(
   wanted: NewBackup,
   work: OperationContext,
 ): Promise<WriteTotals['written'] & { readonly name: string }> {
-  const { cluster, set } = wanted;
+  const { cluster, set, source } = wanted;
   const encryption = await encryptionFor(place, wanted);
   const created = new Date(systemClock.now()).toISOString();
   const [here, names] = await Promise.all([
@@ -137,11 +137,7 @@ export async function writeBackup(
     await Promise.all(output.cleanups);
   }
   warnOfHistoryBreaks({ name, info, earlier: related }, work);
-  await removeExpiredBackups(
-    place,
-    { name, info, here, policy: wanted, source: wanted.source },
-    work,
-  );
+  await removeExpiredBackups(place, { name, info, here, policy: wanted, source }, work);
   return { name, bytes: written.bytes, newBytes: Math.min(written.newBytes, written.bytes) };
 }
 

@@ -112,7 +112,7 @@ export interface BackupInfo {
    * backup before.
    */
   readonly breaks?: readonly HistoryBreak[];
-  /** A backup that already existed although its name has a later time, because a clock was wrong. */
+  /** An earlier backup whose name has a later time, because a clock was wrong. */
   readonly takenAfter?: string;
   /** The volumes of a backup in restic. */
   readonly snapshots?: readonly ResticSnapshot[];

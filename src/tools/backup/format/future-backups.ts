@@ -26,7 +26,7 @@ export function inOrderOfTime<T extends DescribedBackup>(
 
 /**
  * Returns the backup from the future that a new one records as `takenAfter`, so that it does not
- * pass for the newest when its time comes. If there are several, our own clock may be the wrong one.
+ * pass for the newest when its time comes. If there are several, our own clock may be wrong.
  */
 export function overtakenBackup(
   own: { readonly name: string; readonly info: BackupInfo },

@@ -13,7 +13,7 @@ import { ordinalInName } from './set-objects.ts';
 
 /** On each stored revision: the members that have it. */
 const MEMBERS = 'ordinal.dev/members';
-/** On the set's current revision, which is stored first: the members that have the set's template. */
+/** On the set's current revision, which is stored first: the members with the set's template. */
 const UPDATED_MEMBERS = 'ordinal.dev/updated-members';
 
 /** Lists of ordinals, such as `0-1,3`. */

@@ -6,7 +6,7 @@ import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts
 import { keyOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { volumeRecords } from '../create/volume-records.ts';
 import type { DescribedBackup } from '../format/backup-description.ts';
-import { timeOfName, type BackupInfo } from '../format/backup-format.ts';
+import { type BackupInfo } from '../format/backup-format.ts';
 import type { VolumeMeasure } from '../format/volume-record.ts';
 import { staleBackups, smallerVolumeWarnings } from './backup-age.ts';
 import { findHistoryBreaks, unrecordedBackups } from './find-breaks.ts';
@@ -425,7 +425,10 @@ describe('volumes that have only become smaller', () => {
   it('hold the larger backup for 30 days, although they have grown again', () => {
     backUp();
     resizeAll(FULL);
-    expect([heldAfter(29), restore(), heldAfter(1)]).toEqual([[larger], [], []]);
+    expect([heldAfter(29), restore()]).toEqual([[larger], []]);
+    // One late backup is not enough, because its clock may be wrong.
+    nowMs += 24 * HOUR_MS;
+    expect([1, 2].map(() => backUp() && held())).toEqual([[larger], []]);
   });
 
   it('hold it until half of the size is back, even after a restore of the smaller data', () => {
@@ -433,14 +436,6 @@ describe('volumes that have only become smaller', () => {
     expect(heldAfter(100)).toEqual([larger]);
     resizeAll(FULL / 2);
     expect(heldAfter(0)).toEqual([]);
-  });
-
-  it('still hold it after one backup whose clock is ahead', () => {
-    backUp();
-    resizeAll(FULL);
-    nowMs += 365 * 24 * HOUR_MS;
-    backUp();
-    expect(held()).toEqual([larger]);
   });
 
   it('count as survivors beside a replaced member, whose hold has no end', () => {
@@ -501,10 +496,4 @@ describe('backups that record no volumes', () => {
     expect(held()).toEqual([first]);
     expect(restore).not.toThrow();
   });
-});
-
-it('--keep-within keeps all backups within that period of the second-newest backup', () => {
-  const all = [0, 1, 2, 3].map(() => backUp({ byReleasedVersion: true }));
-  const keepWithin = timeOfName(all[2]!) - timeOfName(all[1]!);
-  expect(expiredBackups(backups, { keepWithin }).map(({ name }) => name)).toEqual([all[0]]);
 });

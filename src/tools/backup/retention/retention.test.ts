@@ -63,3 +63,10 @@ test("repeated partial backups expire normally, but the last backup with the mis
   expect(expiredBackups([stored, ...later], { keepMonthly: 2 })).toEqual([later[0]]);
   expect([...lastBackupsWithData([stored, ...later])]).toEqual([[stored, 'shop/data']]);
 });
+
+test('--keep-within counts from the second-newest backup, unless the newest is close to it', () => {
+  const [earlier, policy] = [[on('0101'), on('0102'), on('0103')], { keepWithin: 86_400_000 }];
+  expect(expiredBackups([...earlier, on('1231')], policy)).toEqual([on('0101')]);
+  const close = { ...on('0103'), name: on('0103').name.replace('T0200', 'T0201') };
+  expect(expiredBackups([...earlier, close], policy)).toEqual([on('0101'), on('0102')]);
+});

@@ -48,7 +48,7 @@ function ownChoices(last: DescribedBackup, listing: Listing): string[] {
     : [command];
 }
 
-/** A named backup is restored as it is, so each namespace from another one needs its own command. */
+/** A named backup is restored as it is, so a namespace from another needs its own command. */
 function clusterChoices(last: DescribedBackup, listing: Listing): string[] {
   const { all, commandFor = restoreCommandFor } = listing;
   const { exceptions } = chooseForNamespaces({ ...last, info: last.info! }, all, listing);

@@ -24,7 +24,7 @@ export const sharesVolumeId = (now: VolumeRecord, old: VolumeRecord) =>
 
 export const isSmaller = ({ cause }: VolumeDataLoss) => cause === 'smaller';
 
-/** True for a break that a compaction can explain. It is never total, and its hold ends by itself. */
+/** True for a break that a compaction can explain. It is never total, and its hold has an end. */
 export const isOnlySmaller = ({ losses, state }: HistoryBreak) =>
   state !== 'total' && losses.every(isSmaller);
 

@@ -10,7 +10,7 @@ import { poll } from '../../../core/client/until-seen.ts';
 /** Kubernetes refuses Services until it has counted the usage, which it does at once. */
 const COUNTED_MS_MAX = 5000;
 
-/** `cronJobs` counts the copy's own, suspended ones. Returns false if the user may not set a quota. */
+/** `cronJobs` counts the copy's own, suspended ones. False if the user may not set a quota. */
 export async function applyCopyQuota(
   client: Client,
   metadata: ObjectMeta,

@@ -12,37 +12,10 @@ import {
 } from '../../../core/volume-copy/helper-job.ts';
 import { HELPER_CONTAINER } from '../../../core/volume-copy/helper-shell.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
-
-/** The probe ends when no connection has succeeded for this long, or after `PROBE_MS_MAX`. */
-const QUIET_MS = 1500;
-const PROBE_MS_MAX = 15_000;
-const INTERVAL_MS = 100;
+import { newPodProbeScript, PROBE_MS_MAX, type ProbeTarget } from './new-pod-script.ts';
 
 export const NEW_POD_BLOCKED_TEXT =
   'a test pod that started after the NetworkPolicy was blocked at once; that is one sample, and some network plugins leave other new pods open for their first seconds';
-
-interface Target {
-  readonly address: string;
-  readonly port: number;
-}
-
-/** It prints when its last connection succeeded, in milliseconds since its start, or 0. */
-export const newPodProbeScript = ({ address, port }: Target) => `let openMs = 0;
-  const attempt = () => {
-    const nowMs = performance.now();
-    if (nowMs > Math.min(Math.max(startMs, openMs) + ${QUIET_MS}, startMs + ${PROBE_MS_MAX})) {
-      require("fs").writeSync(1, "open until " + Math.ceil(openMs) + " ms\\n");
-      process.exit();
-    }
-    const socket = require("net").connect(${port}, "${address}", () => {
-      openMs = performance.now();
-      socket.destroy();
-    });
-    socket.on("error", () => {});
-    setTimeout(attempt, ${INTERVAL_MS});
-  };
-  const startMs = performance.now();
-  attempt();`;
 
 /**
  * Starts a pod that the policy forbids to reach `target`. Returns a clause for the user, unless the
@@ -50,7 +23,7 @@ export const newPodProbeScript = ({ address, port }: Target) => `let openMs = 0;
  */
 export async function probeFromNewPod(
   cluster: OpenCluster,
-  { request, target }: { readonly request: HelperRequest; readonly target: Target },
+  { request, target }: { readonly request: HelperRequest; readonly target: ProbeTarget },
   work: OperationContext,
 ): Promise<string | undefined> {
   const [{ client }, { namespace }] = [cluster, request];

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
-import { newPodProbeScript } from './new-pod-probe.ts';
+import { newPodProbeScript } from './new-pod-script.ts';
 
 test('the probe reports a target that was open only for its first connection', async () => {
   const server = createServer(() => server.close()).listen(0, '127.0.0.1');
