@@ -9,6 +9,7 @@ import {
 } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFoundOrForbidden } from '../../core/api/meta/status-error.ts';
 import { isMultiClusterSet, type AnySet } from '../../core/api/ordinal/any-set.ts';
+import { withoutNullFields } from '../../core/api/ordinal/null-fields.ts';
 import { groupVersion } from '../../core/api/resource-definition.ts';
 import { persistentVolumeClaims } from '../../core/api/resources.ts';
 import type { Clock } from '../../core/base/clock.ts';
@@ -185,7 +186,8 @@ async function forecastOne(manifest: KubernetesObject, target: Target): Promise<
   const { placed, path } = locateManifest(manifest, kind, namespace);
   const request = { ...target, path, nowMs: clock.now(), isOfHelm: given !== undefined };
   const attempt = await tryApply(placed, request);
-  const { live, wanted, refusal, untried } = attempt;
+  const { refusal, untried } = attempt;
+  const [live, wanted] = [withoutNullFields(attempt.live), withoutNullFields(attempt.wanted)];
   const changes = live ? changedFields(live, wanted) : [];
   const known = {
     change: changeOf({ isRefused: refusal !== undefined, isThere: live !== undefined, changes }),
@@ -193,7 +195,7 @@ async function forecastOne(manifest: KubernetesObject, target: Target): Promise<
     ...(refusal === undefined ? {} : { refusal }),
     ...(untried === undefined ? {} : { untried }),
   };
-  const tried = { ...attempt, placed, path, changes, known };
+  const tried = { ...attempt, live, wanted, placed, path, changes, known };
   return (await forecastEffects(tried, target).catch(target.onUnfinished)) ?? known;
 }
 

@@ -1,10 +1,12 @@
 // What `why` and `plan` report for the waits that only an OrdinalSet has, and for oversized sets.
 import { expect, it } from 'vitest';
 import type { Pod, StatefulSet } from '../../../../core/api/generated/types.ts';
+import { withoutTemplate } from '../../../../core/api/ordinal/accepted-spec.ts';
 import type { AnySet, AnySetSpec, AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
 import { withDefaults } from '../../../../core/api/ordinal/ordinalset-defaults.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import { buildNode } from '../../../../cluster/controllers/scheduler/plan/cluster.fixture.ts';
+import { buildRevision } from '../../../../statefulset/controller/plan/revisions.ts';
 import { buildOrdinalSet } from '../../../../statefulset/controller/plan/testing/rules-test-kit.ts';
 import { buildSet, NOW_MS } from '../../../../statefulset/controller/plan/testing/set-builder.ts';
 import { explainSet } from './explain-set.ts';
@@ -107,4 +109,18 @@ it('OS-339: why reports the condition NoLeader, and plan warns of a selector tha
     forecastSet({ live: set, wanted: set }, factsWith(role)).notes;
   expect(notesWith('master')).toEqual([expect.stringContaining('(role=primary)')]);
   expect(notesWith('primary')).toEqual([]);
+});
+
+it('OS-114: why says what the scale-down of a stalled set waits for', () => {
+  const running = setOf({ replicas: 1, hooks: { leave: hook } });
+  const built = buildRevision(running, { revision: 1, collisionCount: 0 });
+  const revisions = [{ ...built, metadata: { ...built.metadata, name: 'web-new' } }];
+  const accepted = { generation: 0, revision: 'web-new', spec: withoutTemplate(running.spec) };
+  const conditions = [{ type: 'Progressing', status: 'False', reason: 'InvalidSpec' }];
+  const set = setOf({ ...running.spec, serviceName: 'No Name' }, { accepted, conditions });
+  const pods = [memberOf(running, 0), memberOf(running, 1)];
+  expect(memberSummaryLines(set, { pods, revisions })).toEqual([
+    'web-0 ready',
+    'web-1 ready: MemberLeaves',
+  ]);
 });

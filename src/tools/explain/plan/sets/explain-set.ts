@@ -171,10 +171,11 @@ function claimFaults(set: AnySet, { sets = [] }: ClusterFacts): string[] {
 
 /** The controller only repairs and scales a set whose last edit it has not accepted (OS-109). */
 function explainStalled(set: AnySet, stall: Stall, facts: ClusterFacts) {
+  const removals = removalWaitsOfStalled(set, facts);
   const reports = membersOf(set, facts.pods).map((pod): MemberReport => {
     const ordinal = ordinalOf(pod);
     const ordinals = { first: ordinal, last: ordinal };
-    const waits = explainPod(pod, facts);
+    const waits = [...explainPod(pod, facts), ...(removals.get(ordinal) ?? [])];
     return { object: podWaitKey(nameOf(pod)), ordinals, state: stateOf(pod), waits };
   });
   const ready = reports.filter(({ state }) => state === 'ready').length;
@@ -195,6 +196,17 @@ function explainStalled(set: AnySet, stall: Stall, facts: ClusterFacts) {
     members: mergeMembers(reports.toSorted((a, b) => a.ordinals.first - b.ordinals.first)),
     isSettled: false,
   };
+}
+
+/** By ordinal, what the scale-down of a stalled set waits for, such as a hook or the quorum. */
+function removalWaitsOfStalled(set: AnySet, facts: ClusterFacts): Map<number, Reason[]> {
+  const running = setWithRunningSpec(set, facts);
+  const isHeld = set.status?.accepted?.lastEdit?.holdsRemovals;
+  if (running === set || !running.spec || isHeld || isMultiClusterSet(set)) return new Map();
+  const spec = { ...running.spec, paused: true, persistentVolumeClaimRetentionPolicy: undefined };
+  const snapshot = snapshotOf({ ...running, spec }, facts);
+  const gates = [...gatesByOrdinal(snapshot, plan(snapshot), facts)];
+  return new Map(gates.filter(([ordinal]) => desiredOrdinals(running).indexOf(ordinal) < 0));
 }
 
 /** An operator would revert an edit of its set, after that has restarted a member. */
