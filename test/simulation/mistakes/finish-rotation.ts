@@ -3,10 +3,18 @@
 import { findCondition } from '../../../src/core/api/meta/conditions.ts';
 import { isObserved, nameOf } from '../../../src/core/api/meta/object.ts';
 import { reportedStall } from '../../../src/core/api/ordinal/accepted-spec.ts';
-import { controllerRevisions, pods } from '../../../src/core/api/resources.ts';
+import { ordinalSets } from '../../../src/core/api/ordinal/any-set.ts';
+import {
+  controllerRevisions,
+  pods,
+  persistentVolumeClaims,
+} from '../../../src/core/api/resources.ts';
+import { pendingLeaves } from '../../../src/statefulset/controller/plan/membership/restart-to-leave.ts';
+import { cannotRun } from '../../../src/statefulset/controller/plan/rollout/pod-health.ts';
 import { DEFAULT_OPTIONS } from '../../../src/statefulset/controller/plan/testing/set-builder.ts';
 import type { Command } from '../../../src/tools/explain/plan/command.ts';
 import { snapshotOf } from '../../../src/tools/explain/plan/sets/engine-view.ts';
+import { explainPendingLeave } from '../../../src/tools/explain/plan/sets/explain-leaving.ts';
 import { forcedRolloutSteps } from '../../../src/tools/explain/plan/sets/forced-rollout.ts';
 import { withSetDefaults } from '../../../src/tools/explain/read-for-kind.ts';
 import type { Cluster } from '../cluster.ts';
@@ -29,22 +37,41 @@ export async function finishRotation(cluster: Cluster): Promise<void> {
   await settle(cluster);
 }
 
+const snapshotIn = (cluster: Cluster) =>
+  snapshotOf(withSetDefaults(cluster.quorum!.set), {
+    nowMs: cluster.world.nowMs,
+    options: DEFAULT_OPTIONS,
+    pods: podsOf(cluster),
+    claims: [...cluster.history.objects(persistentVolumeClaims).values()],
+    revisions: [...cluster.history.objects(controllerRevisions).values()],
+  });
+
 async function followWhy(cluster: Cluster): Promise<void> {
-  const { world, history, quorum } = cluster;
   // For a stalled set, `why` first asks for a correct spec.
-  if (reportedStall(quorum!.set)) {
+  if (reportedStall(cluster.quorum!.set)) {
     void release(cluster, {});
     await settle(cluster);
   }
-  const snapshot = snapshotOf(withSetDefaults(quorum!.set), {
-    nowMs: world.nowMs,
-    options: DEFAULT_OPTIONS,
-    pods: podsOf(cluster),
-    revisions: [...history.objects(controllerRevisions).values()],
-  });
+  await giveUpLeaves(cluster);
+  const snapshot = snapshotIn(cluster);
   const steps = snapshot.pods.flatMap((pod) => forcedRolloutSteps(pod, snapshot));
   for (const command of steps.flatMap(({ commands }) => commands))
     await runCommand(cluster, command);
+}
+
+/**
+ * A removed member whose Secret was pruned cannot run `hooks.leave`. As `why` says, the user
+ * removes that voter by hand, which the user of a StatefulSet always does.
+ */
+async function giveUpLeaves(cluster: Cluster): Promise<void> {
+  const quorum = cluster.quorum!;
+  for (const { ordinal, pod } of pendingLeaves(snapshotIn(cluster))) {
+    const lacksSecret = pod && cannotRun(pod) && quorum.containers.prunedSecrets.has(secretOf(pod));
+    if (!lacksSecret || !quorum.removeVoter(ordinal)) continue;
+    for (const command of explainPendingLeave(snapshotIn(cluster), ordinal).commands)
+      await runCommand(cluster, command);
+    await settle(cluster);
+  }
 }
 
 async function runCommand(cluster: Cluster, { program, args }: Command): Promise<void> {
@@ -56,9 +83,19 @@ async function runCommand(cluster: Cluster, { program, args }: Command): Promise
   const [verb] = args;
   if (verb === 'patch') void changeSpec(cluster, JSON.parse(args.at(-1)!).spec);
   else if (verb === 'delete') deletePods(cluster, args.slice(2, args.indexOf('-n')));
+  else if (verb === 'annotate')
+    annotateSet(
+      cluster,
+      args.find((word) => word.includes('='))!,
+    );
   else if (verb === 'wait') await world.run(world.elapsedMs + WAIT_MS, isReady);
   else if (verb !== 'backup') throw new Error(`the simulated user cannot run ${verb}`);
   await world.run(world.elapsedMs + COMMAND_MS);
+}
+
+function annotateSet({ users, quorum }: Cluster, assignment: string): void {
+  const annotations = Object.fromEntries([assignment.split('=')]);
+  void users.patch(ordinalSets, quorum!.set, { metadata: { annotations } });
 }
 
 function deletePods({ users }: Cluster, names: readonly string[]): void {

@@ -89,6 +89,15 @@ export class Voters {
     return [...this.#volumes].flatMap(([ordinal, volumes]) => (volumes.size > 1 ? ordinal : []));
   }
 
+  /** What an administrator does by hand. Returns false if the database lacks the quorum for it. */
+  removeVoter(ordinal: number): boolean {
+    const rest = this.voters.filter((voter) => voter !== ordinal);
+    // Like etcd, it refuses a change after which it would have no quorum.
+    if (!isMajority(this.serving, rest)) return false;
+    this.#commit(rest);
+    return true;
+  }
+
   hasRun(ordinal: number): boolean {
     return this.#volumes.has(ordinal);
   }
@@ -200,11 +209,8 @@ export class Voters {
     const uid = uidOf(server.pod);
     if (hook === 'join') this.#join(server);
     if (hook === 'leave') {
-      const rest = this.voters.filter((voter) => voter !== server.ordinal);
-      // Like etcd, it refuses a change after which it would have no quorum.
-      if (!isMajority(this.serving, rest)) return false;
+      if (!this.removeVoter(server.ordinal)) return false;
       this.#left.add(uid);
-      this.#commit(rest);
     }
     if (hook === 'hand-over' && this.#leader === uid) {
       const next = this.#serving.find(({ pod }) => uidOf(pod) !== uid && !isTerminating(pod));

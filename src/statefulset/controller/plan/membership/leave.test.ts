@@ -185,6 +185,17 @@ describe('OS-307: a removed member that has not left', () => {
     expect(actionTexts(planOf(set, marked(set, {}, 'pending')))).toEqual([]);
   });
 
+  it('tries the hook before its unready pod is restarted with another revision', () => {
+    const unready = buildMember(set, 2, { revision: 'web-other' });
+    const conditions = [
+      { type: 'Ready', status: 'False', lastTransitionTime: '2020-01-01T00:00:00Z' },
+    ];
+    const pod = { ...unready, status: { phase: 'Running', conditions } };
+    expect(actionTexts(planOf(set, pod))).toEqual(['hook leave in web-2']);
+    const failed = { ...pod, metadata: { ...pod.metadata, annotations: BEGUN } };
+    expect(actionTexts(planOf(set, failed))).toContain('delete web-2 (condemned)');
+  });
+
   it('is simply deleted if it has never started', () => {
     expect(actionTexts(planOf(smaller, marked(set, {}, 'pending')))).toEqual([
       'delete web-2 (condemned)',

@@ -15,7 +15,7 @@ import { buildPod, matchesOverridesAndVolumes } from '../new-pod.ts';
 import { desiredOrdinals, isRemoved } from '../ordinals.ts';
 import { failsToStart } from '../rollout/failed-revision.ts';
 import { historyOf, revisionNamed } from '../rollout/history.ts';
-import { isBroken, isFlapping, problemOf } from '../rollout/pod-health.ts';
+import { isBroken, isFlapping, problemOf, cannotRun } from '../rollout/pod-health.ts';
 import type {
   Action,
   Snapshot,
@@ -96,9 +96,16 @@ export function planRestartsToLeave(
   const waits: Wait[] = [];
   for (const { ordinal, pod, obstacle } of pendingLeaves(snapshot)) {
     if (!pod || isTerminating(pod)) waits.push(leaveWait(snapshot.set, ordinal));
-    const isDeleted = (task: MemberTask) =>
-      task.ordinal === ordinal && task.actions.some(({ type }) => type === 'delete-pod');
-    if (obstacle !== undefined || planned.some((stage) => stage.tasks.some(isDeleted))) continue;
+    const isPlanned = (wanted: Action['type']) =>
+      planned.some((stage) =>
+        stage.tasks.some(
+          (task) => task.ordinal === ordinal && task.actions.some(({ type }) => type === wanted),
+        ),
+      );
+    // An older revision may not read the member's data, so a pod that runs tries the hook first.
+    const triesHook =
+      pod && !cannotRun(pod) && leaveFailure(pod) === undefined && isPlanned('run-hook');
+    if (obstacle !== undefined || triesHook || isPlanned('delete-pod')) continue;
     const revision = workingRevision(snapshot, members);
     const action = pod
       ? restartOf(snapshot, pod, revision)
