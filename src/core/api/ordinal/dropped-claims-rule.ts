@@ -17,6 +17,7 @@ import {
   textOf,
   when,
   type Parts,
+  bind,
 } from './policy-expressions.ts';
 
 const STATUS = mapOf('dyn(oldObject)', 'status');
@@ -92,7 +93,7 @@ const VARIABLES = {
     each(
       'variables.dropped',
       'd',
-      each(`[${SUCCESSORS}]`, 'successors', when(`!successors.exists(n, ${MAY_FOLLOW})`, CHANGES)),
+      bind('successors', SUCCESSORS, when(`!successors.exists(n, ${MAY_FOLLOW})`, CHANGES)),
     ),
   ),
 };

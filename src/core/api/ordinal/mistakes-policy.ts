@@ -19,6 +19,7 @@ import {
   textOf,
   when,
   type Parts,
+  bind,
 } from './policy-expressions.ts';
 
 export const MISTAKES_POLICY = 'ordinal-set-validation';
@@ -30,24 +31,18 @@ const POD = 'spec.template.spec';
 
 /** Containers are named, because an update that reorders them has made no new mistake. */
 function inContainers({ pod }: Parts, find: (path: string) => string): string {
-  return all(
-    ...['initContainers', 'containers'].map((list) =>
-      each(listOf(pod, list), 'c', find(`${POD}.${list}[<<c.name>>]`)),
-    ),
-  );
+  const inList = each(entryOf(pod, 'l', '[]'), 'c', find(`${POD}.<<l>>[<<c.name>>]`));
+  return each("['initContainers', 'containers']", 'l', inList);
 }
 
 const isMalformed = (value: string) => `type(${value}) == string && !isQuantity(${value}.trim())`;
 const NO_QUANTITY = 'must be a quantity such as 10Gi, 10G or 500m';
 
 function malformedResources(owner: string, path: string): string {
-  return all(
-    ...['requests', 'limits'].map((side) => {
-      const values = mapOf(owner, `resources.${side}`);
-      const message = `${path}.resources.${side}.<<k>>: Invalid value: "<<${values}[k]>>": ${NO_QUANTITY}`;
-      return each(values, 'k', when(isMalformed(`${values}[k]`), text(message)));
-    }),
-  );
+  const values = entryOf(mapOf(owner, 'resources'), 'side', '{}');
+  const message = `${path}.resources.<<side>>.<<k>>: Invalid value: "<<r[k]>>": ${NO_QUANTITY}`;
+  const inSide = bind('r', values, each('r', 'k', when(isMalformed('r[k]'), text(message))));
+  return each("['requests', 'limits']", 'side', inSide);
 }
 
 function malformedQuantities(parts: Parts): string {
@@ -77,14 +72,18 @@ function malformedQuantities(parts: Parts): string {
 }
 
 function requestsAboveLimits(owner: string, path: string): string {
-  const [requests, limits] = [mapOf(owner, 'resources.requests'), mapOf(owner, 'resources.limits')];
-  const [request, limit] = [`string(${requests}[k]).trim()`, `string(${limits}[k]).trim()`];
+  const [request, limit] = ['string(requests[k]).trim()', 'string(limits[k]).trim()'];
   const isAbove =
-    `k in ${limits} && ${requests}[k] != null && ${limits}[k] != null && ` +
+    'k in limits && requests[k] != null && limits[k] != null && ' +
     `isQuantity(${request}) && isQuantity(${limit}) && ` +
     `quantity(${request}).isGreaterThan(quantity(${limit}))`;
   const message = `${path}.resources.requests.<<k>>: Invalid value: "<<${request}>>": must be less than or equal to the limit of <<${limit}>>`;
-  return each(requests, 'k', when(isAbove, text(message)));
+  const lines = each('requests', 'k', when(isAbove, text(message)));
+  return bind(
+    'requests',
+    mapOf(owner, 'resources.requests'),
+    bind('limits', mapOf(owner, 'resources.limits'), lines),
+  );
 }
 
 function missingVolumes(parts: Parts): string {
@@ -117,31 +116,32 @@ function badPortNames(path: string): string {
 }
 
 function badLabelValues(labels: string, path: string): string {
-  const value = `${labels}[k]`;
+  const value = 'labels[k]';
   const isValid = `size(${value}) <= 63 && ${value}.matches('^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$')`;
   const message = `${path}.<<k>>: Invalid value: "<<${value}>>": a label must have at most 63 letters, digits, dashes, underscores and dots, and begin and end with a letter or a digit`;
-  return each(labels, 'k', when(`${value} != null && !(${isValid})`, text(message)));
+  return bind(
+    'labels',
+    labels,
+    each('labels', 'k', when(`${value} != null && !(${isValid})`, text(message))),
+  );
 }
 
 function unselectedLabels({ spec }: Parts): string {
-  const [labels, wanted] = [
-    mapOf(spec, 'template.metadata.labels'),
-    mapOf(spec, 'selector.matchLabels'),
-  ];
+  const wanted = mapOf(spec, 'selector.matchLabels');
   const message = (key: string, rule: string) =>
     text(
-      `spec.template.metadata.labels.<<${key}>>: Invalid value: "<<${entryOf(labels, key)}>>": spec.selector requires ${rule}`,
+      `spec.template.metadata.labels.<<${key}>>: Invalid value: "<<${entryOf('labels', key)}>>": spec.selector requires ${rule}`,
     );
-  const isListed = `(e.key in ${labels} && ${entryOf(labels, 'e.key')} in ${listOf('e', 'values')})`;
+  const isListed = `(e.key in labels && ${entryOf('labels', 'e.key')} in ${listOf('e', 'values')})`;
   const isRefused =
     `e.operator == 'In' && !${isListed} || e.operator == 'NotIn' && ${isListed} || ` +
-    `e.operator == 'Exists' && !(e.key in ${labels}) || e.operator == 'DoesNotExist' && e.key in ${labels}`;
-  return all(
+    `e.operator == 'Exists' && !(e.key in labels) || e.operator == 'DoesNotExist' && e.key in labels`;
+  const lines = all(
     each(
       wanted,
       'k',
       when(
-        `!(k in ${labels}) || ${entryOf(labels, 'k')} != ${entryOf(wanted, 'k')}`,
+        `!(k in labels) || ${entryOf('labels', 'k')} != ${entryOf(wanted, 'k')}`,
         message('k', `"<<${entryOf(wanted, 'k')}>>"`),
       ),
     ),
@@ -151,6 +151,7 @@ function unselectedLabels({ spec }: Parts): string {
       when(isRefused, message('e.key', `<<e.operator>> (<<${listOf('e', 'values')}.join(', ')>>)`)),
     ),
   );
+  return bind('labels', mapOf(spec, 'template.metadata.labels'), lines);
 }
 
 const HANDLED = [

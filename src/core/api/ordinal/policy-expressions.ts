@@ -27,12 +27,14 @@ export const isSet = (parent: string, path: string) => `(${valueOf(parent, path)
 export const listOf = (parent: string, path: string) => orElse(valueOf(parent, path), '[]');
 export const mapOf = (parent: string, path: string) => orElse(valueOf(parent, path), '{}');
 export const textOf = (parent: string, path: string) => orElse(valueOf(parent, path), "''");
-export const entryOf = (map: string, key: string) =>
-  orElse(`${map}[?${key}].orValue(dyn(''))`, "''");
+export const entryOf = (map: string, key: string, empty = "''") =>
+  orElse(`${map}[?${key}].orValue(dyn(null))`, empty);
 
 /** CEL 1.30 cannot flatten lists, so nested results are the lines of one string. */
 export const each = (list: string, item: string, lines: string) =>
   `${list}.map(${item}, ${lines}).join('\\n')`;
+/** Names a value for `lines`, which keeps the expression short and quick to compile. */
+export const bind = (name: string, value: string, lines: string) => each(`[${value}]`, name, lines);
 export const all = (...lines: string[]) => `[${lines.join(', ')}].join('\\n')`;
 export const when = (condition: string, message: string) => `(${condition} ? ${message} : '')`;
 export const linesOf = (lines: string) => `${lines}.split('\\n').filter(line, line != '')`;
