@@ -362,3 +362,36 @@ test('no schedule counts for an excluded PVC', () => {
   ];
   expect(backupVerdictOf(objects)).toMatch(/^not-found.*keeps it out/);
 });
+
+test.each([
+  ['restic backup /b', 'nas', '/volumes/', /^unknown warning.*NFS share/],
+  ['restic backup /b', 'nas', '/vol', /^not-found error/],
+  ['restic backup /b', 'far', '/volumes', /^not-found error/],
+  ['mysqldump -r /b/backup', 'nas', '/volumes', /^not-found error/],
+])(
+  'a CronJob that runs %s on %s:%s is judged as a backup of nas:/volumes/db',
+  (line, server, path, expected) => {
+    const containers = [
+      {
+        name: 'c',
+        image: line.split(' ')[0],
+        args: line.split(' ').slice(1),
+        volumeMounts: [{ name: 'v', mountPath: '/b' }],
+      },
+    ];
+    const pod = { containers, volumes: [{ name: 'v', nfs: { server, path } }] };
+    const cronJob = {
+      ...set(),
+      apiVersion: 'batch/v1',
+      kind: 'CronJob',
+      spec: { schedule: '0 3 * * *', jobTemplate: { spec: { template: { spec: pod } } } },
+      status: { lastSuccessfulTime: hoursAgo(1) },
+    };
+    const volume = buildPersistentVolume('data-db-0', {
+      nfs: { server: 'nas', path: '/volumes/db' },
+    });
+    expect(backupVerdictOf([set(), member(0), claim('data-db-0'), volume, cronJob])).toMatch(
+      expected,
+    );
+  },
+);

@@ -22,6 +22,7 @@ import { handlesBackups } from './ordinal/calls.ts';
 import type { BackupSource, BackupCopy, DoubtfulBackup, BackupEvidence } from './source.ts';
 import { namedServers, type ServerName } from './named-servers.ts';
 import { databaseOf } from '../../../catalog/plan/catalog.ts';
+import { mountedNfsFolders, nfsFolderOf } from './nfs-folders.ts';
 
 const COPIES_FILES = /(?<![a-z])(backups?|restic|kopia|borg(matic)?)(?![a-z])/;
 
@@ -56,6 +57,10 @@ export const otherCronJobs: BackupSource = {
       for (const volume of dumpedBy(task, candidates, servers))
         append(dumped, volume, hint(task, 'dump this database'));
     }
+    // A dump is only written to the share that its CronJob mounts.
+    const shares = tasks
+      .filter(({ dumps }) => dumps.length === 0)
+      .map((task) => ({ task, folders: mountedNfsFolders(task.cronJob, volumes) }));
     return (volume) => {
       const mounting = volume.workloads.flatMap((one) => byCronJob.get(one) ?? []);
       const isOnlyForTasks =
@@ -69,9 +74,15 @@ export const otherCronJobs: BackupSource = {
       // A CronJob that mounts an application's volume in order to write a dump to it is not copying
       // that volume.
       const copying = mounting.filter((task) => task.dumps.length === 0 || !writesTo(task, volume));
+      const folder = nfsFolderOf(volume.persistent?.spec);
+      const ofShare = shares.filter(
+        ({ task, folders }) =>
+          !mounting.includes(task) && folders.some((one) => folder?.startsWith(one)),
+      );
       return [
         ...(dumped.get(volume) ?? []),
         ...copying.map((task) => hint(task, 'copy this volume')),
+        ...ofShare.map(({ task }) => hint(task, 'copy the NFS share of this volume')),
       ];
     };
   },

@@ -11,6 +11,8 @@ const KINDS: readonly (readonly [RegExp, string])[] = [
 ];
 export const SCOPE_WILDCARD = '*';
 const PROGRAM = /(^|\/)ordinal(set|\.js)?$/;
+/** Images whose own program has the command `backup` too. Ours may have any other name. */
+const OTHER_TOOL = /(^|\/)(restic|rustic|resticprofile)([:@][^/]*)?$/;
 /** Wrappers that run the program in their arguments, and pass on its exit code. */
 const LAUNCHER = /(^|\/)(node|npx|env|nice|ionice|timeout|tini|dumb-init)$/;
 
@@ -51,7 +53,10 @@ export const handlesBackups = (container: Container) =>
   /^(backup|restore)$/.test(argumentsOf(container, '')[0] ?? '');
 
 /** The arguments of `ordinal`. Empty if the container runs another program. */
-function argumentsOf({ command = [], args = [], env = [] }: Container, own: string): string[] {
+function argumentsOf(
+  { command = [], args = [], env = [], image = '' }: Container,
+  own: string,
+): string[] {
   const valueOf = (key: string) => {
     const { value, valueFrom } = env.findLast(({ name }) => name === key) ?? {};
     return valueFrom?.fieldRef?.fieldPath === 'metadata.namespace' ? own : value;
@@ -59,7 +64,7 @@ function argumentsOf({ command = [], args = [], env = [] }: Container, own: stri
   const words = [...command, ...args].map((word) =>
     word.replaceAll(/\$\((\w+)\)/g, (all, key: string) => valueOf(key) ?? all),
   );
-  if (command.length === 0) return words;
+  if (command.length === 0) return OTHER_TOOL.test(image) ? [] : words;
   const program = words.findIndex((word) => PROGRAM.test(word));
   const isRun = program === 0 || (program > 0 && LAUNCHER.test(words[0] ?? ''));
   return isRun ? words.slice(program + 1) : [];
