@@ -91,3 +91,20 @@ test("setting a PVC's volumeName is a warning, and changing it is an error", () 
   expect(after(undefined, 'first')).toMatch(/^warning: .*If it is bound to another one/);
   expect(after('first', 'second')).toMatch(/^error/);
 });
+
+test('a PVC whose storageClassName has no value gets a warning, even if it is unchanged', () => {
+  const spec = {
+    storageClassName: null,
+    accessModes: ['ReadWriteOnce'],
+    resources: { requests: { storage: '1Gi' } },
+  };
+  const objects = [
+    {
+      apiVersion: 'v1',
+      kind: 'PersistentVolumeClaim',
+      metadata: { name: 'data', namespace: 'default' },
+      spec,
+    },
+  ];
+  expect(found({ previous: objects, current: objects })).toMatch(/^warning: .*without a value/);
+});

@@ -57,7 +57,10 @@ export const upgradeRejected: Rule = (change) => {
     if (refusal.sequel === undefined) return problem;
     return { ...problem, severity: 'warning', message: `${problem.message} ${refusal.sequel}` };
   });
-  return [...refusals, ...doubts, ...unrenderedUpgrade(change.renders)];
+  const nulls = [...after.objects].flatMap(([identity, wanted]) =>
+    refused.has(identity) ? [] : (nullClass(wanted, change) ?? []),
+  );
+  return [...refusals, ...doubts, ...nulls, ...unrenderedUpgrade(change.renders)];
 };
 
 function refusedChange(refusal: ObjectRefusal, change: Change): Problem {
@@ -145,6 +148,30 @@ function namedClass(object: KubernetesObject, { stored }: Update, { live }: Chan
     object,
     message: `The PVC had the cluster's default storage class, and now names "${classOf(object)}". If these differ, Kubernetes rejects the upgrade.`,
     steps: [{ how: 'Name the storage class that the PVC has:', commands, asEdit }],
+  } satisfies Problem;
+}
+
+/** A null removes the class that the cluster has filled in, even if the manifest is unchanged. */
+function nullClass(object: KubernetesObject, { before, after, live }: Change) {
+  const written: PersistentVolumeClaim | undefined = after.manifests.get(identityOf(object));
+  const stored: PersistentVolumeClaim | undefined = live.get(identityOf(object));
+  if (
+    object.kind !== 'PersistentVolumeClaim' ||
+    isHook(object) ||
+    written?.spec?.storageClassName !== null
+  )
+    return undefined;
+  if (!before.objects.has(identityOf(object))) return undefined;
+  if (stored && stored.spec?.storageClassName === undefined) return undefined;
+  return {
+    severity: 'warning',
+    object,
+    message:
+      'The PVC has storageClassName without a value. If the cluster has a default storage class, it fills that in, and then rejects the upgrade, which tries to remove it.',
+    isUnchanged: false,
+    steps: [
+      { how: 'Leave the field out, or name the storage class that the PVC has in the cluster.' },
+    ],
   } satisfies Problem;
 }
 

@@ -41,7 +41,15 @@ async function inputsOf(declaration: KubernetesObject, scope: RenderScope): Prom
   if (textAt(declaration, 'spec', 'inputStrategy', 'name') === 'Permute') {
     throw inputError('the input strategy Permute is not supported');
   }
-  const inputs = mappingsAt(declaration, 'spec', 'inputs');
+  // The operator adds to each input the object that it comes from.
+  const from = (source: KubernetesObject, input: JsonObject): JsonObject => {
+    const { apiVersion, kind } = source;
+    return {
+      ...input,
+      provider: { apiVersion, kind, name: nameOf(source), namespace: namespaceOf(declaration) },
+    };
+  };
+  const inputs = mappingsAt(declaration, 'spec', 'inputs').map((one) => from(declaration, one));
   for (const entry of mappingsAt(declaration, 'spec', 'inputsFrom')) {
     for (const provider of await providersOf(entry, declaration, scope)) {
       if (textAt(provider, 'spec', 'type') !== 'Static') {
@@ -50,7 +58,7 @@ async function inputsOf(declaration: KubernetesObject, scope: RenderScope): Prom
         );
       }
       const id = digestOf(nameOf(provider)).slice(0, 8);
-      inputs.push({ id, ...mappingAt(provider, 'spec', 'defaultValues') });
+      inputs.push(from(provider, { id, ...mappingAt(provider, 'spec', 'defaultValues') }));
     }
   }
   return inputs;

@@ -172,7 +172,12 @@ test('lint detects changes that come from a post-renderer or from the inputs of 
     metadata: { name: 'disks', namespace: 'shop' },
     spec: {
       inputs,
-      resources: [pvc('<< inputs.name | slugify >>', '<< get inputs "size" | default "1Gi" >>')],
+      resources: [
+        pvc(
+          '<< inputs.provider.name >>-<< inputs.name | slugify >>',
+          '<< get inputs "size" | default "1Gi" >>',
+        ),
+      ],
     },
   });
   const { edit, lint } = createRepositoryFixture(context, {
@@ -187,6 +192,6 @@ test('lint detects changes that come from a post-renderer or from the inputs of 
   });
   expect((await lint()).errors.sort()).toEqual([
     'upgrade-rejected shop/db',
-    'upgrade-rejected shop/my-disk',
+    'upgrade-rejected shop/disks-my-disk',
   ]);
 });
