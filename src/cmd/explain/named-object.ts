@@ -49,7 +49,8 @@ export async function customResourceOf(
   const resource = await (async () => findCustomKind(open(), type))().catch(() => undefined);
   // A single word means a kind only in its plural form, because a StatefulSet may well be called
   // `cassandra`.
-  if (!resource || (name === undefined && type !== resource.resource)) return undefined;
+  if (!resource || (name === undefined && type.split('.')[0] !== resource.resource))
+    return undefined;
   return name === undefined ? { resource } : { resource, name };
 }
 

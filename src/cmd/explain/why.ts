@@ -32,6 +32,9 @@ export interface WhyCommandOptions extends ClusterOptions {
  * everything that is unhealthy is explained.
  */
 export async function why(words: readonly string[], options: WhyCommandOptions): Promise<void> {
+  const asNamespace = /^(?:ns|namespaces?)\/([a-z0-9-]+)$/.exec(words.join('/'))?.[1];
+  if (asNamespace)
+    return await why([], { ...options, namespace: asNamespace, allNamespaces: false });
   const custom = await customResourceOf(words, () => openCluster(options).client);
   const named = custom ? undefined : parseObjectArgument(words);
   if ((options.to ?? options.toNamespace) !== undefined) return await whyTo(named, options);

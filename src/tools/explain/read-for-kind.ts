@@ -72,10 +72,18 @@ export async function readFactsForKind(question: FactsRequest): Promise<FactsRes
   const isWanted = (pod: Pod) => name !== undefined && nameOf(pod).startsWith(name);
   const [base, plain, ordinal, lists] = await Promise.all([
     readFacts({ client, namespace, nowMs, isWanted }),
-    read(statefulSets, 'OrdinalSet', 'Pod', 'PersistentVolumeClaim', 'Service', 'Ingress'),
+    read(
+      statefulSets,
+      'OrdinalSet',
+      'Pod',
+      'PersistentVolumeClaim',
+      'Service',
+      'Ingress',
+      'HorizontalPodAutoscaler',
+    ),
     listOrdinalSets(client, selection),
     allOf({
-      deployments: read(deployments, 'Service', 'Ingress'),
+      deployments: read(deployments, 'Service', 'Ingress', 'HorizontalPodAutoscaler'),
       daemonSets: read(others.daemonSets, 'Service', 'Ingress'),
       jobs: read(others.jobs, 'CronJob'),
       cronJobs: read(others.cronJobs),

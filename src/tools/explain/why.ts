@@ -3,12 +3,14 @@ import { defineBuiltinResource } from '../../core/api/define-resource.ts';
 import {
   controllerOf,
   isControlledBy,
+  isTerminating,
   namespaceOf,
   uidOf,
   type KubernetesObject,
 } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFoundOrForbidden, notFound } from '../../core/api/meta/status-error.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
+import { namespaces } from '../../core/api/resources.ts';
 import type { Clock } from '../../core/base/clock.ts';
 import type { Client } from '../../core/client/client.ts';
 import { KindFinder } from '../../core/client/kind-finder.ts';
@@ -32,6 +34,7 @@ import type { DerivedExplanation } from './plan/reason.ts';
 import { factsInNamespace, findNamed } from './read-facts.ts';
 import { readFactsForKind } from './read-for-kind.ts';
 import { writeExplanation, writeStep, type Explanation, type WriteStep } from './written.ts';
+import { explainTerminatingNamespace } from './plan/kinds/explain-terminating-namespace.ts';
 
 export interface WhyOptions {
   readonly clock: Clock;
@@ -65,11 +68,21 @@ export async function why(client: Client, options: WhyOptions): Promise<Explanat
   const restores = (
     facts.claims ? await readUnfinishedRestores(client, { ...facts, claims: facts.claims }) : []
   ).filter((one) => question.name === undefined || restoreAffects(one, question.name));
-  return [...ofOwners, ...asked, ...restores.map(explainRestore)].map((one) => {
+  const ofNamespaces = kind ? [] : await explainNamespaces(client, namespace);
+  return [...ofNamespaces, ...ofOwners, ...asked, ...restores.map(explainRestore)].map((one) => {
     const { object: name, namespace: place, severity, summary, waits, members, notes } = one;
     const told = { object: name, namespace: place, severity, summary, waits, members, unread };
     return writeExplanation(notes ? { ...told, notes } : told, write);
   });
+}
+
+/** Those that are terminating. Many users may not read namespaces, so a refusal is not reported. */
+async function explainNamespaces(client: Client, name: string | undefined) {
+  const api = client.resource(namespaces);
+  const read = async () =>
+    name === undefined ? (await listAll(api, {})).items : [await api.get({ name })];
+  const found = await read().catch(ignoring(isNotFoundOrForbidden));
+  return (found ?? []).filter(isTerminating).map(explainTerminatingNamespace);
 }
 
 async function explainCustoms(

@@ -22,6 +22,7 @@ const FILES = [
   'sets/outdated-pods',
   'volumes/explain-claim',
   'volumes/explain-full-volume',
+  'volumes/unbound-claim-steps',
 ];
 
 const ONLY_WAITS = [

@@ -11,6 +11,7 @@ import { setProblems } from './set-problems.ts';
 import type { Problem } from './situation.ts';
 import { volumeProblems } from './volume-problems.ts';
 import { otherCommands } from './other-commands.ts';
+import { otherKinds } from './other-kinds.ts';
 
 export const problems: readonly Problem[] = [
   ...databaseProblems,
@@ -34,6 +35,7 @@ const rows: readonly Row[] = [
   changeOfKind,
   renamedTemplate,
   ...otherCommands,
+  ...otherKinds,
 ];
 
 /** The advice does not depend on the kind of namespace, so one profile is enough. */

@@ -154,9 +154,31 @@ const bindings: readonly Problem[] = [
       await unmark();
       await db.apply({ ...STS, spec: { replicas: 1 } });
     },
-    next: ({ namespace }) =>
-      namespace.kubectl('wait', 'pod/db-0', '--for=condition=PodScheduled', '--timeout=400s'),
-    solved: oneRuns,
+    manifest: { claims: { data: { storageClassName: 'local' } } },
+    async solved(stage) {
+      await oneRuns(stage);
+      expect(await stage.namespace.kubectl('get', 'storageclass')).not.toContain('(default)');
+    },
+  },
+  {
+    name: 'outdated-class',
+    isQuick: true,
+    reasons: ['ClassOutdated'],
+    async cause({ db, namespace }) {
+      await db.apply({
+        ...STS,
+        claims: { data: { storageClassName: 'typo' } },
+        spec: { replicas: 1 },
+      });
+      await namespace.until('the first attempt has a pod', () => db.pod(0));
+      await namespace.kubectl('delete', db.word, '--cascade=foreground');
+      await db.apply({ claims: { data: { storageClassName: 'local' } } });
+      await namespace.until('the second attempt has a pod', () => db.pod(0));
+    },
+    async solved(stage) {
+      await oneRuns(stage);
+      expect(stage.namespace.claim('data-db-0')?.spec?.storageClassName).toBe('local');
+    },
   },
   {
     name: 'no-volume',

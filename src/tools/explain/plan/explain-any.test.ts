@@ -157,6 +157,44 @@ test.each([
   ).toBe(verdict);
 });
 
+test('an autoscaler at its maximum points to the unready member that blocks its set', () => {
+  const scaler = build('HorizontalPodAutoscaler', 'db', {
+    spec: { maxReplicas: 5, scaleTargetRef: { kind: 'StatefulSet', name: 'db' } },
+    status: { conditions: [condition('ScalingLimited', 'True', { reason: 'TooManyReplicas' })] },
+  });
+  const spec = { replicas: 5, podManagementPolicy: 'OrderedReady' };
+  const sets = [build('StatefulSet', 'db', { spec, status: { replicas: 2, readyReplicas: 1 } })];
+  expect(verdictOn(scaler, { sets })).toBe('degraded: TargetWaitsForMember');
+});
+
+test.each([
+  ['nothing else', {}, {}, true],
+  ['a volume', { volumeName: 'disk' }, {}, false],
+  ['a data source', { dataSource: { kind: 'VolumeSnapshot', name: 'old' } }, {}, false],
+  ['a restore', {}, { 'ordinal.dev/restoring': 'nightly' }, false],
+  ['a migration', {}, { 'apps.ordinal.dev/next-of': 'db' }, false],
+])(
+  "a Pending PVC with another class than its template's, and with %s, is deleted only if it is empty",
+  (_, more, annotations, isDeleted) => {
+    const volumeClaimTemplates = [
+      { metadata: { name: 'data' }, spec: { storageClassName: 'new' } },
+    ];
+    const sets = [
+      build('StatefulSet', 'db', { spec: { selector: {}, template: {}, volumeClaimTemplates } }),
+    ];
+    const claim = build('PersistentVolumeClaim', 'data-db-0', {
+      metadata: { annotations },
+      spec: { storageClassName: 'old', ...more },
+      status: { phase: 'Pending' },
+    });
+    const { waits } = explainObject(
+      claim,
+      buildFacts({ sets, claims: [claim], storageClasses: [] }),
+    )!;
+    expect(JSON.stringify(waits).includes('"delete"')).toBe(isDeleted);
+  },
+);
+
 const established = { conditions: [condition('Established', 'True')] };
 const conversion = { webhook: { clientConfig: { service: { namespace: 'shop', name: 'hook' } } } };
 

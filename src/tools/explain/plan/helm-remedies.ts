@@ -28,7 +28,7 @@ export function withUpgradeNote(step: Step): Step {
   return { ...step, how: `${step.how.replace(/:$/, '')}. ${note}` };
 }
 
-function withoutDirectChange(object: KubernetesObject, step: Step): Step {
+export function withoutDirectChange(object: KubernetesObject, step: Step): Step {
   const release = helmReleaseOf(object);
   if (release === undefined) return step;
   const [target] = objectArguments(object);

@@ -1,12 +1,14 @@
 // Explains from its conditions why a HorizontalPodAutoscaler does not scale.
 import type { HorizontalPodAutoscaler } from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
-import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { countWithNoun } from '../../../../core/base/pure/text.ts';
 import { kubectl, plainKubectl, whyCommand, objectArguments } from '../command.ts';
 import { explainDeletion, explainUnobservedSpec } from './explain-controller.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { buildExplanation, makeReason, type DerivedExplanation, type Reason } from '../reason.ts';
+import { withoutDirectChange } from '../helm-remedies.ts';
 
 export function explainAutoscaler(
   scaler: HorizontalPodAutoscaler,
@@ -14,11 +16,15 @@ export function explainAutoscaler(
 ): DerivedExplanation {
   const { minReplicas = 1, maxReplicas } = scaler.spec ?? {};
   const { currentReplicas = 0, conditions = [] } = scaler.status ?? {};
+  const target = liveTargetOf(scaler, facts) ?? targetOf(scaler);
   const fault =
-    conditions.length === 0 ? explainUnobservedSpec(scaler, facts) : explainFault(scaler);
+    conditions.length === 0 ? explainUnobservedSpec(scaler, facts) : explainFault(scaler, target);
   return buildExplanation(scaler, {
     summary: `${countWithNoun(currentReplicas, 'replica')} of ${targetText(scaler)}, from ${minReplicas} to ${maxReplicas}`,
-    waits: [...explainDeletion(scaler), ...(fault ? [fault] : explainLimit(scaler))],
+    waits: [
+      ...explainDeletion(scaler),
+      ...(fault ? [fault] : (explainBlockedSet(target) ?? explainLimit(scaler))),
+    ],
     works: fault === undefined,
   });
 }
@@ -30,7 +36,26 @@ function targetOf(scaler: HorizontalPodAutoscaler): KubernetesObject {
 
 const targetText = (scaler: HorizontalPodAutoscaler) => objectArguments(targetOf(scaler))[0] ?? '';
 
-function explainFault(scaler: HorizontalPodAutoscaler): Reason | undefined {
+function liveTargetOf(
+  scaler: HorizontalPodAutoscaler,
+  { sets = [], deployments = [] }: ClusterFacts,
+) {
+  const { kind, name } = scaler.spec?.scaleTargetRef ?? {};
+  return [...sets, ...deployments].find((one) => one.kind === kind && nameOf(one) === name);
+}
+
+function editStep(target: KubernetesObject, edit: string) {
+  const { how, commands } = withoutDirectChange(target, {
+    how: edit,
+    commands: [kubectl('edit', target)],
+  });
+  return { opens: how, commands };
+}
+
+function explainFault(
+  scaler: HorizontalPodAutoscaler,
+  target: KubernetesObject,
+): Reason | undefined {
   const [able, active] = ['AbleToScale', 'ScalingActive'].map((type) =>
     findCondition(scaler.status?.conditions, type),
   );
@@ -48,7 +73,7 @@ function explainFault(scaler: HorizontalPodAutoscaler): Reason | undefined {
   if (active?.status !== 'False') return undefined;
   const since = active.lastTransitionTime;
   if (active.reason !== 'ScalingDisabled')
-    return explainMetrics(scaler, active.message ?? '', since);
+    return explainMetrics(target, active.message ?? '', since);
   return makeReason('ScalingDisabled', {
     message: `${targetText(scaler)} is scaled to 0, which disables autoscaling`,
     since,
@@ -57,32 +82,20 @@ function explainFault(scaler: HorizontalPodAutoscaler): Reason | undefined {
   });
 }
 
-function explainMetrics(
-  scaler: HorizontalPodAutoscaler,
-  said: string,
-  since: string | undefined,
-): Reason {
-  const target = targetOf(scaler);
+function explainMetrics(target: KubernetesObject, said: string, since: string | undefined): Reason {
   const [, resource, container] =
     /missing request for (\w+)(?: in container ([a-z0-9-]+))?/.exec(said) ?? [];
   if (resource !== undefined) {
-    const request = `--requests=${resource}=${resource === 'cpu' ? '100m' : '128Mi'}`;
     return makeReason('NoRequest', {
       message:
         `it measures ${resource} as a percentage of the request, but ` +
-        `${container ? `container ${container}` : 'a container'} of ${targetText(scaler)} ` +
+        `${container ? `container ${container}` : 'a container'} of ${objectArguments(target)[0]} ` +
         'has no such request',
       since,
-      opens: 'add a resource request, for example:',
-      commands: [
-        plainKubectl(
-          'set',
-          'resources',
-          ...objectArguments(target),
-          ...(container ? ['-c', container] : []),
-          request,
-        ),
-      ],
+      ...editStep(
+        target,
+        `add resources.requests.${resource} to that container, such as ${resource === 'cpu' ? '100m' : '128Mi'}:`,
+      ),
     });
   }
   const cause = said.replace(/^the HPA was unable to compute the replica count: /, '');
@@ -96,6 +109,26 @@ function explainMetrics(
         'CPU and memory); list the installed ones:',
     commands: [isOfPods ? whyCommand(target) : plainKubectl('get', 'apiservices')],
   });
+}
+
+/** More replicas add no pod to a set that waits for an unready member. */
+function explainBlockedSet(set: AnySet): Reason[] | undefined {
+  const { replicas = 0, readyReplicas = 0 } = set.status ?? {};
+  const wanted = set.spec?.replicas ?? 0;
+  if (
+    set.spec?.podManagementPolicy !== 'OrderedReady' ||
+    replicas >= wanted ||
+    readyReplicas >= replicas
+  )
+    return undefined;
+  return [
+    makeReason('TargetWaitsForMember', {
+      message: `${objectArguments(set)[0]} has ${replicas} of ${wanted} pods, and adds the next one only when all are ready`,
+      opens:
+        'with podManagementPolicy: Parallel, a set does not wait for that; see why its member is not ready:',
+      commands: [whyCommand(set)],
+    }),
+  ];
 }
 
 function explainLimit(scaler: HorizontalPodAutoscaler): Reason[] {

@@ -13,8 +13,6 @@ import { defaultClassOf } from '../../../../cluster/controllers/persistentvolume
 import { SELECTED_NODE } from '../../../../cluster/controllers/scheduler/plan/pod-volumes.ts';
 import { newestWarning, type ClusterFacts } from '../facts.ts';
 import {
-  applyCommand,
-  type Command,
   kubectl,
   plainKubectl,
   patchCommand,
@@ -24,6 +22,7 @@ import {
 import { pendingResize } from './pending-resize.ts';
 import { makeReason, type Reason } from '../reason.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
+import { explainOutdatedClass, isReplaceable, recreationOf } from './unbound-claim-steps.ts';
 
 const NO_PROVISIONER = 'kubernetes.io/no-provisioner';
 
@@ -50,7 +49,8 @@ export function explainClaim(
       ],
     });
   }
-  return explainUnbound(claim, facts);
+  const reason = explainUnbound(claim, facts);
+  return reason && (explainOutdatedClass(claim, facts) ?? reason);
 }
 
 function explainUnbound(claim: PersistentVolumeClaim, facts: ClusterFacts): Reason | undefined {
@@ -103,8 +103,7 @@ function explainNoClass(claim: PersistentVolumeClaim, facts: ClusterFacts): Reas
   const classes = facts.storageClasses ?? [];
   if (claim.spec?.storageClassName === '') return explainNoProvisioner(claim, '""');
   const usual = defaultClassOf(classes);
-  const first = classes.find(({ provisioner }) => provisioner !== NO_PROVISIONER) ?? classes[0];
-  if (usual || !first) {
+  if (usual || classes.length === 0) {
     return makeReason(usual ? 'ClassComing' : 'NoDefaultClass', {
       message: usual
         ? `PVC ${nameOf(claim)} is about to get the default StorageClass ${nameOf(usual)}`
@@ -119,12 +118,11 @@ function explainNoClass(claim: PersistentVolumeClaim, facts: ClusterFacts): Reas
   return makeReason('NoDefaultClass', {
     message: `PVC ${nameOf(claim)} specifies no StorageClass, and none is the default`,
     since,
-    opens: `mark one as the default (there ${namesOf(classes)}); the PVC then uses it automatically, but the scheduler may take five minutes to try its pod again:`,
-    commands: [
-      patchCommand(first, {
-        metadata: { annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } },
-      }),
-    ],
+    ...otherClassStep(
+      claim,
+      facts,
+      `set storageClassName in the manifest (there ${namesOf(classes)})`,
+    ),
   });
 }
 
@@ -139,41 +137,23 @@ function explainUnknownClass(claim: PersistentVolumeClaim, facts: ClusterFacts):
   return makeReason('NoSuchClass', {
     message: `PVC ${nameOf(claim)} requests the StorageClass ${classOf(claim)}, which does not exist`,
     since: claim.metadata.creationTimestamp,
-    opens:
-      'create this StorageClass, or specify another one in the manifest ' +
-      `(${known}) and have the PVC recreated, which keeps the pods:`,
-    commands: recreationOf(claim, facts),
+    ...otherClassStep(
+      claim,
+      facts,
+      `create this StorageClass, or specify another one in the manifest (${known})`,
+    ),
   });
 }
 
-/**
- * The commands that recreate a PVC. A StatefulSet is deleted first, without its pods, because it
- * would immediately recreate the PVC from its old template.
- */
-function recreationOf(claim: PersistentVolumeClaim, facts: ClusterFacts): Command[] {
-  const { kind = '', name } = setReferenceOf(claim, facts) ?? {};
-  if (kind !== 'StatefulSet' && kind !== 'OrdinalSet') {
-    return [kubectl('delete', claim), applyCommand(claim)];
-  }
-  const unread = { apiVersion: '', kind, metadata: { ...claim.metadata, name } };
-  const set = facts.sets?.find((one) => one.kind === kind && nameOf(one) === name) ?? unread;
-  // An OrdinalSet replaces the PVC itself (OS-412). Deleting the PVC is not suggested, because that
-  // could delete the replacement.
-  if (kind === 'OrdinalSet') return [applyCommand(set)];
-  // One step serves all members, so that the set is recreated only once.
-  const isAlike = (other: PersistentVolumeClaim) =>
-    nameOf(other) === nameOf(claim) ||
-    (classOf(other) === classOf(claim) &&
-      !(other.spec?.volumeName || other.spec?.dataSource || other.spec?.dataSourceRef) &&
-      setReferenceOf(other, facts)?.name === name);
-  const deletions = (facts.claims ?? [claim]).filter(isAlike).map((one) => kubectl('delete', one));
-  return [kubectl('delete', set, '--cascade=orphan'), ...deletions, applyCommand(set)];
-}
-
-/** The controller of the pod for which the PVC was created from a template. */
-function setReferenceOf(claim: PersistentVolumeClaim, { pods }: ClusterFacts) {
-  const user = pods.find((pod) => claimNames(pod).includes(nameOf(claim)));
-  return user && nameOf(claim).endsWith(`-${nameOf(user)}`) ? controllerOf(user) : undefined;
+function otherClassStep(claim: PersistentVolumeClaim, facts: ClusterFacts, how: string) {
+  return isReplaceable(claim)
+    ? {
+        opens: `${how} and have the PVC recreated, which keeps the pods:`,
+        commands: recreationOf(claim, facts),
+      }
+    : {
+        opens: `${how}. A data source, a restore or a migration is to fill this PVC, so do not let it be replaced by an empty one`,
+      };
 }
 
 function explainDeletion(claim: PersistentVolumeClaim, { pods }: ClusterFacts): Reason {
