@@ -142,8 +142,8 @@ export type {
   Wait,
   WaitTarget,
 } from './statefulset/controller/plan/snapshot.ts';
-export { forecast, type Forecast, type ForecastOptions } from './tools/explain/forecast.ts';
-export { why, type WhyOptions } from './tools/explain/why.ts';
+export type { Forecast } from './tools/explain/forecast.ts';
+export { forecast, why, type ForecastOptions, type WhyOptions } from './tools/explain/library.ts';
 export type {
   Explanation,
   MemberReport,

@@ -11,7 +11,7 @@ export type Reason = planned.Reason<string>;
 export type MemberReport = planned.MemberReport<string>;
 export type Explanation = planned.Explanation<string>;
 
-export type WriteStep = (step: planned.Step) => Step;
+export type WriteStep = (step: planned.Step & { readonly isPlainText?: true }) => Step;
 
 /** A line for a shell. */
 export function commandText(command: Command): string {
@@ -31,7 +31,7 @@ export const writeStep: WriteStep = ({ how, commands }) => ({
 
 /** Notes and the messages of conditions may contain commands too. */
 export const writeText = (how: string, write: WriteStep): string =>
-  write({ how, commands: [] }).how;
+  write({ how, commands: [], isPlainText: true }).how;
 
 type Notes = Partial<Pick<SetForecast, 'notes' | 'losses'>>;
 
