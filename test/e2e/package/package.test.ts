@@ -26,6 +26,7 @@ import { until } from '../support/until.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ordinal-package-'));
 const modules = join(folder, 'node_modules');
+const CONSUMERS = at('test/e2e/package/consumers');
 
 async function run(cwd: string, command: readonly string[], env: Record<string, string> = {}) {
   const own = { NODE_OPTIONS: '', ...env };
@@ -124,7 +125,7 @@ describe('ordinalset/api', () => {
   });
 });
 
-describe('the example operator, and that of the guide', () => {
+describe('programs for Node.js: the example operator, that of the guide, and those of users', () => {
   const cwd = join(folder, 'operator');
 
   beforeAll(() => {
@@ -134,12 +135,21 @@ describe('the example operator, and that of the guide', () => {
     writeFileSync(join(cwd, 'guide.ts'), /```ts\n([^]*?)```/.exec(guide)?.[1] ?? '!');
   });
 
-  test.each(['node16', 'nodenext', 'bundler'])('compiles with %s', async (resolution) => {
-    const module = resolution === 'bundler' ? 'esnext' : resolution;
-    await compile(cwd, '--module', module, '--moduleResolution', resolution);
+  test.each(['node16', 'nodenext', 'bundler'])(
+    'the operators compile with %s',
+    async (resolution) => {
+      const module = resolution === 'bundler' ? 'esnext' : resolution;
+      await compile(cwd, '--module', module, '--moduleResolution', resolution);
+    },
+  );
+
+  test.each(readdirSync(CONSUMERS))('the consumer %s still compiles', async (name) => {
+    cpSync(join(CONSUMERS, name), join(folder, 'consumer.mts'));
+    const options = ['--strict', '--noEmit', '--module', 'nodenext', '--types', 'node'];
+    await compile(folder, ...options, '--target', 'es2023', 'consumer.mts');
   });
 
-  test('passes its test without pods', async () => {
+  test('the example passes its test without pods', async () => {
     await compile(cwd);
     const only = '--test-name-pattern=makes a set';
     await run(cwd, [process.execPath, '--test', only, 'dist/']);
