@@ -58,8 +58,8 @@ const autoscalerWithoutRequest: Scenario = {
       await paste(stage, commandsOf(answer), 's/^( +)memory: 16Mi/&\\n\\1cpu: 100m/'),
     ).toContain('edited');
     await untilWhy(stage, 'hpa/db', [
-      'the autoscaler works',
-      ({ reasons }) => reasons.length === 0,
+      'the autoscaler has measured the idle member',
+      ({ text }) => /ScaleDownStabilized/.test(text),
     ]);
   },
 };
