@@ -39,9 +39,23 @@ count() {
   echo "${n:-0}"
 }
 
+# Vitest ignores a filter that matches nothing, as long as another one matches: filters_match COMMAND...
+filters_match() {
+  local word files
+  files=$(find src operators test -name '*.test.ts')
+  for word in "$@"; do
+    [[ $word =~ ^(src|operators|test)/ ]] || continue
+    # A suite's script and its configuration are no filters, and fail by themselves if they are missing.
+    [[ $word == *.mjs || $word == *.config.ts || $files == *"$word"* ]] && continue
+    echo "the filter $word matches no test"
+    return 1
+  done
+}
+
 # A step that runs vitest, whose tests are counted: tests NAME COMMAND...
 tests() {
   local status=0 passes fails
+  filters_match "${@:2}" | tee -a "$failures" || status=$?
   timed "$1" logged "${@:2}" || status=$?
   passes=$(count passed)
   fails=$(count failed)
