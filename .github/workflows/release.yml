@@ -1,6 +1,6 @@
 # Runs all of CI when a tag vX.Y.Z is pushed, and then publishes the controller's image for amd64 and arm64 with SBOMs, as
-# ghcr.io/OWNER/REPOSITORY:X.Y.Z, and its chart, as ghcr.io/OWNER/charts/ordinal. The npm package is published only if the
-# repository has the secret NPM_TOKEN. All three are published with a signed provenance, which names this workflow and the commit.
+# ghcr.io/OWNER/REPOSITORY:X.Y.Z, and its chart, as ghcr.io/OWNER/charts/ordinal. npm knows this file by its name, as the
+# package's trusted publisher. All three are published with a signed provenance, which names this workflow and the commit.
 name: Release
 on:
   push:
@@ -19,7 +19,7 @@ jobs:
     permissions:
       contents: read
       packages: write
-      # To sign and store the provenance.
+      # To sign and store the provenance, and to log in to npm.
       id-token: write
       attestations: write
     steps:
@@ -28,6 +28,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
         with:
+          # Trusted publishing needs npm 11.5.1 or later, which comes with it.
           node-version: 24
       - uses: azure/setup-helm@1a275c3b69536ee54be43f2070a358922e12c8d4 # v4.3.1
       - uses: oras-project/setup-oras@22ce207df3b08e061f537244349aac6ae1d214f6 # v1.2.4
@@ -94,7 +95,9 @@ jobs:
         env:
           NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
         run: |
-          [ -n "$NODE_AUTH_TOKEN" ] || { echo '::warning::The package was not published, because NPM_TOKEN is not set.'; exit; }
-          registry=$(npm config get registry)
-          npm config set "${registry#https:}:_authToken=$NODE_AUTH_TOKEN"
+          # A package must exist before it can have a trusted publisher, so the first release needs a token.
+          if [ -n "$NODE_AUTH_TOKEN" ]; then
+            registry=$(npm config get registry)
+            npm config set "${registry#https:}:_authToken=$NODE_AUTH_TOKEN"
+          fi
           .ci/release publish-package "$RUNNER_TEMP/release" --provenance --access public
