@@ -113,7 +113,7 @@ function reportNone(
 }
 
 async function countObjects({ kubeconfig }: DataDirectory, record: ServerRecord) {
-  // Prefers the data directory's kubeconfig, which has only this cluster. Version 0.1.0 did not
+  // Prefers the data directory's kubeconfig, which has only this cluster. An early build did not
   // always write it.
   const path = existsSync(kubeconfig) ? kubeconfig : record.kubeconfig;
   const transport = createHttpTransport({

@@ -5,7 +5,7 @@ import { ManualClock } from './manual-clock.ts';
 
 afterEach(() => void vi.useRealTimers());
 
-test('steadyMs() is not affected when the wall clock is set', () => {
+test('monotonicMs() is not affected when the wall clock is set', () => {
   const clock = new ManualClock();
   const [timeMs, startMs] = [clock.now(), monotonicMs(clock)];
   clock.advance(1000);
@@ -13,7 +13,7 @@ test('steadyMs() is not affected when the wall clock is set', () => {
   expect([clock.now() - timeMs, monotonicMs(clock) - startMs]).toEqual([1000 - 3600_000, 1000]);
 });
 
-test('steadyMs() falls back to now() for a clock without monotonic time', () => {
+test('monotonicMs() falls back to now() for a clock without monotonic time', () => {
   expect(monotonicMs({ now: () => 17 })).toBe(17);
 });
 

@@ -41,7 +41,7 @@ export const EARLIEST_NOW_MS = Date.UTC(2026, 0, 1);
 
 /**
  * Exports EC keys as SEC 1, like Kubernetes' tools, because Java clients rely on that header.
- * Version 0.1.0 stored them as PKCS#8.
+ * An early build stored them as PKCS#8.
  */
 export function keyText(key: KeyObject): string {
   const type = key.asymmetricKeyType === 'ec' ? 'sec1' : 'pkcs8';

@@ -94,7 +94,7 @@ export async function stageArchive(
   return true;
 }
 
-/** Removes what `stage` has unpacked, also in an earlier run. */
+/** Removes what `stageArchive` has unpacked, also in an earlier run. */
 export async function removeStagedFiles(
   shell: Shell,
   { kind, path }: ReplacementArchive,

@@ -23,7 +23,7 @@ import { withSetDefaults } from './read-for-kind.ts';
 import { readLog } from './read-logs.ts';
 import { explainAll } from './why.ts';
 
-/** The watched resources, keyed by their fields in `Facts`. */
+/** The watched resources, keyed by their fields in `ClusterFacts`. */
 const FOLLOWED = {
   pods: core.pods,
   claims: core.persistentVolumeClaims,

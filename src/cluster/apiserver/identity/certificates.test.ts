@@ -16,7 +16,7 @@ import { memoryFiles } from '../testing/edge-server.ts';
 
 const DAY_MS = 86_400_000;
 
-/** A CA as version 0.1.0 created it. */
+/** A CA as an early build created it. */
 function oldAuthority(nowMs: number) {
   const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const subject = subjectName('ordinal-ca');
@@ -72,7 +72,7 @@ describe('certificates', () => {
         expect(Date.parse(validTo)).toBeGreaterThan(now + 9 * 365 * DAY_MS);
       }
     }
-    // Unusable certificates that version 0.1.0 created with its clock two years ahead.
+    // Unusable certificates that an early build created with its clock two years ahead.
     const ahead = now + 730 * DAY_MS;
     const pair = oldAuthority(ahead);
     await files.write('ca.crt', pair.certificate, 0o644);
@@ -116,7 +116,7 @@ describe('certificates', () => {
     const clock = new ManualClock();
     const made = await ensureCertificates({ files, clock, names: [] });
     expect(made.adminKey).toMatch(/^-----BEGIN EC PRIVATE KEY-----\n/);
-    // Version 0.1.0 stored PKCS#8.
+    // An early build stored PKCS#8.
     const old = createPrivateKey(made.adminKey).export({ type: 'pkcs8', format: 'pem' }).toString();
     await files.write('admin.key', old, 0o600);
     expect(await ensureCertificates({ files, clock, names: [] })).toEqual(made);

@@ -100,7 +100,7 @@ function isUsable(pem: string, { issuer, names, nowMs }: Wanted): boolean {
   try {
     const certificate = new X509Certificate(pem);
     if (Date.parse(certificate.validTo) - nowMs < RENEW_BEFORE_MS) return false;
-    // Replace a certificate that is not valid yet. Either Ordinal 0.1.0 issued it while the clock
+    // Replace a certificate that is not valid yet. Either an early build issued it while the clock
     // was ahead, or the clock is behind now.
     if (Date.parse(certificate.validFrom) > nowMs && nowMs >= EARLIEST_NOW_MS) return false;
     if (issuer !== undefined && !certificate.verify(new X509Certificate(issuer).publicKey)) {

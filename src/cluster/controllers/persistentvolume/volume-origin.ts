@@ -25,7 +25,7 @@ type Sources = Pick<
   'liveSnapshot' | 'liveSnapshotContent' | 'liveClaim' | 'liveVolume'
 >;
 
-/** Resolves the PVC's data source; undefined if it has none. Throws OriginError. */
+/** Resolves the PVC's data source; undefined if it has none. Throws DataSourceError. */
 export async function resolveDataSource(
   claim: PersistentVolumeClaim,
   store: Sources,

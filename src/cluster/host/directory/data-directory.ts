@@ -19,7 +19,7 @@ export interface DataDirectory {
   readonly kubeconfig: string;
   readonly serverFile: string;
   readonly logFile: string;
-  /** Version 0.1.0 cached the sandbox's capabilities here. */
+  /** An early build cached the sandbox's capabilities here. */
   readonly abilitiesFile: string;
   /** The options of the last `up`: see last-options.ts. */
   readonly lastFile: string;

@@ -11,7 +11,7 @@ import { readServerRecord } from './server-record.ts';
 export const OWNER_MARK = 'ordinal';
 
 /**
- * Whether an Ordinal server has used the directory. Version 0.1.0 left no marker and is recognized
+ * Whether an Ordinal server has used the directory. An early build left no marker and is recognized
  * by its files.
  */
 export function isOrdinalDirectory(directory: DataDirectory): boolean {

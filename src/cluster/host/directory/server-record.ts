@@ -20,7 +20,7 @@ export interface ServerRecord extends MachinePorts {
   readonly dnsPort: number | undefined;
   readonly nodes: number;
   readonly version: string;
-  /** The server's options, keyed as in UpOptions; absent in records of version 0.1.0. */
+  /** The server's options, keyed as in UpOptions; absent in records of an early build. */
   readonly options?: Readonly<Record<string, unknown>>;
   /** Set in a user's record of a cluster that root runs: see root-cluster.ts. */
   readonly ofRoot?: { readonly dataDir: string; readonly place: readonly string[] };

@@ -42,7 +42,7 @@ test('all clusters share one image folder', () => {
   }
 });
 
-test("a 0.1.0 cluster's image folder becomes the shared folder, or stays separate if a shared folder exists", () => {
+test("an early cluster's image folder becomes the shared folder, or stays separate if a shared folder exists", () => {
   const [first, second] = [cluster('first', 'one'), cluster('second', 'two')];
   shareImages(first, { isOwner: false });
   expect(lstatSync(first.images).isDirectory()).toBe(true); // its server may be at work

@@ -29,7 +29,7 @@ export function sharedImagesDirectory(environment: NodeJS.ProcessEnv): string {
 }
 
 /**
- * Links `images` to the shared store. A cluster of version 0.1.0 has its own image store, which
+ * Links `images` to the shared store. A cluster of an early build has its own image store, which
  * becomes the shared one if none exists and `isOwner` rules out concurrent use. Otherwise that
  * cluster keeps its own store.
  */

@@ -139,7 +139,7 @@ async function stopServer(
   { process: server, stopping, options }: ServerRecord,
   { directory, now }: { directory: DataDirectory; now: boolean },
 ): Promise<void> {
-  // A server of version 0.1.0, whose record has no options, cannot stop quickly. It is killed, and
+  // A server of an early build, whose record has no options, cannot stop quickly. It is killed, and
   // its pods are stopped afterwards.
   if (now) signalProcess(server, options ? 'SIGUSR2' : 'SIGKILL');
   // A server that is already stopping is not signalled again, because it would then exit without

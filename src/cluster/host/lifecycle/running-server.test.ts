@@ -60,7 +60,7 @@ test('differing options are reported as flags with the values of the running ser
   );
 });
 
-test('for a 0.1.0 server, which records no options, differences are found from the other fields of its record', () => {
+test('for an early server, which records no options, differences are found from the other fields of its record', () => {
   const { options: _, ...old } = record;
   expect(differing({ nodes: 2, controllers: '' }, old)).toEqual(['--nodes 1']);
 });

@@ -58,7 +58,7 @@ export function createStoredImages(options: StoredImagesOptions): ImageService {
     join(folder, RAN, digestName(digestOf(canonical(image))));
   const ran = new Set<string>();
   const hasRun = (image: string) => {
-    // Also checks the image store, where version 0.1.0 kept the markers before the store was
+    // Also checks the image store, where an early build kept the markers before the store was
     // shared.
     const isNoted = () =>
       [runtimeDirectory, directory].some((at) => existsSync(ranFile(at, image)));

@@ -10,7 +10,7 @@ import type { ResticSnapshot } from './restic-snapshot.ts';
 export const SUMS_FILE = 'SHA256SUMS';
 export const INFO_FILE = 'backup.yaml';
 export const OBJECTS_FILE = 'objects.yaml';
-/** Backups of version 0.1.0 lack it. */
+/** Backups of an early build lack it. */
 export const OWNERS_FILE = 'owners.json';
 /** The labels of a set's namespace, and the names of its other objects. Older backups lack it. */
 export const NAMESPACE_FILE = 'namespace.json';

@@ -75,7 +75,7 @@ export interface Explanation<C = Command> {
   readonly unread: readonly string[];
 }
 
-/** The part of an explanation that is derived from `Facts`. */
+/** The part of an explanation that is derived from `ClusterFacts`. */
 export type DerivedExplanation = Omit<Explanation, 'unread'>;
 
 /** `works` is true if the object is at least partly functional. */

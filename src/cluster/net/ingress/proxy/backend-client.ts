@@ -71,7 +71,7 @@ export class BackendClient {
     this.#resolve = resolve;
   }
 
-  /** Resolves with the response headers. Throws NotSent, or Node's error. */
+  /** Resolves with the response headers. Throws RequestNotSentError, or Node's error. */
   async ask(
     target: TargetEndpoint,
     protocol: Protocol,

@@ -18,7 +18,7 @@ export function unifyTypes(
   return unifyTypeLists(mapping, [one], [other]);
 }
 
-/** Like `assign`, pairwise for two lists of types. */
+/** Like `unifyTypes`, pairwise for two lists of types. */
 export function unifyTypeLists(
   mapping: TypeBindings,
   types: readonly CelType[],

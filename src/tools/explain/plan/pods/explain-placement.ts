@@ -259,7 +259,7 @@ function viewOf(pod: Pod, facts: ClusterFacts, given?: ClusterState): ClusterVie
   };
 }
 
-/** Cached per `Facts`, because many pods may be pending. */
+/** Cached per `ClusterFacts`, because many pods may be pending. */
 const states = new WeakMap<ClusterFacts, ClusterState>();
 
 function stateOf(facts: ClusterFacts, nodes: readonly Node[], pods: readonly Pod[]): ClusterState {

@@ -19,7 +19,7 @@ export type OutcomeCause =
        * "deletes it".
        */
       readonly text?: string;
-      /** As in `Fate`. */
+      /** As in `DeletionOutcome`. */
       readonly condition?: string | undefined;
     }
   /**

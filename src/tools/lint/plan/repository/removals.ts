@@ -29,7 +29,7 @@ export interface Removal {
   /** The application that had the object. */
   readonly pair: RenderedApplicationPair;
   readonly reason: RemovalReason;
-  /** As in `Fate`. */
+  /** As in `DeletionOutcome`. */
   readonly condition?: string | undefined;
   /** Another application, which has the object after the change but did not before. */
   readonly newOwner?: RenderedApplicationPair | undefined;
