@@ -30,6 +30,7 @@ import { groupKeyOf } from './plan/rollout/group.ts';
 import { isRevisionChosenByStatusCounts, onlyCountsDiffer } from './plan/status.ts';
 import { isRunningReady, isTerminal } from '../../core/workload/plan/pod-state.ts';
 import { parsedSelector } from '../../core/workload/plan/selector.ts';
+import { noteNextVersion } from '../../core/api/ordinal/ordinalset-defaults.ts';
 import type { SetCaches } from './set-caches.ts';
 import type { WaitIndex } from './wait-index.ts';
 
@@ -75,6 +76,7 @@ function setEvents(controller: Controller, caches: SetCaches) {
     for (const other of caches.group(set)) controller.enqueue(keyOf(other));
   };
   const update = (previous: AnySet, set: AnySet) => {
+    noteNextVersion(previous, set);
     const isInGroup = groupKeyOf(set) !== undefined;
     if (isInGroup || !onlyCountsChanged(previous, set)) wake(set);
     else controller.enqueueWithin(keyOf(set), COUNTS_DELAY_MS);

@@ -6,6 +6,7 @@ import type { StatefulSet } from '../generated/types.ts';
 import { decodeObject } from '../meta/decode.ts';
 import { deepFreeze, type Json } from '../meta/object.ts';
 import { DecodeError, decodeFault } from '../meta/decode-context.ts';
+import { jsonEqual } from '../meta/json-equal.ts';
 import type { AnySet } from './any-set.ts';
 import { withoutNullFields } from './null-fields.ts';
 import {
@@ -22,13 +23,32 @@ export function decodeErrorOf(set: AnySet): string | undefined {
   return unreadable.get(set);
 }
 
+/** For a stored version of a set, the first one that had the same spec. */
+const firstWithSpec = new WeakMap<AnySet, AnySet>();
+
+/**
+ * Most versions of a set differ only in their status. This lets them share one defaulted spec, and
+ * with it all that is cached for that spec.
+ */
+export function noteNextVersion(previous: AnySet, set: AnySet): void {
+  if (set.kind !== 'OrdinalSet' || !jsonEqual(previous.spec, set.spec)) return;
+  const first = firstWithSpec.get(previous) ?? previous;
+  if (first !== set) firstWithSpec.set(set, first);
+}
+
 /** Returns a defaulting function that caches its result for each version of a set. */
 export function withDefaults(gates: FeatureGateContext): (set: AnySet) => AnySet {
   const versions = new WeakMap<AnySet, AnySet>();
+  const defaulted = (set: AnySet): AnySet => {
+    const first = firstWithSpec.get(set);
+    const shared = first && versions.get(first);
+    if (!shared || unreadable.has(shared)) return filled(withoutNullFields(set), gates);
+    return { ...shared, metadata: set.metadata, status: set.status };
+  };
   return (set) => {
     let known = versions.get(set);
     if (!known) {
-      known = deepFreeze(filled(withoutNullFields(set), gates));
+      known = deepFreeze(defaulted(set));
       versions.set(set, known);
     }
     return known;

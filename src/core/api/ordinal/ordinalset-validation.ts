@@ -25,8 +25,7 @@ export function validationErrorsOf(set: AnySet): string[] {
   const fault = decodeErrorOf(set);
   if (fault !== undefined) return [fault];
   if (!spec) return ['spec: Required value'];
-  const causes = validateStatefulSetSpec(spec as StatefulSetSpec, { allowRecreate: true });
-  const faults = causes.map(({ field, message }) => `${field}: ${message}`);
+  const faults = statefulSetFaults(spec);
   const { removed, offline } = spec.ordinals ?? {};
   const ordinals = fieldPath('spec', 'ordinals');
   return [
@@ -37,6 +36,18 @@ export function validationErrorsOf(set: AnySet): string[] {
     ...rangeFaults(ordinals.child('offline'), offline),
     ...(faults.length > 0 ? [] : overrideFaults(set, spec)),
   ];
+}
+
+/** Each sync validates its set, whose spec is frozen and seldom changes. */
+const validated = new WeakMap<AnySetSpec, readonly string[]>();
+
+function statefulSetFaults(spec: AnySetSpec): readonly string[] {
+  const known = validated.get(spec);
+  if (known) return known;
+  const causes = validateStatefulSetSpec(spec as StatefulSetSpec, { allowRecreate: true });
+  const faults = causes.map(({ field, message }) => `${field}: ${message}`);
+  if (Object.isFrozen(spec)) validated.set(spec, faults);
+  return faults;
 }
 
 function quorumFaults({ minAvailable, updateStrategy }: AnySetSpec): string[] {
