@@ -19,12 +19,17 @@ export const WORKERS = 5;
 /** A worker replaces its signal after this many calls. One for each call would cost more. */
 const CALLS_FOR_SIGNAL = 8;
 
+export interface QueueController extends Controller {
+  /** Drops the pending requeue of an object that is gone, which may be hours away. */
+  cancelDelayed(key: string): void;
+}
+
 /**
  * `start()` resolves once the informers have synced and the workers run (SS-811), so start the
  * informers first. `stop()` aborts the signal of running calls and waits for them. Keys may be
  * added at any time; those before the start are kept, those after the stop are dropped.
  */
-export function createController(options: ControllerOptions): Controller {
+export function createController(options: ControllerOptions): QueueController {
   const { name, reconcile, watches = [], workers = WORKERS, clock } = options;
   const queue = new WorkQueue({ clock });
   const log = createFailureLog(options.logger.child({ controller: name }), options.tracesAll);
@@ -82,6 +87,7 @@ export function createController(options: ControllerOptions): Controller {
   return {
     ...adding,
     enqueueWithin: (key, delayMs) => queue.addWithin(key, delayMs),
+    cancelDelayed: (key) => queue.cancelDelayed(key),
     depth: () => queue.length,
     start: () => (started ??= begin()),
     async stop() {

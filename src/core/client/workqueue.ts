@@ -67,6 +67,12 @@ export class WorkQueue {
     this.#delayed.set(key, { dueMs, timer });
   }
 
+  /** Cancels the timer of `addAfter`. */
+  cancelDelayed(key: string): void {
+    this.#delayed.get(key)?.timer.cancel();
+    this.#delayed.delete(key);
+  }
+
   /** Adds all delayed keys now. */
   #hurry(): void {
     for (const [key, { timer }] of this.#delayed) {

@@ -121,6 +121,7 @@ function createFor<T extends KubernetesObject>(
     const object = informer.lister.get(splitKey(key)) as Named<T> | undefined;
     if (!object) {
       publish(key, []);
+      controller.cancelDelayed(key);
       return finalizers.forget(key);
     }
     const setGauges = publish.bind(undefined, key);
