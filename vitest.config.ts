@@ -49,7 +49,7 @@ const WITH_PODS = [
   'test/e2e/package/examples.test.ts',
 ];
 
-/** They need a JDK, a database or a real cluster, and have commands of their own. */
+/** They need a JDK, a database, a real cluster or minutes, and have commands of their own. */
 const OWN_COMMAND = [
   'test/databases/cassandra/{real,restores}.test.ts',
   'test/check/suite.test.ts',
@@ -57,6 +57,7 @@ const OWN_COMMAND = [
   'test/databases/mongodb/real.test.ts',
   'test/databases/move/real.test.ts',
   'test/real/suite.test.ts',
+  'test/wear/wear.test.ts',
 ];
 
 /** One path through each feature, as its users take it. */
@@ -64,7 +65,7 @@ const MAIN_PATHS = [
   'test/e2e/api/envtest.test.ts',
   'test/e2e/lifecycle/checkpoint.test.ts',
   'test/e2e/sets/{ordinalset,statefulset}.test.ts',
-  'test/e2e/tools/{lint,main-paths,move,plan,ui-learn,why}.test.ts',
+  'test/e2e/tools/{lint,main-paths,move,pasted-advice,plan,ui-learn,why}.test.ts',
 ];
 
 /** Files share what their worker has loaded: loading took longer than most tests do. */

@@ -128,19 +128,25 @@ function reportSets({ name }, rounds) {
   );
 }
 
-async function compareSets({ ordinal, peer }) {
-  const [ours, theirs] = [[], []];
+async function compareSets({ ordinal, peer, widePeer }) {
+  const turns = [ordinal, peer, widePeer];
+  const results = new Map(turns.map((controller) => [controller, []]));
   for (let round = 0; round < Number(options.rounds); round++) {
-    const turns = [
-      async () => ours.push(await upUpdateDown(ordinal)),
-      async () => theirs.push(await upUpdateDown(peer)),
-    ];
-    for (const turn of round % 2 === 0 ? turns : turns.toReversed()) await turn();
+    for (const controller of turns) results.get(controller).push(await upUpdateDown(controller));
+    // In three rounds, each controller is first once.
+    turns.push(turns.shift());
   }
-  reportSets(ordinal, ours);
-  reportSets(peer, theirs);
-  const ratio = median(ours.map(({ seconds }, round) => seconds / theirs[round].seconds));
-  row('  Ordinal takes', `${ratio.toFixed(2)} × as long`);
+  for (const [controller, rounds] of results) reportSets(controller, rounds);
+  const ratio = (key, other) => {
+    const ofRounds = results
+      .get(ordinal)
+      .map((ours, round) => ours[key] / results.get(other)[round][key]);
+    return `${median(ofRounds).toFixed(2)} ×`;
+  };
+  row('Node.js', process.versions.node);
+  row('time, against the peer with 5 workers', ratio('seconds', peer));
+  row('time, against the peer with 20 workers', ratio('seconds', widePeer));
+  row('CPU time, against the peer with 5 workers', ratio('ownCpu', peer));
 }
 
 /** The controller exits if it loses its Lease, so a result means that one leader did it all. */

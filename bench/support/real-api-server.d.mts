@@ -3,3 +3,4 @@ export function startApiServer(folder: string): Promise<{
   kubeconfig: string;
   stop(): Promise<void>;
 }>;
+export function freePort(): Promise<number>;

@@ -84,6 +84,10 @@ export async function withCluster(work) {
   await work({
     ordinal,
     peer: peerWith('Kubernetes without its rate limit', { 'kube-api-qps': -1 }),
+    widePeer: peerWith('the same with 20 workers', {
+      'kube-api-qps': -1,
+      'concurrent-statefulset-syncs': 20,
+    }),
     limitedPeer: peerWith('Kubernetes with its default rate limit', {}),
   });
   await api.stop();

@@ -78,6 +78,7 @@ const entryPoints = [
   'test/fuzz/fuzz.mjs',
   'test/fuzz/main.ts',
   'test/simulation/main.ts',
+  'test/wear/vitest.config.ts',
   'vitest.config.ts',
 ];
 
