@@ -50,7 +50,7 @@ interface Recording {
   readonly info: BackupInfo | undefined;
 }
 
-function isOfOtherCluster({ before }: HistoryBreak, { all, info }: Recording): boolean {
+export function isOfOtherCluster({ before }: HistoryBreak, { all, info }: Recording): boolean {
   const earlier = all.find(({ name }) => name === before)?.info;
   return !!info && originOf(earlier, recordedIdentity(info)) === 'other';
 }

@@ -36,7 +36,7 @@ test("the list of clusters offers an application's held backup before its empty 
 test("the listed command for a whole cluster chooses each namespace's backup", async () => {
   expect(await listFor('all')).toEqual([
     'STAGING',
-    'TUESDAY --exclude-namespace=blog --exclude-namespace=shop && MONDAY namespace/blog',
+    'TUESDAY --exclude-namespace=blog --exclude-namespace=shop; MONDAY namespace/blog',
     'MONDAY namespace/shop',
     'TUESDAY namespace/shop',
   ]);

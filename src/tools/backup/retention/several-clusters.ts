@@ -8,7 +8,7 @@ import { backupViewForScope, scopesIn } from '../format/scope-view.ts';
 import { matchesAnyNamespace } from '../plan/namespace-patterns.ts';
 import { candidateLines, restoreCommandFor } from './candidates.ts';
 import { chooseForNamespaces, type NamespaceChoiceOptions } from './cluster-choice.ts';
-import { heldFor, lossText, unresolvedBreaks } from './holds.ts';
+import { heldFor, lossText, unresolvedBreaks, isOfOtherCluster } from './holds.ts';
 import { NAME_ONE, type BackupChoiceOptions } from './last-backup.ts';
 
 interface Listing extends BackupChoiceOptions, NamespaceChoiceOptions {
@@ -66,13 +66,16 @@ function clusterChoices(last: DescribedBackup, listing: Listing): string[] {
       refusals.push(`that leaves out namespace ${only}, because ${reason}${anyway}`);
     }
   }
-  return [commands.join(' && '), ...refusals];
+  // The first command fails if nothing else is missing, which must not stop the others.
+  return [commands.join('; '), ...refusals];
 }
 
 function heldChoices(last: DescribedBackup, listing: Listing): string[] {
   const { all, scope, excludeNamespace, commandFor = restoreCommandFor } = listing;
   return unresolvedBreaks(last, all, scope).flatMap((one) => {
     const [[held = one.before], only] = [heldFor(one, all), namespaceIn(one.group)];
+    // Each cluster's backups are listed under that cluster.
+    if (isOfOtherCluster(one, { all, info: last.info })) return [];
     if (matchesAnyNamespace(excludeNamespace, only)) return [];
     const command = commandFor(held, scope === 'all' ? { only } : {});
     return `for the earlier data, which is held because ${lossText(one)}: ${command}`;
