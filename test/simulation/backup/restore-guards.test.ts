@@ -278,6 +278,29 @@ describe.skipIf(!hasGnuTar)('a restore', () => {
     }),
   );
 
+  test('creates nothing if a PVC of the backup already has data', () =>
+    play(async (app) => {
+      await app.start();
+      await app.backUp();
+      await app.remove(app.set);
+      const methods = new Set<string>();
+      expect(await app.restore({}, { admit: ({ method }) => void methods.add(method) })).toMatch(
+        refusalWith('already exist'),
+      );
+      expect([...methods]).toEqual(['GET']);
+    }));
+
+  test('in place does not keep a member down whose PVC was deleted during the unpacking', () =>
+    play(async (app) => {
+      await app.start();
+      await app.backUp();
+      await app.restore(
+        { inPlace: true },
+        onceAt(UNPACKING, () => app.site.delete(CLAIM)),
+      );
+      expect(app.site.pods.flatMap(({ metadata }) => metadata.finalizers ?? [])).toEqual([]);
+    }));
+
   test('overwrites nothing unless all present data has been stored', () =>
     play(async (app) => {
       await app.start();
