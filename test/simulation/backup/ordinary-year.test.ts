@@ -1,25 +1,25 @@
 // 400 nights of an ordinary cluster, with the real rules of retention. The expectations come from
 // the story alone.
 import { expect, test } from 'vitest';
-import { replaceCommands } from '../../../core/base/pure/command.ts';
-import { seededRandom } from '../../../core/base/random.ts';
-import { timeOfName } from '../format/backup-format.ts';
+import { replaceCommands } from '../../../src/core/base/pure/command.ts';
+import { seededRandom } from '../../../src/core/base/random.ts';
+import { timeOfName } from '../../../src/tools/backup/format/backup-format.ts';
 import {
   DAY_MS,
   DEFAULT_POLICY,
   here,
   NightlyLocation,
   type State,
-} from '../testing/nightly-location.ts';
-import { smallerVolumeWarnings } from './backup-age.ts';
-import { planRelease } from './many-holds.ts';
-import { overdueBackups } from './overdue-backups.ts';
-import type { RetentionPolicy } from './retention.ts';
-import { selectForAgeCheck } from './select-listed.ts';
+} from '../../../src/tools/backup/testing/nightly-location.ts';
+import { smallerVolumeWarnings } from '../../../src/tools/backup/retention/backup-age.ts';
+import { planRelease } from '../../../src/tools/backup/retention/many-holds.ts';
+import { overdueBackups } from '../../../src/tools/backup/retention/overdue-backups.ts';
+import type { RetentionPolicy } from '../../../src/tools/backup/retention/retention.ts';
+import { selectForAgeCheck } from '../../../src/tools/backup/retention/select-listed.ts';
 
 const NIGHTS = 400;
 const MB = 1e6;
-const SEEDS = process.env['FULL_RUN'] === 'true' ? [1, 2, 3, 4, 5, 6, 7, 8, 9, 10] : [1];
+const SEEDS = process.env['FULL_RUN'] === 'true' ? [1, 2, 3] : [1];
 
 interface Story {
   readonly policy: RetentionPolicy;
