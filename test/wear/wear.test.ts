@@ -21,7 +21,8 @@ const [EARLY, LATE] = [1000, 10_000];
 const LIFE = 100;
 /** Idle connections are closed after a few seconds. */
 const QUIET_MS = 7000;
-const SAMPLES = 5;
+/** One a second. Most of them must miss the connections that a periodic reconciliation opens. */
+const SAMPLES = 11;
 const TIMEOUT_MS = 120_000;
 /** Compiled code is on the heap. With these flags, a function is compiled once and then kept. */
 const STEADY_CODE = ['--always-sparkplug', '--max-opt=1', '--no-flush-bytecode'];
@@ -80,7 +81,7 @@ class Run {
     await sleep(QUIET_MS);
     // The object that stays is still polled, so one sample may fall into a reconciliation.
     const samples: Sample[] = [];
-    for (; samples.length < SAMPLES; await sleep(200)) {
+    for (; samples.length < SAMPLES; await sleep(1000)) {
       this.#child.send('measure');
       samples.push((await once(this.#child, 'message'))[0] as Sample);
     }
