@@ -114,11 +114,15 @@ function readinessText(backup: string, options: RestoreCommandOptions): string {
 function withWrittenCommands(isolation: CopyIsolation, options: RestoreCommandOptions) {
   // The writer recognizes a command by its indentation.
   const written = (line: string) => commandWriter(options).message(`  ${line}`).trimStart();
-  return { ...isolation, lift: written(isolation.lift), cleanUp: isolation.cleanUp.map(written) };
+  return {
+    ...isolation,
+    lift: written(isolation.lift),
+    cleanUp: (isolation.cleanUp ?? []).map(written),
+  };
 }
 
 function isolationText(isolation: CopyIsolation): string {
-  const { namespace, notIsolated, lift, reachIfLifted, cleanUp } = isolation;
+  const { namespace, notIsolated, lift, reachIfLifted, cleanUp = [] } = isolation;
   const lines = [
     `NetworkPolicies let the pods of namespace ${namespace} reach only each other and DNS.`,
     ...notIsolated.map((one) => `Not isolated: ${one}.`),

@@ -51,7 +51,7 @@ export interface CopyIsolation {
   /** Clauses that say what reaches the original after `lift`, once the CronJobs are resumed too. */
   readonly reachIfLifted: readonly string[];
   /** The commands that delete the copy and its namespace, in their order. */
-  readonly cleanUp: readonly string[];
+  readonly cleanUp?: readonly string[];
 }
 
 const OWN_POLICIES = `${ISOLATION_LABEL}=${REHEARSAL_POLICY}`;
@@ -179,7 +179,6 @@ async function deletePolicies(client: Client, namespace: string): Promise<void> 
     await api.delete(namespacedName(policy)).catch(ignoring(isNotFound));
 }
 
-/** The command that ends the isolation of a copy. */
 async function applyQuota(client: Client, { namespace, wanted }: IsolatedCopy): Promise<boolean> {
   const all = [...objectsOf(wanted), ...(await listWorkloads(client, namespace))];
   const cronJobs = new Set(all.filter((one) => groupKindOf(one) === 'batch/CronJob').map(nameOf));
@@ -187,6 +186,7 @@ async function applyQuota(client: Client, { namespace, wanted }: IsolatedCopy): 
   return await applyCopyQuota(client, { namespace, name: REHEARSAL_POLICY, labels }, cronJobs.size);
 }
 
+/** The command that ends the isolation of a copy. */
 function liftCommand(namespace: string, hasQuota: boolean): Command {
   const kinds = hasQuota ? 'networkpolicy,resourcequota' : 'networkpolicy';
   return commandOf('kubectl', 'delete', kinds, '-n', namespace, '-l', OWN_POLICIES);
