@@ -76,6 +76,7 @@ const entryPoints = [
   'test/real/vitest.config.ts',
   'test/exhaustive/exhaustive.mjs',
   'test/fuzz/fuzz.mjs',
+  'test/e2e/package/consumers/version-0-2.ts',
   'test/fuzz/main.ts',
   'test/simulation/main.ts',
   'test/wear/vitest.config.ts',

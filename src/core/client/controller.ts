@@ -29,7 +29,12 @@ export interface QueueController extends Controller {
  * informers first. `stop()` aborts the signal of running calls and waits for them. Keys may be
  * added at any time; those before the start are kept, those after the stop are dropped.
  */
-export function createController(options: ControllerOptions): QueueController {
+export function createController(options: ControllerOptions): Controller {
+  return createQueueController(options);
+}
+
+/** Its further method is not public, so that users' own controllers need not have it. */
+export function createQueueController(options: ControllerOptions): QueueController {
   const { name, reconcile, watches = [], workers = WORKERS, clock } = options;
   const queue = new WorkQueue({ clock });
   const log = createFailureLog(options.logger.child({ controller: name }), options.tracesAll);

@@ -10,7 +10,7 @@ import type {
   Reconcile,
   ReconcileResult,
 } from '../../core/client/controller-context.ts';
-import { createController, WORKERS } from '../../core/client/controller.ts';
+import { createQueueController, WORKERS } from '../../core/client/controller.ts';
 import { watchMapped, watchObjects, watchOwned } from '../../core/client/watches.ts';
 import { BlockedError } from './blocked-error.ts';
 import { withReconcileMetrics, publishQueueDepth } from './controller-metrics.ts';
@@ -136,7 +136,7 @@ function createFor<T extends KubernetesObject>(
       throw error;
     }
   };
-  const controller = createController({
+  const controller = createQueueController({
     name,
     clock,
     logger,

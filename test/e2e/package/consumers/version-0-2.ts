@@ -105,7 +105,9 @@ export function controllers(): ordinal.Runnable {
     ordinal.watchObjects(informer),
     { informer, subscribe: () => () => {} },
   ];
-  const own = ordinal.createController({ name: 'own', reconcile, watches, clock, logger });
+  let own = ordinal.createController({ name: 'own', reconcile, watches, clock, logger });
+  const wrapped: ordinal.Controller = { ...own, depth: () => 0 };
+  own = wrapped;
   const options: ordinal.EngineOptions = { emulatedVersion: '1.36', maxUnavailable: false };
   const revision = { apiVersion: 'apps/v1', kind: 'ControllerRevision', metadata: {}, revision: 1 };
   const revisions = { current: revision, update: revision, collisionCount: 0 };
