@@ -275,6 +275,22 @@ describe('OS-114: a stalled set', () => {
     expect([members(), owners()]).toEqual(['', ['OrdinalSet', 'OrdinalSet']]);
   });
 
+  it('keeps the PVCs of the members that it has removed, also after the stall', async () => {
+    await start({
+      ...retention('Delete'),
+      leader: { selector: { matchLabels: { role: 'primary' } } },
+    });
+    await kit.patchPod('web-0', { metadata: { labels: { role: 'primary' } } });
+    await edit({ template: TOO_MUCH });
+    await edit({ replicas: 1 });
+    await edit({ template: templateWith(DATA) });
+    expect([stalled()?.status, members(), owners()]).toEqual([
+      'False',
+      '0',
+      ['OrdinalSet', 'OrdinalSet'],
+    ]);
+  });
+
   it('does not obey a change to Delete', async () => {
     await start();
     await edit({ template: TOO_MUCH });
