@@ -2,15 +2,18 @@
 import { readFileSync } from 'node:fs';
 import { podDisruptionBudgets, pods } from 'ordinalset';
 import { expect } from 'vitest';
-import { paste } from './advice/user.ts';
 import type { Scenario } from './scenario.ts';
 
 const GUIDE = new URL('../../docs/guides/production.md', import.meta.url);
 
-function adviceOfGuide(): string[] {
+/** The arguments of each kubectl command. */
+function adviceOfGuide(): string[][] {
   const [, block = ''] =
     /### Removing the leader's PDB.*?```console\n(.*?)```/s.exec(readFileSync(GUIDE, 'utf8')) ?? [];
-  return block.trim().split('\n');
+  return block
+    .trim()
+    .split('\n')
+    .map((line) => line.replaceAll("'", '').split(' ').slice(1));
 }
 
 export const missingControllerScenario: Scenario = {
@@ -20,8 +23,7 @@ export const missingControllerScenario: Scenario = {
   runsAlone: true,
   needsRealCluster: true,
   onlyInFullRun: true,
-  async run(stage) {
-    const { cluster, db, namespace, afterwards } = stage;
+  async run({ cluster, db, namespace, afterwards }) {
     const inSystem = (...words: string[]) =>
       cluster.api.kubectl([...words, '-n', 'ordinal-system']);
     const scaleController = (replicas: number) =>
@@ -57,10 +59,7 @@ export const missingControllerScenario: Scenario = {
     );
     await expect(evict(0)).rejects.toThrow('disruption budget');
 
-    await paste(
-      stage,
-      adviceOfGuide().map((command) => `${command} -n ${namespace.name}`),
-    );
+    for (const words of adviceOfGuide()) await namespace.kubectl(...words);
     await untilBudget({ desiredHealthy: 2, currentHealthy: 3 });
     await evict(0);
     await expect(evict(1)).rejects.toThrow('disruption budget');
