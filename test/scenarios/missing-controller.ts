@@ -38,6 +38,22 @@ export const missingControllerScenario: Scenario = {
           status.currentHealthy === wanted.currentHealthy
         );
       });
+    const elect = async (ordinal: number) => {
+      await namespace.kubectl('label', 'pod', db.podName(ordinal), 'role=primary');
+      await namespace.until(
+        'the leader is protected',
+        () => db.pod(ordinal)?.metadata.labels?.['apps.ordinal.dev/protected-leader'],
+      );
+      // Kubernetes may not recount the PDB that a pod has left until another of its pods changes.
+      await namespace.kubectl(
+        'annotate',
+        'pod',
+        db.podName(2),
+        '--overwrite',
+        `follows=${ordinal}`,
+      );
+      await untilBudget({ desiredHealthy: 1, currentHealthy: 2 });
+    };
     const evict = (ordinal: number) => {
       const metadata = { namespace: namespace.name, name: db.podName(ordinal) };
       const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata };
@@ -49,8 +65,7 @@ export const missingControllerScenario: Scenario = {
     const leader = { selector: { matchLabels: { role: 'primary' } } };
     const spec = { minAvailable: 'Majority', leader, hooks: { handOver: { command: ['true'] } } };
     await db.start(3, { kind: 'OrdinalSet', spec });
-    await namespace.kubectl('label', 'pod', db.podName(0), 'role=primary');
-    await untilBudget({ desiredHealthy: 1, currentHealthy: 2 });
+    await elect(0);
     afterwards(async () => void (await scaleController(2)));
     await scaleController(0);
     await namespace.until(
@@ -65,7 +80,6 @@ export const missingControllerScenario: Scenario = {
     await expect(evict(1)).rejects.toThrow('disruption budget');
 
     await scaleController(2);
-    await namespace.kubectl('label', 'pod', db.podName(1), 'role=primary');
-    await untilBudget({ desiredHealthy: 1, currentHealthy: 2 });
+    await elect(1);
   },
 };
