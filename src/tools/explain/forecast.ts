@@ -34,7 +34,13 @@ import { immutableChanges } from './plan/forecast/workarounds.ts';
 import { KindFinder, type ServedKind } from '../../core/client/kind-finder.ts';
 import { unservedKindMessage } from '../../core/api/unserved-kind.ts';
 import { readFacts, readRoles } from './read-facts.ts';
-import { locateManifest, tryApply, tryCreate, type ApplyAttempt } from './try-apply.ts';
+import {
+  asRecreated,
+  locateManifest,
+  tryApply,
+  tryCreate,
+  type ApplyAttempt,
+} from './try-apply.ts';
 import { notesOnRollout } from './unfinished-rollout.ts';
 import { writeForecast, writeStep, type WriteStep, writeNotes } from './written.ts';
 
@@ -236,7 +242,7 @@ async function forecastEffects(
     const note = `do not delete the set, because the new one would be rejected too: ${obstacle}`;
     if (obstacle !== undefined) return obstacle === refusal ? known : { ...known, notes: [note] };
   }
-  const wantedSet = kindOfSet.read(wanted);
+  const wantedSet = kindOfSet.read(refusal === undefined ? wanted : asRecreated(placed, nowMs));
   const faults = refusal === undefined ? kindOfSet.faultsOf(wantedSet) : [];
   if (faults.length > 0) return { ...known, change: 'refused', refusal: faults.join('; ') };
   const { facts } = await readFacts({ client, namespace, nowMs, forPodsToCome: true });

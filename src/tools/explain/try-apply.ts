@@ -102,6 +102,10 @@ function forCreation(manifest: KubernetesObject): JsonObject {
   return mergeManifest({ applied: {}, wanted, live: {} }, { kind: builtinKindOf(manifest) });
 }
 
+/** The set as it is after a deletion and an apply: without what other writers had added. */
+export const asRecreated = (manifest: KubernetesObject, nowMs: number) =>
+  withDefaults(forCreation(manifest), nowMs);
+
 /** Returns the object before and after the change. Throws StatusError. */
 export const applyObject = (
   manifest: KubernetesObject,

@@ -96,6 +96,18 @@ describe.skipIf(kubectlPath === undefined)('after kubectl apply', () => {
     expect(JSON.parse(stdout)).toMatchObject([{ change: 'none' }, { change: 'refused' }]);
   });
 
+  test('the forecast of a recreated set lacks what was changed by hand', async () => {
+    const text = (service: string) =>
+      manifest([], service).replace('{name: web}', '{name: edited}');
+    await apply(text('a'));
+    const body = { spec: { replicas: 3, template: { metadata: { annotations: { by: 'hand' } } } } };
+    const name = { namespace: 'default', name: 'edited' };
+    await plane.client.resource(statefulSets).patch(name, { type: 'merge', body });
+    const [, set] = await plan(text('b'));
+    expect(set?.rollout?.replicas).toBe(1);
+    expect(set?.fields.map(({ field }) => field).join()).toMatch(/template.metadata.annotations/);
+  });
+
   test('names the field of an invalid quantity', async () => {
     const stdin =
       '{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: a}, spec: {resources: {requests: {storage: 10GB}}}}';
