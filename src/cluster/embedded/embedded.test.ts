@@ -1,5 +1,5 @@
 // A start succeeds only if the whole cluster has started, and no client sees an incomplete one.
-import { createSocket } from 'node:dgram';
+import { createServer, type AddressInfo } from 'node:net';
 import { Resolver } from 'node:dns/promises';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -53,16 +53,17 @@ test('the bundled CRDs exist at the first request after the start', async () => 
   await transport.close();
 });
 
-async function freeUdpPort(): Promise<number> {
-  const socket = createSocket('udp4');
-  await once(socket.bind(0, '127.0.0.1'), 'listening');
-  const { port } = socket.address();
+/** DNS needs the port for both protocols. Other tests use many ports of TCP, and few of UDP. */
+async function freePort(): Promise<number> {
+  const socket = createServer();
+  await once(socket.listen(0, '127.0.0.1'), 'listening');
+  const { port } = socket.address() as AddressInfo;
   await once(socket.close(), 'close');
   return port;
 }
 
 test('a DNS query that arrives during the start waits for the Services', async () => {
-  const port = await freeUdpPort();
+  const port = await freePort();
   const resolver = new Resolver({ timeout: 60_000, tries: 1 });
   resolver.setServers([`127.0.0.1:${port}`]);
   let answer: Promise<string[]> | undefined;

@@ -64,7 +64,7 @@ test('the command names each member, what it waits for and since when', async ()
     '  web-0    pending for N s',
     '           no nodes available to schedule pods',
     '           → make sure that at least one node is ready:',
-    '             kubectl get nodes',
+    expect.stringMatching(kubectlPath ? /^ {13}kubectl get nodes$/ : /ordinal\S* get nodes$/),
     '  web-1…2  missing',
     '           web-0 must be ready first: the set starts its pods in order',
     '',
