@@ -17,7 +17,7 @@ import { printStartMessage } from '../first-line.ts';
 import { reachCluster } from '../reach-cluster.ts';
 import { warn } from '../until-interrupted.ts';
 import { followApply } from './follow-apply.ts';
-import { readGivenManifests } from './given-manifests.ts';
+import { onlyFileOf, readGivenManifests } from './given-manifests.ts';
 
 export interface ApplyCommandOptions extends ClusterOptions {
   readonly filename: readonly string[];
@@ -38,7 +38,7 @@ export async function apply(options: ApplyCommandOptions): Promise<void> {
   const cluster = await reachCluster(options, 'ORD_APPLY_NO_CLUSTER');
   printStartMessage(`applying to ${contextText(cluster)}`);
   if (options.namespace) await assertNamespace(cluster, manifests, placeOf);
-  const writeStep = stepWriter(options);
+  const writeStep = stepWriter(options, onlyFileOf(options.filename));
   const review = await reviewApply(cluster, manifests, {
     clock: systemClock,
     writeStep,

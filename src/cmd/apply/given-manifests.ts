@@ -1,4 +1,5 @@
 // Reads the manifests that `apply` and `delete` get with `-f`.
+import { statSync } from 'node:fs';
 import { OrdinalError } from '../../core/base/errors.ts';
 import type { ManifestFile } from '../../core/user-files/read-manifests.ts';
 import { readFilesBesideOptions } from '../../tools/lint/render/resolve-sources.ts';
@@ -16,3 +17,12 @@ export function readGivenManifests(
 
 const RENDER_FIRST =
   'pipe the output of `kustomize build` or `helm template` into this command, with `-f -`';
+
+/**
+ * The input file for suggested kubectl commands, if it is a single regular file. kubectl cannot
+ * reread stdin, and reads a folder differently.
+ */
+export function onlyFileOf([file, ...others]: readonly string[] = []) {
+  const isFile = file && statSync(file, { throwIfNoEntry: false })?.isFile();
+  return isFile && others.length === 0 ? file : undefined;
+}

@@ -1,11 +1,11 @@
 // `ordinal plan`: says what applying manifests would do, before anything is applied.
-import { statSync } from 'node:fs';
 import type { Command } from 'commander';
 import { stringify } from 'yaml';
 import { systemClock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
 import { forecast, type Forecast } from '../../tools/explain/forecast.ts';
+import { onlyFileOf } from '../apply/given-manifests.ts';
 import { forecastOperatorObjects } from './foresee.ts';
 import { forecastText } from './forecast-text.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
@@ -71,7 +71,7 @@ async function planOf(flags: PlanCommandOptions, accepted: readonly Acceptance[]
   }
   const cluster = openCluster(flags);
   const { client, namespace } = cluster;
-  const writeStep = stepWriter(flags, onlyFileOf(flags));
+  const writeStep = stepWriter(flags, onlyFileOf(flags.filename));
   const options = { clock: systemClock, namespace, writeStep, foresee: forecastOperatorObjects };
   if (!manifests)
     return { ...(await planRelease(flags, { cluster, accepted, options })), namespace };
@@ -91,15 +91,6 @@ async function planOf(flags: PlanCommandOptions, accepted: readonly Acceptance[]
   const isShown = ({ rule }: Finding) => flags.output !== 'text' || rule !== 'upgrade-rejected';
   const shown = result && { ...result, findings: result.findings.filter(isShown) };
   return { forecasts, leaving: [], result: shown, namespace };
-}
-
-/**
- * The input file for suggested kubectl commands, if it is a single regular file. kubectl cannot
- * reread stdin, and reads a folder differently.
- */
-function onlyFileOf({ filename: [file, ...others] = [] }: PlanCommandOptions) {
-  const isFile = file && statSync(file, { throwIfNoEntry: false })?.isFile();
-  return isFile && others.length === 0 ? file : undefined;
 }
 
 /** Reads the manifests of `-f` or `-k`. Undefined for the upgrade of a Helm release. */

@@ -56,7 +56,7 @@ export async function why(words: readonly string[], options: WhyCommandOptions):
   const show = printer(options, {
     read: () =>
       explain(client, wanted).catch((error: unknown) => withOtherKind(error, client, wanted)),
-    text: (explanations) => formatExplanations(explanations, resource),
+    text: (explanations) => formatExplanations(explanations, resource, wanted.namespace),
   });
   await show();
   if (options.watch) await repeat(show, { client, namespace: place.namespace, kind: resource });
@@ -151,10 +151,12 @@ function printer<T>(
 function formatExplanations(
   explanations: readonly Explanation[],
   kind: ResourceDefinition | undefined,
+  namespace: string | undefined,
 ): string {
   if (explanations.length > 0) return explanationText(explanations, systemClock.now());
   if (kind) return `no ${kind.resource} were found\n`;
-  return 'no StatefulSets or OrdinalSets were found, and nothing else needs attention\n';
+  const where = namespace === undefined ? '' : ` in namespace ${namespace}`;
+  return `no StatefulSets or OrdinalSets were found${where}, and nothing else needs attention\n`;
 }
 
 /** The minimum interval between refreshes. */

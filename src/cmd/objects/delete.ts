@@ -75,7 +75,8 @@ export async function deleteObjects(
   };
   for (const one of found) await deleteOne(one).catch(passingRefusalsTo(onError));
   // After a refusal, the advice could be about the PVCs of a set that still runs.
-  if (deleted.length === found.length) printKeptClaims(review, options);
+  // Orphaned pods still use their PVCs, and their set is usually created again.
+  if (deleted.length === found.length && !orphans) printKeptClaims(review, options);
   for (const one of options.wait ? deleted : []) await untilGone(client, one);
 }
 

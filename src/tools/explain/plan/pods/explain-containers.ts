@@ -254,7 +254,7 @@ function suspectMachine(reason: Reason, pod: Pod, { nodes }: ClusterFacts): Reas
     return reason;
   const how =
     `the machine may be the cause: ${nameOf(node)} runs pods as plain ` +
-    'processes, without images and mounts. To find out how to enable ' +
-    'containers, run this on that machine:';
+    'processes, without images and mounts. They share its ports, so let each server listen only ' +
+    'on status.podIP. To find out how to enable containers, run this on that machine:';
   return { ...reason, opens: [...reason.opens, { how, commands: [doctor] }] };
 }
