@@ -100,7 +100,7 @@ async function startInOwnProcess(
   options: ControlPlaneOptions,
   logger: Logger,
 ): Promise<ControlPlane> {
-  const { startTemporaryCluster } = await import('./cluster/host/lifecycle/tied-cluster.ts');
+  const { startTemporaryCluster } = await import('./cluster/host/lifecycle/temporary-cluster.ts');
   return await startTemporaryCluster(argumentsFor(options), logger);
 }
 

@@ -4,7 +4,7 @@ import { BlockedError, connectToPod, ignoring, isNotFound, needsAction } from 'o
 import { deleteClaim, pods } from 'ordinalset';
 import { isLoginRefused, logIn, quoteCqlString, type Login } from './cql.ts';
 import type { Credentials } from './credentials.ts';
-import type { NodeAction, ObservedRing } from './facts.ts';
+import type { NodeAction, ObservedRing } from './observed-ring.ts';
 import { childName, CQL_PORT, namespaceOf, podName } from './names.ts';
 import { inPodOf, runScript, type CassandraContext } from './observe.ts';
 

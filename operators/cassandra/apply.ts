@@ -8,7 +8,7 @@ import {
   withUserIds,
 } from 'ordinalset';
 import { services, variantToKeep, type OrdinalSet } from 'ordinalset';
-import type { ObservedRing } from './facts.ts';
+import type { ObservedRing } from './observed-ring.ts';
 import { decommissionTask } from './leaving.ts';
 import { childName, labelsOf, nameOf, namespaceOf } from './names.ts';
 import {

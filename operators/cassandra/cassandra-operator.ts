@@ -18,7 +18,7 @@ import { cassandras } from './cassandra-kind.ts';
 import { appliedLogin, retentionOptions, superuserLogin } from './credentials.ts';
 import { syncCertificates } from './certificates.ts';
 import { newPlanDraft, waitUntilUp } from './draft.ts';
-import type { ObservedRing, RingPlan } from './facts.ts';
+import type { ObservedRing, RingPlan } from './observed-ring.ts';
 import { gaugesOf } from './gauges.ts';
 import { ledgerWithReports } from './joining.ts';
 import { resetLedgerAfterRestore, type RingLedger } from './ledger.ts';

@@ -12,7 +12,7 @@ import {
 import type { Certificates, Pod, Waiting } from 'ordinalset';
 import type { Cassandra } from './cassandra-kind.ts';
 import { retentionOptions } from './credentials.ts';
-import type { ObservedRing } from './facts.ts';
+import type { ObservedRing } from './observed-ring.ts';
 import { childName, nodesInJoinOrder, nameOf, namespaceOf, podName } from './names.ts';
 import { FILES_DIR } from './node-script.ts';
 import { runScript, type CassandraContext } from './observe.ts';

@@ -2,7 +2,7 @@
 import { isTerminating, needsAction } from 'ordinalset';
 import { queryOtherNode, foreignVolumeWait, isUp, otherNodes, ringEntry } from './draft.ts';
 import { waitUntilNormal, waitUntilUp, type PlanDraft } from './draft.ts';
-import type { ObservedRing, RingWait } from './facts.ts';
+import type { ObservedRing, RingWait } from './observed-ring.ts';
 import { addMaintenanceTasks, awaitsHostId, type RingLedger } from './ledger.ts';
 import { podName, purgeCommand, seedList } from './names.ts';
 

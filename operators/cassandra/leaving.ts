@@ -2,7 +2,7 @@
 import { needsAction } from 'ordinalset';
 import { queryOtherNode, hasForeignData, isUp, otherNodes, ringEntry } from './draft.ts';
 import { waitUntilNormal, waitUntilUp, type PlanDraft } from './draft.ts';
-import type { ObservedRing, RingWait } from './facts.ts';
+import type { ObservedRing, RingWait } from './observed-ring.ts';
 import { addMaintenanceTasks } from './ledger.ts';
 import { podName, rackOf } from './names.ts';
 import { parseReplicationFactors } from './node-output.ts';

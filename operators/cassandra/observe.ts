@@ -3,7 +3,7 @@ import { BlockedError, isPodReady, isTerminating, needsAction, outputInPod } fro
 import { persistentVolumeClaims, pods, withCrashLogs } from 'ordinalset';
 import type { KubernetesObject, ReconcileContext } from 'ordinalset';
 import type { Cassandra } from './cassandra-kind.ts';
-import type { ObservedRing } from './facts.ts';
+import type { ObservedRing } from './observed-ring.ts';
 import { awaitsHostId, newLedger, type RingLedger } from './ledger.ts';
 import { claimName, nodesInJoinOrder, nameOf, namespaceOf, OWNER_LABEL, podName } from './names.ts';
 import { purgeCommand, rackOf } from './names.ts';

@@ -1,7 +1,7 @@
 // Decides what the operator does next and what the Cassandra waits for. It performs no I/O.
 import { findCondition, needsAction } from 'ordinalset';
 import { newPlanDraft, waitUntilUp, type PlanDraft } from './draft.ts';
-import type { ObservedRing, RingPlan, RingWait } from './facts.ts';
+import type { ObservedRing, RingPlan, RingWait } from './observed-ring.ts';
 import { addNode, discardReplacedVolumes, startEmptyNode, ledgerWithReports } from './joining.ts';
 import { beginDecommission, continueDecommission } from './leaving.ts';
 import { deleteVolumeOfLeftNode, withdrawUnjoinedNode } from './leaving.ts';

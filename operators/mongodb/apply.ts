@@ -10,7 +10,12 @@ import {
   withUserIds,
 } from 'ordinalset';
 import { persistentVolumeClaims, resourceQuotas, services, variantToKeep } from 'ordinalset';
-import { primaryOf, wasInitiated, type ObservedReplicaSet, type ReconcileStep } from './facts.ts';
+import {
+  primaryOf,
+  wasInitiated,
+  type ObservedReplicaSet,
+  type ReconcileStep,
+} from './observed-replica-set.ts';
 import { replicaSetIdIn } from './member-report.ts';
 import { ACCEPTED_VERSION, claimName, FCV, HEALTHY_READINESS_GATE, namespaceOf } from './names.ts';
 import { ROLE_LABEL, SUPPORTED_FCVS } from './names.ts';

@@ -1,6 +1,6 @@
 // Takes the VolumeSnapshots of `spec.backup`, from a member that clients do not depend on.
 import { findCondition, keepSnapshots, type JobTimes, type Waiting } from 'ordinalset';
-import { membersByLastWrite, primaryOf, type ObservedReplicaSet } from './facts.ts';
+import { membersByLastWrite, primaryOf, type ObservedReplicaSet } from './observed-replica-set.ts';
 import { opTimeSeconds } from './member-report.ts';
 import { claimName, labelsOf, memberType } from './names.ts';
 import type { MongoDBContext, MemberSessions } from './observe.ts';

@@ -6,7 +6,7 @@ import {
   type Certificates,
   type Pod,
 } from 'ordinalset';
-import type { ObservedReplicaSet } from './facts.ts';
+import type { ObservedReplicaSet } from './observed-replica-set.ts';
 import {
   desiredOrdinals,
   hostOf,

@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import { BlockedError, storedData, needsAction, secrets, trimCommand } from 'ordinalset';
 import type { Waiting } from 'ordinalset';
-import type { ObservedReplicaSet } from './facts.ts';
+import type { ObservedReplicaSet } from './observed-replica-set.ts';
 import type { MongoDB } from './mongodb-kind.ts';
 import { keyfileSecretName, labelsOf, nameOf, namespaceOf, OWNER_LABEL } from './names.ts';
 import { userSecretName } from './names.ts';

@@ -1,6 +1,6 @@
 // The metrics of a MongoDB, from what a reconciliation has observed anyway.
 import { databaseGauges, type Condition } from 'ordinalset';
-import { primaryOf, type ObservedReplicaSet } from './facts.ts';
+import { primaryOf, type ObservedReplicaSet } from './observed-replica-set.ts';
 import { isHealthy, opTimeSeconds } from './member-report.ts';
 import { desiredOrdinals, memberType, podName } from './names.ts';
 import type { ReconcileOutcome } from './status.ts';

@@ -24,7 +24,7 @@ import { applyObjects, annotateClaims, syncPodRolesAndReadiness, runAction } fro
 import { backUp } from './backups.ts';
 import { syncCertificates } from './certificates.ts';
 import { disownSecrets } from './credentials.ts';
-import { primaryOf, type ReconcileStep } from './facts.ts';
+import { primaryOf, type ReconcileStep } from './observed-replica-set.ts';
 import { gaugesOf } from './gauges.ts';
 import { keyWithoutWhitespace, syncMemberKeys } from './member-keys.ts';
 import { mongodbs, type MongoDB } from './mongodb-kind.ts';

@@ -11,7 +11,7 @@ import {
   wasInitiated,
   type OplogDivergence,
   type ObservedReplicaSet,
-} from './facts.ts';
+} from './observed-replica-set.ts';
 import { hasOplogEntry, hasOplogMovedPast, readReport } from './member-report.ts';
 import type { MemberReport, OpTime } from './member-report.ts';
 import type { MongoDB } from './mongodb-kind.ts';

@@ -6,7 +6,7 @@ import {
   failingOrdinals,
   type ObservedReplicaSet,
   type ReconcileStep,
-} from './facts.ts';
+} from './observed-replica-set.ts';
 import type { ReplicaSetConfig } from './member-report.ts';
 import { newMember } from './membership.ts';
 import { desiredOrdinals, hostOf, nameOf, namespaceOf, ordinalOfHost } from './names.ts';

@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { backupSource } from './backups.ts';
 import { OpaqueBsonValue, timestamp, type Document } from './bson.ts';
 import { highestTerm } from './election-term.ts';
-import { startingOrdinals, type ObservedReplicaSet } from './facts.ts';
+import { startingOrdinals, type ObservedReplicaSet } from './observed-replica-set.ts';
 import { hasOplogMovedPast, readReport, type MemberReport } from './member-report.ts';
 import { newMember } from './membership.ts';
 import { mongodbs, type MongoDB } from './mongodb-kind.ts';

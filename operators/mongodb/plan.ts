@@ -1,8 +1,13 @@
 // Decides which members run and what the operator does next. It performs no I/O.
 import { findCondition, isPodUpToDate, needsAction, ordinalsOf } from 'ordinalset';
 import { raiseTerm } from './election-term.ts';
-import { configuredOrdinals, describeProblems, failingOrdinals, primaryOf } from './facts.ts';
-import type { ObservedReplicaSet, Primary, ReconcileStep } from './facts.ts';
+import {
+  configuredOrdinals,
+  describeProblems,
+  failingOrdinals,
+  primaryOf,
+} from './observed-replica-set.ts';
+import type { ObservedReplicaSet, Primary, ReconcileStep } from './observed-replica-set.ts';
 import { hasRecentHeartbeatFrom, isHealthy, type MemberReport } from './member-report.ts';
 import { nextMembershipChange, type MembershipChange } from './membership.ts';
 import {

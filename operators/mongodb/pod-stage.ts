@@ -3,7 +3,7 @@
 // which stage each pod has reached.
 import { isPodReady, ordinalsOf, podProblem } from 'ordinalset';
 import type { Certificates, ObjectMeta, Waiting } from 'ordinalset';
-import type { ObservedReplicaSet } from './facts.ts';
+import type { ObservedReplicaSet } from './observed-replica-set.ts';
 import type { MongoDB } from './mongodb-kind.ts';
 
 const TLS_MODE = 'databases.ordinal.dev/tls-mode';

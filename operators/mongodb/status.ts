@@ -8,7 +8,7 @@ import {
   type OplogDivergence,
   type ObservedReplicaSet,
   type ReconcileStep,
-} from './facts.ts';
+} from './observed-replica-set.ts';
 import { isHealthy } from './member-report.ts';
 import type { MongoDB } from './mongodb-kind.ts';
 import { desiredOrdinals, hostOf, podName, REPLICA_SET_NAME, userSecretName } from './names.ts';

@@ -9,7 +9,11 @@ import {
 } from 'ordinalset';
 import type { PersistentVolumeClaim, Waiting } from 'ordinalset';
 import { UNSEEN_ELECTIONS_MAX } from './election-term.ts';
-import { configuredOrdinals, wasInitiated, type ObservedReplicaSet } from './facts.ts';
+import {
+  configuredOrdinals,
+  wasInitiated,
+  type ObservedReplicaSet,
+} from './observed-replica-set.ts';
 import { replicaSetIdIn, type MemberReport } from './member-report.ts';
 import type { MongoDB } from './mongodb-kind.ts';
 import { claimName, desiredOrdinals, nameOf, namespaceOf, OWNER_LABEL, podName } from './names.ts';

@@ -48,7 +48,8 @@ const RULES: readonly Rule[] = [
       !/\bdiscarded\(|\bdeleteClaim\(/.test(code),
     example: "plainKubectl('delete', `pvc/${name}`)",
     except: {
-      'src/tools/lesson/bench.ts': 'it only shows the command; stage.ts deletes through the guard',
+      'src/tools/lesson/experiment-operations.ts':
+        'it only shows the command; stage.ts deletes through the guard',
     },
   },
   {

@@ -1,5 +1,5 @@
 // The simulated machines and what runs on them: one place that joins them.
-import { loadSchemaCompilers } from '../../src/cluster/apiserver/custom-resources/load-engines.ts';
+import { loadSchemaCompilers } from '../../src/cluster/apiserver/custom-resources/load-schema-compilers.ts';
 import { uidOf } from '../../src/core/api/meta/object.ts';
 import { seededRandom, type Random } from '../../src/core/base/random.ts';
 import { ordinalSetKind, STATEFUL_SETS } from '../../src/statefulset/controller/set-kind.ts';

@@ -3,7 +3,7 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import type { EndpointSlice, Endpoints } from '../../core/api/generated/types.ts';
 import { silentLogger } from '../../core/base/logger.ts';
 import { bootstrapObjects } from './bootstrap.ts';
-import { createServiceRepair } from './keep-published.ts';
+import { createServiceRepair } from './service-repair.ts';
 import { createTestApi, type TestApi } from './testing/test-api.ts';
 
 const ENDPOINTS = '/api/v1/namespaces/default/endpoints/kubernetes';

@@ -23,7 +23,7 @@ import type { RouteClass } from './wire/negotiation.ts';
 import { builtinTable } from './registry/resource-table.ts';
 import { sendStatus } from './wire/reply.ts';
 import { readBody } from './wire/request-body.ts';
-import { requestTimeoutMs } from './wire/request-limit.ts';
+import { requestTimeoutMs } from './wire/request-timeout.ts';
 import { firstSegment, parseRequestInfo, type RequestInfo } from './request-info.ts';
 import { wantsPretty, writeResponse } from './wire/response-writer.ts';
 import { serveSystemPath, type SystemPathsOptions } from './system-paths.ts';

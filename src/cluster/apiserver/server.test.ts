@@ -11,7 +11,7 @@ import {
   type ApiResponse,
   type ApiWatchSink,
 } from './api-request.ts';
-import { startTestHttpsServer, type TestHttpsServer } from './testing/edge-server.ts';
+import { startTestHttpsServer, type TestHttpsServer } from './testing/test-https-server.ts';
 
 let edge: TestHttpsServer;
 let lastRequest: ApiRequest | undefined;

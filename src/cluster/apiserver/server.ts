@@ -7,7 +7,7 @@ import {
 } from 'node:net';
 import { OrdinalError, systemErrorCode } from '../../core/base/errors.ts';
 import type { Runnable } from '../../core/base/runnable.ts';
-import type { HttpsServersOptions, HttpsServers } from './edges.ts';
+import type { HttpsServersOptions, HttpsServers } from './https-servers.ts';
 
 /** An address to bind, or the descriptor of a socket that somebody else has bound. */
 type OwnAddress = { readonly host: string; readonly port: number } | { readonly fd: number };
@@ -64,7 +64,7 @@ export function createServer(options: ServerOptions): ApiServer {
 
   const load = async () => {
     await options.beforeServing?.();
-    return (edges = (await import('./edges.ts')).createHttpsServers(options));
+    return (edges = (await import('./https-servers.ts')).createHttpsServers(options));
   };
   const acceptAt = (edge: keyof HttpsServers) => (socket: Socket) => {
     if (edges) return edges[edge].accept(socket);

@@ -18,7 +18,7 @@ import { volumeCopier } from '../node/volume/volume-copies.ts';
 import { copyStore, exportLog } from '../storage/copy-store.ts';
 import { assertReplaceable, CheckpointWriter, type CheckpointContents } from './checkpoint-file.ts';
 import { hasStore, localCluster, memoryStoreError } from './local-cluster.ts';
-import type { PodFileArchiver } from './owned-files.ts';
+import type { PodFileArchiver } from './pod-file-archiver.ts';
 import { whilePaused } from './pause.ts';
 import { savedOptions } from './plan/saved-options.ts';
 import { classifyVolumeFiles } from './plan/volume-files.ts';

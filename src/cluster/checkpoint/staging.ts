@@ -6,7 +6,7 @@ import { OrdinalError } from '../../core/base/errors.ts';
 import { CHECKPOINT_STAGING, type DataDirectory } from '../host/directory/data-directory.ts';
 import { isRunning, thisProcess, type KnownProcess } from '../host/process/known-process.ts';
 import { readRecord } from '../node/runtime/disk-record.ts';
-import { createPodFileArchiver, type PodFileArchiver } from './owned-files.ts';
+import { createPodFileArchiver, type PodFileArchiver } from './pod-file-archiver.ts';
 
 export interface Staging {
   readonly path: string;

@@ -11,7 +11,7 @@ import { createEphemeralVolumeController } from '../controllers/ephemeralvolume/
 import { createGarbageCollector } from '../controllers/garbagecollector/garbagecollector-controller.ts';
 import { createPersistentVolumeController } from '../controllers/persistentvolume/persistentvolume-controller.ts';
 import { createResourceQuotaController } from '../controllers/resourcequota/resourcequota-controller.ts';
-import type { FaultBackend } from '../faults/breakage-backend.ts';
+import type { FaultBackend } from '../faults/fault-backend.ts';
 import { createFaultController } from '../faults/breakage-controller.ts';
 import type { VolumeBackend } from '../controllers/persistentvolume/volume-backend.ts';
 import { createNamespaceController } from '../controllers/namespace/namespace-controller.ts';

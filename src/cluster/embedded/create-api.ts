@@ -30,7 +30,7 @@ import {
   type ServiceAccountTokenIssuer,
 } from '../apiserver/identity/service-account-tokens.ts';
 import type { ExtraCaSource } from '../apiserver/identity/trust.ts';
-import type { ContinueTokenExpiry } from '../apiserver/registry/expire-pages.ts';
+import type { ContinueTokenExpiry } from '../apiserver/registry/expire-continue-tokens.ts';
 import { getObject } from '../apiserver/registry/object-store.ts';
 import { createServer, type ListenAddress } from '../apiserver/server.ts';
 import { versionInfo } from '../apiserver/version.ts';

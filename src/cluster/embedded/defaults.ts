@@ -35,7 +35,7 @@ import { LOCAL_PROVISIONER, WORLD_WRITABLE } from '../../core/api/storage/volume
 import {
   createBundledObject,
   type BundledObjectOptions,
-} from '../apiserver/defaults/create-known.ts';
+} from '../apiserver/defaults/create-bundled-object.ts';
 import { ensureStored } from '../apiserver/registry/ensure-stored.ts';
 import { listObjects } from '../apiserver/registry/object-store.ts';
 import { formatTime } from '../../core/base/pure/time.ts';

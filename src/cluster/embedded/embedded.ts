@@ -1,4 +1,4 @@
-// The composition root: joins the store, the API server and DNS in one process. complete-cluster.ts
+// The composition root: joins the store, the API server and DNS in one process. finish-cluster-startup.ts
 // adds the controllers and the nodes. Every part sees the others only through the API server.
 import {
   MASTERS_GROUP,
@@ -10,7 +10,7 @@ import { ensureCertificates, type Certificates } from '../apiserver/identity/cer
 import type { HealthChecks } from '../apiserver/health.ts';
 import type { NodeConnection } from '../../core/base/node-connection.ts';
 import { expireEvents } from '../apiserver/registry/expire-events.ts';
-import { expireContinueTokens } from '../apiserver/registry/expire-pages.ts';
+import { expireContinueTokens } from '../apiserver/registry/expire-continue-tokens.ts';
 import type { ApiServer } from '../apiserver/server.ts';
 import { createPeriodicTasks } from '../apiserver/upkeep.ts';
 import { versionInfo, type VersionInfo } from '../apiserver/version.ts';
@@ -21,7 +21,7 @@ import type { ControllerContext } from '../../core/client/controller-context.ts'
 import { createClient } from '../../core/client/create-client.ts';
 import { createInformerFactory } from '../../core/client/informer-factory.ts';
 import { createApi, createApiServer, type Api } from './create-api.ts';
-import { finishClusterStartup, type ClusterCore } from './complete-cluster.ts';
+import { finishClusterStartup, type ClusterCore } from './finish-cluster-startup.ts';
 import type { EmbeddedOptions } from './embedded-options.ts';
 import { createDns } from './network.ts';
 import { createInProcessTransport, ADMIN_USER_AGENT } from './in-process-transport.ts';

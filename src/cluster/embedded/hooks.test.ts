@@ -2,7 +2,7 @@ import { PassThrough } from 'node:stream';
 import { expect, it } from 'vitest';
 import type { Pod } from '../../core/api/generated/types.ts';
 import type { NodeConnection } from '../../core/base/node-connection.ts';
-import { abortableConnection } from '../node/connection-until.ts';
+import { abortableConnection } from '../node/abortable-connection.ts';
 import { runInPodViaNodes } from './hooks.ts';
 
 const pod: Pod = {

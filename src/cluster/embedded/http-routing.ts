@@ -6,7 +6,7 @@ import { nameOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { OWN_CLASS } from '../../core/api/networking/own-classes.ts';
 import { ingresses } from '../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
-import { loadSchemaCompilers } from '../apiserver/custom-resources/load-engines.ts';
+import { loadSchemaCompilers } from '../apiserver/custom-resources/load-schema-compilers.ts';
 import { issueServer, type KeyedCertificate } from '../../core/pki/certificate-authority.ts';
 import type { Certificates } from '../apiserver/identity/certificates.ts';
 import { inSequence, type Runnable } from '../../core/base/runnable.ts';

@@ -14,7 +14,7 @@ import {
   type LinkedClusters,
 } from '../../core/client/linked-clusters.ts';
 import { loadWhenNeeded, lazyRunnable } from '../../core/client/load-when-needed.ts';
-import type { LinkTransport } from '../multicluster/link/carrier.ts';
+import type { LinkTransport } from '../multicluster/link/link-transport.ts';
 import type {
   LinkController,
   LinkControllerOptions,

@@ -18,7 +18,7 @@ import type { Runnable } from '../../core/base/runnable.ts';
 import {
   createPartitionableTransport,
   type PartitionableTransport,
-} from '../../core/client/cable.ts';
+} from '../../core/client/partitionable-transport.ts';
 import type { Client } from '../../core/client/client.ts';
 import { createClient } from '../../core/client/create-client.ts';
 import { createInformerFactory } from '../../core/client/informer-factory.ts';
@@ -26,17 +26,17 @@ import type { InformerFactory } from '../../core/client/informer.ts';
 import type { Transport } from '../../core/client/transport.ts';
 import type { NodeMonitorPeriods } from '../controllers/nodelifecycle/nodelifecycle-controller.ts';
 import type { DiskAttacher } from '../controllers/attachdetach/disk-attacher.ts';
-import type { FaultBackend, NodeFault } from '../faults/breakage-backend.ts';
-import { assertPowerLossSupported } from '../faults/require-own-disks.ts';
+import type { FaultBackend, NodeFault } from '../faults/fault-backend.ts';
+import { assertPowerLossSupported } from '../faults/power-loss-support.ts';
 import { CLUSTER_DOMAIN, type ClusterNetworkOptions } from './network.ts';
 import { createInProcessTransport } from './in-process-transport.ts';
-import { abortableConnection } from '../node/connection-until.ts';
+import { abortableConnection } from '../node/abortable-connection.ts';
 import type { ImageService } from '../node/image/image-service.ts';
 import type { KubeletSettings, NodeAgent, NodeAgentOptions } from '../node/kubelet.ts';
 import { podDirectories } from '../node/pod-directories.ts';
 import type { ContainerRuntime } from '../node/runtime/runtime.ts';
 import { diskHoldersOf } from '../node/volume/disk-holders.ts';
-import { dropMemoryVolumes } from '../node/volume/lose-memory.ts';
+import { dropMemoryVolumes } from '../node/volume/drop-memory-volumes.ts';
 import type { VolumeDisks } from '../node/volume/volume-disks.ts';
 import { linkedVolumes } from '../node/volume/volume-users.ts';
 

@@ -15,7 +15,10 @@ import {
   DNS_SERVICE_ADDRESS,
   KUBERNETES_SERVICE_ADDRESS,
 } from '../node/runtime/cluster-network.ts';
-import type { PolicyEnforcer, NetworkPolicyController } from '../net/policy/policy-feeder.ts';
+import type {
+  PolicyEnforcer,
+  NetworkPolicyController,
+} from '../net/policy/network-policy-controller.ts';
 import type { TrafficSubscriber } from '../net/services/traffic-feeder.ts';
 import type { ClusterLayout } from './layout.ts';
 
@@ -88,7 +91,8 @@ export async function createNetworkPolicyEnforcement(
   context: ControllerContext,
 ): Promise<NetworkPolicyController | undefined> {
   if (!enforcer) return undefined;
-  const { createNetworkPolicyController } = await import('../net/policy/policy-feeder.ts');
+  const { createNetworkPolicyController } =
+    await import('../net/policy/network-policy-controller.ts');
   return createNetworkPolicyController(context, { enforcer, dnsAddress: DNS_SERVICE_ADDRESS });
 }
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Logger } from '../../core/base/logger.ts';
 import type { ApiServerSettings } from '../embedded/api-server-settings.ts';
 import type { ClusterLayout } from '../embedded/layout.ts';
-import { startTemporaryCluster } from '../host/lifecycle/tied-cluster.ts';
+import { startTemporaryCluster } from '../host/lifecycle/temporary-cluster.ts';
 import type { RunningProgram } from './run-until-stopped.ts';
 import type { ServerFlags } from './server-flags.ts';
 import type { EnvtestVariables } from './variables.ts';

@@ -26,9 +26,9 @@ import { inSequence, type Runnable } from '../../core/base/runnable.ts';
 import type { ControllerContext, ReconcileResult } from '../../core/client/controller-context.ts';
 import { createController } from '../../core/client/controller.ts';
 import { watchMapped } from '../../core/client/watches.ts';
-import type { FaultBackend, NodeFault } from './breakage-backend.ts';
+import type { FaultBackend, NodeFault } from './fault-backend.ts';
 import { createKillController } from './kill-controller.ts';
-import { nextFaultAnnotation, planFault, type FaultOutcome } from './plan/plan-breakage.ts';
+import { nextFaultAnnotation, planFault, type FaultOutcome } from './plan/plan-fault.ts';
 
 /** Faults are reapplied periodically, because a snapshot may have resumed a frozen process. */
 const POLL_MS = 10_000;

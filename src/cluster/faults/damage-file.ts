@@ -7,7 +7,7 @@ import { pods } from '../../core/api/resources.ts';
 import { foregroundClock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
-import { poll } from '../../core/client/until-seen.ts';
+import { poll } from '../../core/client/poll.ts';
 import { writable } from '../../core/volume-guard/plan/reason.ts';
 import { podsOfClaims } from './replace-volume.ts';
 

@@ -19,7 +19,7 @@ import { nodes, persistentVolumeClaims, pods } from '../../core/api/resources.ts
 import { OrdinalError } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
 import { parseObjectArguments, type NamedObject } from '../../core/client/object-words.ts';
-import { poll } from '../../core/client/until-seen.ts';
+import { poll } from '../../core/client/poll.ts';
 
 const RESOURCES = [nodes, pods, persistentVolumeClaims] as unknown as readonly ResourceDefinition[];
 

@@ -14,7 +14,7 @@ import type { Runnable } from '../../core/base/runnable.ts';
 import type { ControllerContext } from '../../core/client/controller-context.ts';
 import { createController } from '../../core/client/controller.ts';
 import { watchMapped } from '../../core/client/watches.ts';
-import type { FaultBackend } from './breakage-backend.ts';
+import type { FaultBackend } from './fault-backend.ts';
 
 const ANNOTATION = breakageAnnotation('kill');
 

@@ -12,7 +12,7 @@ import { persistentVolumeClaims, pods } from '../../core/api/resources.ts';
 import { volumeSnapshots } from '../../core/api/snapshot/snapshot-resources.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
-import { poll } from '../../core/client/until-seen.ts';
+import { poll } from '../../core/client/poll.ts';
 import { deleteClaim } from '../../core/volume-guard/guard.ts';
 
 export interface VolumeReplacement {

@@ -1,5 +1,5 @@
 // The kubelet: runs the pods that are bound to this node, and reports their status to the API
-// server. This file assembles its parts; read agent-life.ts and pod-workers.ts first.
+// server. This file assembles its parts; read kubelet-lifecycle.ts and pod-workers.ts first.
 import type { Pod } from '../../core/api/generated/types.ts';
 import { namespacedName, uidOf } from '../../core/api/meta/object.ts';
 import { pods, services } from '../../core/api/resources.ts';
@@ -11,7 +11,7 @@ import type { Client } from '../../core/client/client.ts';
 import { createEventRecorder } from '../../core/client/event-recorder.ts';
 import type { EventRecorder } from '../../core/client/controller-context.ts';
 import type { Informer, InformerFactory } from '../../core/client/informer.ts';
-import { KubeletLifecycle } from './agent-life.ts';
+import { KubeletLifecycle } from './kubelet-lifecycle.ts';
 import { createNodeConnection } from './connection.ts';
 import { createContainerImages, type ContainerImages } from './container-images.ts';
 import { createContainerLauncher } from './container-launcher.ts';
@@ -20,7 +20,7 @@ import { hostDns, mayChangeOwner } from './host-files.ts';
 import type { ImageService } from './image/image-service.ts';
 import { ImageGarbageCollector } from './image-garbage.ts';
 import type { NodeConnection } from '../../core/base/node-connection.ts';
-import { EvictionManager, type FreeSpaceReader } from './eviction-guard.ts';
+import { EvictionManager, type FreeSpaceReader } from './eviction-manager.ts';
 import { NodeLogs } from './logs/node-logs.ts';
 import { diskSpace, memorySpace, nodeInfo } from './node-facts.ts';
 import { NodeStatusKeeper } from './node-status.ts';

@@ -19,7 +19,7 @@ import type { Logger } from '../../core/base/logger.ts';
 import { KUBELET_PORT } from '../../core/base/node-connection.ts';
 import type { Runnable } from '../../core/base/runnable.ts';
 import type { Client } from '../../core/client/client.ts';
-import type { FreeSpaceReader } from './eviction-guard.ts';
+import type { FreeSpaceReader } from './eviction-manager.ts';
 import type { ImageService } from './image/image-service.ts';
 import { nodeConditions } from './plan/node-conditions.ts';
 import { nodeImages } from './plan/node-images.ts';

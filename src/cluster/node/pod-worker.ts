@@ -12,7 +12,7 @@ import { errorMessage } from '../../core/base/errors.ts';
 import type { Logger } from '../../core/base/logger.ts';
 import type { ContainerRuntime } from './runtime/runtime.ts';
 import { decidePod, type PodView } from './plan/decide-pod.ts';
-import type { PodAdmission } from './plan/grant-pod.ts';
+import type { PodAdmission } from './plan/update-pod-admission.ts';
 import { EVICTED, evictionOf } from './plan/storage-limits.ts';
 import { podLogName } from './plan/pod-snapshot.ts';
 import type { PodFailure } from './plan/pod-snapshot.ts';

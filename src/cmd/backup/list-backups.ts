@@ -35,7 +35,7 @@ import {
   selectForAgeCheck,
   selectBackupsToList,
 } from '../../tools/backup/retention/select-listed.ts';
-import { openLocation } from '../../tools/backup/storage/open-place.ts';
+import { openLocation } from '../../tools/backup/storage/open-location.ts';
 import { systemClock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';

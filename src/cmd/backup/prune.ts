@@ -10,7 +10,7 @@ import {
   releaseNamespaces,
   sparedText,
 } from '../../tools/backup/retention/release-hold.ts';
-import { openLocation } from '../../tools/backup/storage/open-place.ts';
+import { openLocation } from '../../tools/backup/storage/open-location.ts';
 import { printJson, printUntrusted as print, type OutputOption } from '../print-untrusted.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
 import { isPattern } from '../../tools/backup/plan/namespace-patterns.ts';

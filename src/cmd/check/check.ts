@@ -39,7 +39,7 @@ import {
 } from '../../tools/lint/render/resolve-sources.ts';
 import { secretTextsOf } from '../../tools/lint/render/secret-texts.ts';
 import { writeFindings } from '../../tools/lint/render/write-findings.ts';
-import { selfDeletingFolder } from '../../cluster/host/lifecycle/tied-folder.ts';
+import { selfDeletingFolder } from '../../cluster/host/lifecycle/self-deleting-folder.ts';
 import { unreadDeclarations } from '../../tools/lint/repository/unread-declarations.ts';
 import { ordinalCommand, quoteForUserShell } from '../../core/shell/printed-commands.ts';
 import type { Acceptance } from '../../tools/lint/plan/finding.ts';

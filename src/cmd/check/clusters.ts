@@ -9,7 +9,7 @@ import {
 import type { ApplicationSources } from '../../tools/lint/render/resolve-sources.ts';
 import { IS_LINUX } from '../../cluster/host/process/known-process.ts';
 import type { CheckFlags } from './check-flags.ts';
-import { userClusterSource } from './own-cluster.ts';
+import { userClusterSource } from './user-cluster-source.ts';
 
 /**
  * An application that takes longer than this to start may need the whole machine, so it gets only

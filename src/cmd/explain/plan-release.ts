@@ -11,7 +11,7 @@ import {
   resolveSources,
   type ApplicationFlags,
 } from '../../tools/lint/render/resolve-sources.ts';
-import { selfDeletingFolder } from '../../cluster/host/lifecycle/tied-folder.ts';
+import { selfDeletingFolder } from '../../cluster/host/lifecycle/self-deleting-folder.ts';
 import { isHook } from '../../tools/lint/plan/application.ts';
 import type { UpgradeEffect } from '../../tools/lint/plan/effect/effect.ts';
 import type { Acceptance, Finding } from '../../tools/lint/plan/finding.ts';

@@ -19,7 +19,7 @@ import {
 } from '../../tools/lint/render/resolve-sources.ts';
 import { writeFindings } from '../../tools/lint/render/write-findings.ts';
 import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
-import { selfDeletingFolder } from '../../cluster/host/lifecycle/tied-folder.ts';
+import { selfDeletingFolder } from '../../cluster/host/lifecycle/self-deleting-folder.ts';
 import { unreadDeclarations } from '../../tools/lint/repository/unread-declarations.ts';
 import { stepWriter } from '../../tools/explain/write-step.ts';
 import type { Acceptance, Finding } from '../../tools/lint/plan/finding.ts';

@@ -2,7 +2,7 @@
 import { terminalLine } from '../../core/base/terminal-text.ts';
 import type { Command } from '../../tools/explain/plan/command.ts';
 import { commandText } from '../../tools/explain/written.ts';
-import type { LessonEvent } from '../../tools/lesson/bench.ts';
+import type { LessonEvent } from '../../tools/lesson/experiment-operations.ts';
 import type { Experiment } from '../../tools/lesson/experiment.ts';
 import type { Finding } from '../../tools/lesson/lesson.ts';
 import { MANIFESTS } from '../../tools/lesson/manifests.ts';

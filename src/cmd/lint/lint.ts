@@ -12,7 +12,7 @@ import {
   type ApplicationSources,
 } from '../../tools/lint/render/resolve-sources.ts';
 import { writeFindings } from '../../tools/lint/render/write-findings.ts';
-import { selfDeletingFolder } from '../../cluster/host/lifecycle/tied-folder.ts';
+import { selfDeletingFolder } from '../../cluster/host/lifecycle/self-deleting-folder.ts';
 import { tryGitOutput } from '../../tools/lint/repository/git/run-git.ts';
 import { unreadDeclarations } from '../../tools/lint/repository/unread-declarations.ts';
 import { unusedEntries } from '../../tools/lint/plan/acceptance.ts';

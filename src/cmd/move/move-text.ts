@@ -15,7 +15,7 @@ import {
   PLACEHOLDER_FOR_ANNOTATION,
 } from '../../core/api/ordinal/move-record.ts';
 import type { Preview } from '../../tools/move/preview.ts';
-import type { MoveRequest } from '../../tools/move/situation.ts';
+import type { MoveRequest } from '../../tools/move/move-state.ts';
 import { textTable } from '../text-table.ts';
 
 /**

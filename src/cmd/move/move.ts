@@ -17,12 +17,12 @@ import type { MoveSettings } from '../../tools/move/plan/obstacles.ts';
 import { helperPodOperations } from '../../tools/move/helper-pod-operations.ts';
 import { preview } from '../../tools/move/preview.ts';
 import { readSideView, type MoveCluster } from '../../tools/move/site.ts';
-import type { MoveRequest } from '../../tools/move/situation.ts';
+import type { MoveRequest } from '../../tools/move/move-state.ts';
 import { claimUsagesOf, readNodeSummaries } from '../df.ts';
 import { printStartMessage } from '../first-line.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
 import { finishedMoveText, ASSUMED_BYTES_PER_SECOND, eventText, planText } from './move-text.ts';
-import { withRequestTimeout } from '../../tools/move/answering-client.ts';
+import { withRequestTimeout } from '../../tools/move/request-timeout.ts';
 import { clusterArguments } from '../../core/shell/command-writer.ts';
 import { contextText } from '../chosen-cluster.ts';
 

@@ -6,7 +6,7 @@ import { OrdinalError } from '../../core/base/errors.ts';
 import { quotedCommand } from '../../core/base/pure/command.ts';
 import type { Client } from '../../core/client/client.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
-import { poll } from '../../core/client/until-seen.ts';
+import { poll } from '../../core/client/poll.ts';
 import { deleteObject } from '../../core/volume-guard/guard.ts';
 import { kindAndNameOf } from '../../tools/lint/plan/object-names.ts';
 import { fatesAfterDeletion } from '../../tools/objects/plan/claim-fates.ts';

@@ -1,7 +1,7 @@
 // Runs random objects of every kind through its rules, which must never throw.
 import fc from 'fast-check';
 import { beforeAll, describe, test } from 'vitest';
-import { loadSchemaCompilers } from '../../cluster/apiserver/custom-resources/load-engines.ts';
+import { loadSchemaCompilers } from '../../cluster/apiserver/custom-resources/load-schema-compilers.ts';
 import { assertDefined } from '../base/pure/assert.ts';
 import { arbitraryObjectOf } from './any-object.fixture.ts';
 import { NOW, ruleContext } from './kind-rules.fixture.ts';

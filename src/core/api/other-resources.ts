@@ -73,7 +73,7 @@ export const horizontalPodAutoscalers = defineBuiltinResource<types.HorizontalPo
   ['horizontalpodautoscalers', 'HorizontalPodAutoscaler'],
   { shortNames: ['hpa'], categories: all, subresources: status },
 );
-/** Stored as autoscaling/v2 (form-conversion.ts). */
+/** Stored as autoscaling/v2 (stored-version-conversion.ts). */
 export const autoscalersV1 = defineBuiltinResource<types.HorizontalPodAutoscalerV1>(
   'autoscaling/v1',
   ['horizontalpodautoscalers', 'HorizontalPodAutoscaler'],
@@ -152,7 +152,7 @@ export const volumeAttributesClasses = defineBuiltinResource<types.VolumeAttribu
   ['volumeattributesclasses', 'VolumeAttributesClass'],
   { cluster: true, shortNames: ['vac'] },
 );
-/** Stored as core Events (form-conversion.ts). */
+/** Stored as core Events (stored-version-conversion.ts). */
 export const eventsV1Events = defineBuiltinResource<types.EventsV1Event>(
   'events.k8s.io/v1',
   ['events', 'Event'],

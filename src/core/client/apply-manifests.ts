@@ -9,7 +9,7 @@ import { groupVersion, type ResourceDefinition } from '../api/resource-definitio
 import { builtinResources } from '../api/resources.ts';
 import { OrdinalError } from '../base/errors.ts';
 import type { Client } from './client.ts';
-import { poll } from './until-seen.ts';
+import { poll } from './poll.ts';
 
 const APPLY = { fieldManager: 'ordinal', force: true };
 const POLL_MS = 10;

@@ -1,4 +1,4 @@
-// Repeats reads that fail for a moment. patient-cluster.ts is for commands that outlast an outage.
+// Repeats reads that fail for a moment. outage-retries.ts is for commands that outlast an outage.
 import { StatusError } from '../api/meta/status-error.ts';
 import { keepAlive, sleep, type Clock } from '../base/clock.ts';
 import { OrdinalError } from '../base/errors.ts';

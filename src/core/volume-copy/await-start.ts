@@ -7,7 +7,7 @@ import { monotonicMs, systemClock } from '../base/clock.ts';
 import { OrdinalError } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
 import { OUTAGE_MS_MAX } from '../client/outage.ts';
-import { pollUntilDefined } from '../client/until-seen.ts';
+import { pollUntilDefined } from '../client/poll.ts';
 import { progressOf, waitsForKubelet } from './plan/pod-progress.ts';
 import { timeoutOf, type OperationContext } from './operation-context.ts';
 import { claimNames } from '../api/core/volume/claims-of-pod.ts';

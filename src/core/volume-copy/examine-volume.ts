@@ -12,7 +12,7 @@ import {
   type EmptinessResult,
   judgeEmptiness,
   emptinessScript,
-} from '../volume-guard/plan/look.ts';
+} from '../volume-guard/plan/judge-emptiness.ts';
 import { emptinessIfUnbound } from '../volume-guard/plan/reason.ts';
 import { STORAGE_ENTRIES } from '../volume-guard/plan/storage-entries.ts';
 import { quoted } from '../base/pure/command.ts';

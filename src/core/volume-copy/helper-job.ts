@@ -9,7 +9,7 @@ import { loadWebSocket } from '../client/connection/open-socket.ts';
 import type { ExecOutcome } from '../client/exec.ts';
 import { isOrdinalCluster } from '../client/is-ordinal-cluster.ts';
 import type { OpenCluster } from '../client/open-cluster.ts';
-import { poll, pollUntilDefined } from '../client/until-seen.ts';
+import { poll, pollUntilDefined } from '../client/poll.ts';
 import { admitHelper, type HelperAdmissionRequest } from './admission.ts';
 import { awaitHelper, CLAIMS_GATE } from './await-start.ts';
 import { repeatIfBroken } from './broken-script.ts';

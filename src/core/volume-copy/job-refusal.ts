@@ -5,7 +5,7 @@ import type { OwnerReference } from '../api/generated/types.ts';
 import { ignoring, isForbidden } from '../api/meta/status-error.ts';
 import { events, pods } from '../api/resources.ts';
 import type { Client } from '../client/client.ts';
-import { poll } from '../client/until-seen.ts';
+import { poll } from '../client/poll.ts';
 import type { OperationContext } from './operation-context.ts';
 
 /**

@@ -8,7 +8,7 @@ import { monotonicMs, systemClock } from '../base/clock.ts';
 import { nameSuffix, systemRandom } from '../base/random.ts';
 import type { Client } from '../client/client.ts';
 import { OUTAGE_MS_MAX } from '../client/outage.ts';
-import { pollUntilDefined } from '../client/until-seen.ts';
+import { pollUntilDefined } from '../client/poll.ts';
 import { quotedCommand } from '../base/pure/command.ts';
 import { HelperLost } from './start-again.ts';
 import { timeoutOf, type OperationContext } from './operation-context.ts';

@@ -13,7 +13,7 @@ import { assertDefined } from '../../core/base/pure/assert.ts';
 import { monotonicMs, type Clock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
-import { poll } from '../../core/client/until-seen.ts';
+import { poll } from '../../core/client/poll.ts';
 import { quotedCommand } from '../../core/base/pure/command.ts';
 import { deleteProtection, PROTECTION_FINALIZER, PROTECTION_NAME } from './delete-protection.ts';
 import { controllerObjects, databaseOperatorObjects, outlivesController } from './installation.ts';

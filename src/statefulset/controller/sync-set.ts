@@ -15,11 +15,7 @@ import {
   isNotFoundOrConflict,
 } from '../../core/api/meta/status-error.ts';
 import { reportedStall } from '../../core/api/ordinal/accepted-spec.ts';
-import {
-  isMultiClusterSet,
-  type AnySet,
-  type AnySetStatus,
-} from '../../core/api/ordinal/any-set.ts';
+import { isDividedSet, type AnySet, type AnySetStatus } from '../../core/api/ordinal/any-set.ts';
 import { controllerRevisions, pods as podResource } from '../../core/api/resources.ts';
 import { monotonicMs, type Clock } from '../../core/base/clock.ts';
 import { errorMessage } from '../../core/base/errors.ts';
@@ -42,7 +38,7 @@ import type { DefinitionCheck } from './definition-check.ts';
 import type { LostPods } from './fencing/lost-pods.ts';
 import { hasLeaderHandOver, type CordonedNodes } from './leader/cordoned-nodes.ts';
 import type { LeaderTracker } from './leader/last-leaders.ts';
-import type { TerminationTimes } from './membership/ending-pods.ts';
+import type { TerminationTimes } from './membership/termination-times.ts';
 import type { HookRunner } from './membership/hook-runner.ts';
 import { hasBudgets, keepBudgets, leaderBudgetName } from './membership/keep-budget.ts';
 import { withAcceptance } from './plan/acceptance/stalled-set.ts';
@@ -72,7 +68,7 @@ import type { SetCaches, TrackedCache } from './set-caches.ts';
 import type { SetKind } from './set-kind.ts';
 import { refuseSet, reportFailedSync } from './status/refuse-set.ts';
 import { createSetEvents } from './status/set-events.ts';
-import type { StatusThrottle } from './status/status-pace.ts';
+import type { StatusThrottle } from './status/status-throttle.ts';
 import type { SyncFailures } from './status/sync-failures.ts';
 import { writeStatus } from './status/write-status.ts';
 import type { UnlabelledDependents } from './unlabelled-dependents.ts';
@@ -129,16 +125,16 @@ export async function syncSet(key: string, context: SyncContext): Promise<Reconc
   // once. The cache's delete event requeues the key.
   if (writes.isGone({ key, uid: uidOf(set) })) return;
   if (await awaitsAdoption(set, context)) return { requeueAfterMs: ADOPTION_MS };
-  if (isMultiClusterSet(set)) {
+  if (isDividedSet(set)) {
     await context.onDivided(set);
     if (!refusedDivision(set)) return;
   }
   const { set: accepted, stall } = await acceptSpec(set, localMembers(set, context), context);
   if (stall) await retainClaims(accepted ?? set, context);
   const retryMs = stall && set.kind === 'OrdinalSet' ? STALLED_MS[stall.reason] : Infinity;
-  if (!accepted && !isMultiClusterSet(set)) await refuseSet(set, stall, context);
+  if (!accepted && !isDividedSet(set)) await refuseSet(set, stall, context);
   const dueMs =
-    accepted && !isMultiClusterSet(accepted) ? await syncAccepted(accepted, context) : Infinity;
+    accepted && !isDividedSet(accepted) ? await syncAccepted(accepted, context) : Infinity;
   const requeueAfterMs = Math.min(retryMs, dueMs);
   return requeueAfterMs === Infinity ? undefined : { requeueAfterMs };
 }
@@ -150,7 +146,7 @@ export async function syncSet(key: string, context: SyncContext): Promise<Reconc
 const refusedDivision = (set: AnySet) => (set.status?.division ? undefined : reportedStall(set));
 
 function localMembers(set: AnySet, { caches, client }: SyncContext): Members {
-  const refusal = isMultiClusterSet(set) ? refusedDivision(set) : undefined;
+  const refusal = isDividedSet(set) ? refusedDivision(set) : undefined;
   return {
     pods: () => caches.candidatePods(set).filter((pod) => isMemberOf(set, pod)),
     claim: (name) => caches.claims.get({ namespace: namespaceOf(set), name }),

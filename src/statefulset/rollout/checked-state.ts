@@ -3,7 +3,7 @@
 import { formatSelector, selectorFromObject } from '../../core/api/meta/labels.ts';
 import { isControlledBy, isTerminating, namespaceOf } from '../../core/api/meta/object.ts';
 import { ignoring, isForbidden } from '../../core/api/meta/status-error.ts';
-import { isMultiClusterSet, type AnySet } from '../../core/api/ordinal/any-set.ts';
+import { isDividedSet, type AnySet } from '../../core/api/ordinal/any-set.ts';
 import { pods } from '../../core/api/resources.ts';
 import type { Client } from '../../core/client/client.ts';
 import { isRunningReady } from '../../core/workload/plan/pod-state.ts';
@@ -15,7 +15,7 @@ export async function verifiedRolloutState(
   set: AnySet,
 ): Promise<RolloutState> {
   const state = rolloutState(set);
-  if (state.phase !== 'Complete' || isMultiClusterSet(set)) return state;
+  if (state.phase !== 'Complete' || isDividedSet(set)) return state;
   const labelSelector = formatSelector(selectorFromObject(set.spec?.selector));
   const list = await client
     .resource(pods)

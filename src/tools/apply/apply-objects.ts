@@ -5,7 +5,7 @@ import { ignoring } from '../../core/api/meta/status-error.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import { KindFinder, type ServedKind } from '../../core/client/kind-finder.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
-import { poll } from '../../core/client/until-seen.ts';
+import { poll } from '../../core/client/poll.ts';
 import { applyObject, isSchemaFault, locateManifest } from '../explain/try-apply.ts';
 import { definedKindOf, groupKindOf, kindAndNameOf } from '../lint/plan/object-names.ts';
 

@@ -18,7 +18,7 @@ import { logKey, type ClusterFacts } from './plan/facts.ts';
 import type { ClusterEvent } from './plan/events/cluster-event.ts';
 import { newCrashes, describeChange } from './plan/events/describe-change.ts';
 import { describeNextMember, describeWaits } from './plan/events/describe-waits.ts';
-import { readClaimUsage } from './read-fills.ts';
+import { readClaimUsage } from './read-claim-usage.ts';
 import { withSetDefaults } from './read-for-kind.ts';
 import { readLog } from './read-logs.ts';
 import { explainAll } from './why.ts';

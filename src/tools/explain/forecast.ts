@@ -8,7 +8,7 @@ import {
   controllerOf,
 } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFoundOrForbidden } from '../../core/api/meta/status-error.ts';
-import { isMultiClusterSet, type AnySet } from '../../core/api/ordinal/any-set.ts';
+import { isDividedSet, type AnySet } from '../../core/api/ordinal/any-set.ts';
 import { withoutNullFields } from '../../core/api/ordinal/null-fields.ts';
 import { groupVersion } from '../../core/api/resource-definition.ts';
 import { persistentVolumeClaims } from '../../core/api/resources.ts';
@@ -246,7 +246,7 @@ async function forecastEffects(
   const faults = refusal === undefined ? kindOfSet.faultsOf(wantedSet) : [];
   if (faults.length > 0) return { ...known, change: 'refused', refusal: faults.join('; ') };
   const { facts } = await readFacts({ client, namespace, nowMs, forPodsToCome: true });
-  const spansClusters = [live, wantedSet].some((set) => set && isMultiClusterSet(set));
+  const spansClusters = [live, wantedSet].some((set) => set && isDividedSet(set));
   const taken =
     live || spansClusters ? undefined : notesOnSameNamedSet(wantedSet, facts.pods, write);
   if (taken) return { ...known, notes: taken };

@@ -9,7 +9,7 @@ import {
 } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFoundOrForbidden, isNotFound } from '../../core/api/meta/status-error.ts';
 import { readKeyPair, type UnusableSecret } from '../../core/api/networking/tls-secret.ts';
-import { isMultiClusterSet, ordinalSets, type AnySet } from '../../core/api/ordinal/any-set.ts';
+import { isDividedSet, ordinalSets, type AnySet } from '../../core/api/ordinal/any-set.ts';
 import { withDefaults } from '../../core/api/ordinal/ordinalset-defaults.ts';
 import * as others from '../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
@@ -31,7 +31,7 @@ import { neededObjectKey, objectsNeededForUndo } from './plan/sets/undo-step.ts'
 import { isFull } from './plan/volumes/explain-full-volume.ts';
 import type { ClusterFacts } from './plan/facts.ts';
 import { readFacts, readRoles, readServerFacts, unlessForbidden } from './read-facts.ts';
-import { readClaimUsage } from './read-fills.ts';
+import { readClaimUsage } from './read-claim-usage.ts';
 
 export interface FactsRequest {
   readonly client: Client;
@@ -99,7 +99,7 @@ export async function readFactsForKind(question: FactsRequest): Promise<FactsRes
   const more = await allOf({
     existsForUndo: readNeededForUndo(client, sets, base.facts),
     fills,
-    roles: ordinal.some(isMultiClusterSet) ? readRoles(client, selection) : undefined,
+    roles: ordinal.some(isDividedSet) ? readRoles(client, selection) : undefined,
     storageClasses: base.facts.storageClasses ?? fills.then((all) => readClasses(client, all)),
     releasedVolumes: readReleased(question, base.facts),
     nodes:

@@ -8,7 +8,7 @@ import { events, statefulSets } from '../../core/api/resources.ts';
 import { systemClock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
-import { poll } from '../../core/client/until-seen.ts';
+import { poll } from '../../core/client/poll.ts';
 import { why, type WhyOptions } from './why.ts';
 import { explanationText } from './explanation-text.ts';
 

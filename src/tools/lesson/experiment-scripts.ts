@@ -2,7 +2,7 @@
 // statement in steps.ts has a verdict here.
 import { nameOf, uidOf } from '../../core/api/meta/object.ts';
 import { isReady } from '../../core/workload/plan/pod-state.ts';
-import type { ExperimentOperations } from './bench.ts';
+import type { ExperimentOperations } from './experiment-operations.ts';
 import type { ManifestName } from './manifests.ts';
 import type { Verdicts } from './steps.ts';
 

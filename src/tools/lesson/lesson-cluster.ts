@@ -7,10 +7,10 @@ import { silentLogger } from '../../core/base/logger.ts';
 import { systemRandom } from '../../core/base/random.ts';
 import { loadKubeconfig } from '../../core/client/connection/kubeconfig.ts';
 import { injectFaults, healTarget, parseFaultTargets } from '../../cluster/faults/inject-faults.ts';
-import { startTemporaryCluster } from '../../cluster/host/lifecycle/tied-cluster.ts';
+import { startTemporaryCluster } from '../../cluster/host/lifecycle/temporary-cluster.ts';
 import { startLesson, type Lesson } from './lesson.ts';
 import { MANIFESTS } from './manifests.ts';
-import type { LessonCluster } from './stage.ts';
+import type { LessonCluster } from './lesson-objects.ts';
 
 interface RunningLesson {
   readonly lesson: Lesson;

@@ -3,10 +3,10 @@ import type { Clock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import type { Random } from '../../core/base/random.ts';
 import { watch } from '../explain/watch.ts';
-import { ExperimentOperations, type LessonEvent } from './bench.ts';
+import { ExperimentOperations, type LessonEvent } from './experiment-operations.ts';
 import { LessonJournal } from './journal.ts';
 import { EXPERIMENT_SCRIPTS, type ExperimentScript } from './experiment-scripts.ts';
-import { NAMESPACE, LessonObjects, type LessonCluster } from './stage.ts';
+import { NAMESPACE, LessonObjects, type LessonCluster } from './lesson-objects.ts';
 import { STEPS } from './steps.ts';
 
 export interface Finding {

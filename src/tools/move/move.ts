@@ -17,8 +17,8 @@ import { monotonicMs, type Clock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import { beginMove } from './begin.ts';
 import { createTargetObjects } from './bring-objects.ts';
-import { VolumeTransfer, type CopyPassProgress } from './carrier.ts';
-import { finishMove, finishMoveAtSource, releaseBudgetAndClaims } from './end.ts';
+import { VolumeTransfer, type CopyPassProgress } from './volume-transfer.ts';
+import { finishMove, finishMoveAtSource, releaseBudgetAndClaims } from './finish-move.ts';
 import { protectClaims } from './keep-claims.ts';
 import type { PodOperations } from './pod-operations.ts';
 import { moveBusyError, lock } from './lock.ts';
@@ -51,7 +51,7 @@ import {
   type MoveRequest,
   type MoveState,
   type MoveInProgress,
-} from './situation.ts';
+} from './move-state.ts';
 import { surveyClusters } from './survey.ts';
 import { MovePoller } from './waiter.ts';
 

@@ -2,7 +2,7 @@
 import type { PersistentVolumeClaim } from '../../core/api/generated/types.ts';
 import type { PassResult } from '../../core/volume-copy/agent/frames.ts';
 import type { Member } from '../../core/volume-copy/plan/member.ts';
-import type { EmptinessResult } from '../../core/volume-guard/plan/look.ts';
+import type { EmptinessResult } from '../../core/volume-guard/plan/judge-emptiness.ts';
 import type { LossReason } from '../../core/volume-guard/plan/reason.ts';
 import type { HookRun } from '../../core/workload/run-hook.ts';
 import type { MoveCluster } from './site.ts';

@@ -12,7 +12,7 @@ import {
   otherSide,
 } from '../../core/api/ordinal/move-record.ts';
 import { readSideView } from './site.ts';
-import { readMoveState, type MoveRequest } from './situation.ts';
+import { readMoveState, type MoveRequest } from './move-state.ts';
 import { surveyClusters } from './survey.ts';
 
 export interface Preview extends Pick<ForecastFacts, 'side' | 'record' | 'ordinals'> {

@@ -21,7 +21,7 @@ import type { NodeConnection } from '../../../src/core/base/node-connection.ts';
 import {
   startTestHttpsServer,
   type TestHttpsServer,
-} from '../../../src/cluster/apiserver/testing/edge-server.ts';
+} from '../../../src/cluster/apiserver/testing/test-https-server.ts';
 import { createTestApi, type TestApi } from '../../../src/cluster/apiserver/testing/test-api.ts';
 
 const namespace = 'default';

@@ -8,7 +8,7 @@ import type { ApiHandler } from '../../../src/cluster/apiserver/api-request.ts';
 import {
   startTestHttpsServer,
   type TestHttpsServer,
-} from '../../../src/cluster/apiserver/testing/edge-server.ts';
+} from '../../../src/cluster/apiserver/testing/test-https-server.ts';
 import { createTestApi, type TestApi } from '../../../src/cluster/apiserver/testing/test-api.ts';
 import { createMemoryStore } from '../../../src/cluster/storage/memory-store.ts';
 import { follow, kubectlPath, otherKubectls, runCommand } from '../support/kubectl.ts';

@@ -10,7 +10,7 @@ import type {
 import { keyOf, nameOf, namespaceOf } from '../../../src/core/api/meta/object.ts';
 import { statusError } from '../../../src/core/api/meta/status-error.ts';
 import { backup } from '../../../src/tools/backup/create/backup.ts';
-import { openLocation } from '../../../src/tools/backup/storage/open-place.ts';
+import { openLocation } from '../../../src/tools/backup/storage/open-location.ts';
 import { listBackups } from '../../../src/tools/backup/format/read-backup.ts';
 import { restore } from '../../../src/tools/backup/restore/restore.ts';
 import { errorMessage, OrdinalError } from '../../../src/core/base/errors.ts';

@@ -10,7 +10,7 @@ import '../../../src/cluster/controllers/job/job-controller.ts';
 import '../../../src/cluster/controllers/replicaset/replicaset-controller.ts';
 import '../../../src/cluster/controllers/ttlafterfinished/ttlafterfinished-controller.ts';
 import '../../../src/cluster/controllers/volumesnapshot/volumegroupsnapshot-controller.ts';
-import { loadSchemaCompilers } from '../../../src/cluster/apiserver/custom-resources/load-engines.ts';
+import { loadSchemaCompilers } from '../../../src/cluster/apiserver/custom-resources/load-schema-compilers.ts';
 import { fnv32 } from '../../../src/core/api/meta/fnv.ts';
 import { nameOf } from '../../../src/core/api/meta/object.ts';
 import { errorMessage } from '../../../src/core/base/errors.ts';

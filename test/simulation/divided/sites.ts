@@ -9,7 +9,7 @@ import {
   ordinalSets,
 } from '../../../src/core/api/ordinal/any-set.ts';
 import { persistentVolumeClaims, pods } from '../../../src/core/api/resources.ts';
-import { loadSchemaCompilers } from '../../../src/cluster/apiserver/custom-resources/load-engines.ts';
+import { loadSchemaCompilers } from '../../../src/cluster/apiserver/custom-resources/load-schema-compilers.ts';
 import { seededRandom } from '../../../src/core/base/random.ts';
 import { createClient } from '../../../src/core/client/create-client.ts';
 import { isNewerAssignment } from '../../../src/statefulset/controller/plan/divided/division.ts';

@@ -9,7 +9,7 @@ import {
 import { sleep } from '../../../src/core/base/clock.ts';
 import { OrdinalError } from '../../../src/core/base/errors.ts';
 import type { Random } from '../../../src/core/base/random.ts';
-import { judgeEmptiness } from '../../../src/core/volume-guard/plan/look.ts';
+import { judgeEmptiness } from '../../../src/core/volume-guard/plan/judge-emptiness.ts';
 import type {
   VolumeCopySession,
   CopyRequest,

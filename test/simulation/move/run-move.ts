@@ -10,12 +10,12 @@ import {
   persistentVolumeClaims,
   persistentVolumes,
 } from '../../../src/core/api/resources.ts';
-import { loadSchemaCompilers } from '../../../src/cluster/apiserver/custom-resources/load-engines.ts';
+import { loadSchemaCompilers } from '../../../src/cluster/apiserver/custom-resources/load-schema-compilers.ts';
 import { errorMessage, OrdinalError } from '../../../src/core/base/errors.ts';
 import { seededRandom, type Random } from '../../../src/core/base/random.ts';
 import { createClient } from '../../../src/core/client/create-client.ts';
 import type { TransportRequest } from '../../../src/core/client/transport.ts';
-import { judgeEmptiness } from '../../../src/core/volume-guard/plan/look.ts';
+import { judgeEmptiness } from '../../../src/core/volume-guard/plan/judge-emptiness.ts';
 import type { PodOperations } from '../../../src/tools/move/pod-operations.ts';
 import { move } from '../../../src/tools/move/move.ts';
 import { isPodWorking } from '../../../src/tools/move/plan/budgets.ts';

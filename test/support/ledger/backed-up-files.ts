@@ -6,7 +6,7 @@ import { OrdinalError } from '../../../src/core/base/errors.ts';
 import { operationContextOf } from '../../../src/core/volume-copy/operation-context.ts';
 import { openFiles, type FileSource } from '../../../src/tools/backup/files/backup-files.ts';
 import { extractFiles } from '../../../src/tools/backup/files/extract-files.ts';
-import { openLocation } from '../../../src/tools/backup/storage/open-place.ts';
+import { openLocation } from '../../../src/tools/backup/storage/open-location.ts';
 import { countedFile, filesIn, type CountedFiles } from './data-ledger.ts';
 
 export async function backedUpFiles(

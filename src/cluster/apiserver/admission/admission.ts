@@ -11,7 +11,7 @@ import { claimResize } from './claim-resize.ts';
 import { defaultIngressClass } from './default-ingress-class.ts';
 import { defaultStorageClass } from './default-storage-class.ts';
 import { defaultTolerations } from './default-tolerations.ts';
-import { checkDevicePermissions } from './device-rights.ts';
+import { checkDevicePermissions } from './device-permissions.ts';
 import { checkDeviceSelectors } from './device-selectors.ts';
 import { enforceLimitRanges, applyLimitRangeDefaults } from './limit-ranger.ts';
 import { protectSystemNamespaces, namespaceLifecycle } from './namespace-lifecycle.ts';
@@ -23,14 +23,14 @@ import { refuseSecondDefaultPriorityClass, setPodPriority } from './priority.ts'
 import { rbacEscalation } from './rbac-escalation.ts';
 import { resourceQuota } from './resource-quota.ts';
 import { overheadOfClass, runtimeClass } from './runtime-class.ts';
-import { enforceMountableSecrets } from './secret-limits.ts';
+import { enforceMountableSecrets } from './mountable-secrets.ts';
 import { awaitDefaultAccount, serviceAccount } from './service-account.ts';
 import { checkExpressions } from './policies/check-expressions.ts';
 import { mutateByPolicies } from './policies/mutating-policies.ts';
 import { validateByPolicies } from './policies/validating-policies.ts';
 import { mutateByWebhooks } from './webhooks/mutating-webhooks.ts';
 import { validateByWebhooks } from './webhooks/validating-webhooks.ts';
-import { thenMaybeAsync } from './when-done.ts';
+import { thenMaybeAsync } from './maybe-async.ts';
 import { storageProtection } from './storage-protection.ts';
 
 const isOn = (name: Plugin, { context }: AdmissionRequest) => isEnabled(name, context.admission);

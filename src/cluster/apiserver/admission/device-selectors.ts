@@ -17,7 +17,7 @@ import { invalid } from '../../../core/api/meta/status-error.ts';
 import { selectorFault } from '../../../core/api/resource/compile-selector.ts';
 import { asRequestFor, type AdmissionRequest } from './admission-request.ts';
 import { whenExpressionsLoad } from './expressions.ts';
-import { thenMaybeAsync } from './when-done.ts';
+import { thenMaybeAsync } from './maybe-async.ts';
 
 interface Placed {
   readonly path: FieldPath;

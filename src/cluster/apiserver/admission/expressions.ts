@@ -21,7 +21,7 @@ import { dynamicValue, unescapedName } from '../../../core/api/cel/schema-types.
 import type { Json, KubernetesObject } from '../../../core/api/meta/object.ts';
 import { namespaces } from '../../../core/api/resources.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
-import { loadSchemaCompilers } from '../custom-resources/load-engines.ts';
+import { loadSchemaCompilers } from '../custom-resources/load-schema-compilers.ts';
 import { getObject } from '../registry/object-store.ts';
 import type { AdmissionRequest } from './admission-request.ts';
 import { reviewRequestAttributes } from './webhooks/review.ts';

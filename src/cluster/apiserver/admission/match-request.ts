@@ -17,7 +17,7 @@ import {
   requestedApiVersion,
   type ConvertibleApiVersion,
 } from './object-forms.ts';
-import { thenMaybeAsync } from './when-done.ts';
+import { thenMaybeAsync } from './maybe-async.ts';
 
 /** The attributes of a request that rules are matched against and that AdmissionReviews report. */
 export interface MatchAttributes {

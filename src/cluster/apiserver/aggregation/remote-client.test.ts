@@ -12,7 +12,7 @@ import {
   makeAuthority,
 } from '../../../core/pki/certificate-authority.ts';
 import { parseRequestInfo } from '../request-info.ts';
-import { requestRemoteObject } from './ask-for-object.ts';
+import { requestRemoteObject } from './request-remote-object.ts';
 import type { RemoteApi } from './remote-apis.ts';
 import { createRemoteClient, type RemoteClient } from './remote-client.ts';
 

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { notFound } from '../../../core/api/meta/status-error.ts';
 import { pods } from '../../../core/api/resources.ts';
 import { readAuditPolicy } from './audit-policy.ts';
-import { startTestHttpsServer, type TestHttpsServer } from '../testing/edge-server.ts';
+import { startTestHttpsServer, type TestHttpsServer } from '../testing/test-https-server.ts';
 import { createTestApi } from '../testing/test-api.ts';
 
 const events: object[] = [];

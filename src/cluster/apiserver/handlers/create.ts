@@ -1,7 +1,7 @@
 // POST to a collection (API-301 … API-307).
 import type { ObjectResponse } from '../api-request.ts';
 import { methodNotAllowed } from '../request-info.ts';
-import { withEmptyValuesInErrors } from './as-written.ts';
+import { withEmptyValuesInErrors } from './empty-values-in-errors.ts';
 import { decodeBody, ensureNamespaceMatchesPath } from './body.ts';
 import { createDecodedObject } from './create-object.ts';
 import { objectResponse } from './get.ts';

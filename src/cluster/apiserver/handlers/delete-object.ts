@@ -4,7 +4,7 @@ import { isNotFound } from '../../../core/api/meta/status-error.ts';
 import { sleep } from '../../../core/base/clock.ts';
 import { runValidatingAdmission, runMutatingAdmission } from '../admission/admission.ts';
 import { admissionRequest } from '../admission/admission-request.ts';
-import { thenMaybeAsync } from '../admission/when-done.ts';
+import { thenMaybeAsync } from '../admission/maybe-async.ts';
 import type { StoredObject } from '../api-request.ts';
 import { changeObject } from '../registry/object-store.ts';
 import type { ObjectChange, ChangeResult, ObjectTarget } from '../registry/object-store.ts';

@@ -15,7 +15,7 @@ import type { TokenReviewer } from '../identity/authentication.ts';
 import type { AdmissionSettings } from '../admission/admission-settings.ts';
 import type { Authorizer } from '../authorization/authorizer.ts';
 import type { NodeDialer } from '../dialers.ts';
-import type { ContinueTokenExpiry } from '../registry/expire-pages.ts';
+import type { ContinueTokenExpiry } from '../registry/expire-continue-tokens.ts';
 import type { ServiceAllocator } from '../registry/service-allocator.ts';
 import type { RequestInfo } from '../request-info.ts';
 import type { CustomResources } from '../custom-resources/custom-registry.ts';

@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import type { ConfigMap } from '../../../core/api/generated/types.ts';
 import type { KubernetesList } from '../../../core/api/meta/object.ts';
 import { createMemoryStore } from '../../storage/memory-store.ts';
-import { expireContinueTokens } from '../registry/expire-pages.ts';
+import { expireContinueTokens } from '../registry/expire-continue-tokens.ts';
 import { createTestApi } from '../testing/test-api.ts';
 import type { TestApi } from '../testing/test-api.ts';
 

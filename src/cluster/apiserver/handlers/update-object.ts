@@ -15,7 +15,7 @@ import type { ResourceDefinition } from '../../../core/api/resource-definition.t
 import { runValidatingAdmission, runMutatingAdmission } from '../admission/admission.ts';
 import { admissionRequest } from '../admission/admission-request.ts';
 import type { AdmissionRequest, SubresourceView } from '../admission/admission-request.ts';
-import { thenMaybeAsync } from '../admission/when-done.ts';
+import { thenMaybeAsync } from '../admission/maybe-async.ts';
 import type { StoredObject } from '../api-request.ts';
 import { changeObject } from '../registry/object-store.ts';
 import type { ObjectChange } from '../registry/object-store.ts';

@@ -2,7 +2,7 @@
 import { isNotFound } from '../../../core/api/meta/status-error.ts';
 import type { ObjectResponse } from '../api-request.ts';
 import { methodNotAllowed } from '../request-info.ts';
-import { withEmptyValuesInErrors } from './as-written.ts';
+import { withEmptyValuesInErrors } from './empty-values-in-errors.ts';
 import { decodeBody, assertNameMatchesPath, ensureNamespaceMatchesPath } from './body.ts';
 import type { DecodedBody } from './body.ts';
 import { createDecodedObject } from './create-object.ts';

@@ -12,7 +12,7 @@ import { ensureCertificates, SERVER_NAMES } from './certificates.ts';
 import { kubeconfigText } from './kubeconfig-file.ts';
 import { seededRandom } from '../../../core/base/random.ts';
 import { createServiceAccountTokenIssuer, serviceAccountUser } from './service-account-tokens.ts';
-import { memoryFiles } from '../testing/edge-server.ts';
+import { memoryFiles } from '../testing/test-https-server.ts';
 
 const DAY_MS = 86_400_000;
 

@@ -4,7 +4,7 @@ import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { ensureCertificates } from './certificates.ts';
 import { createServiceAccountReviewer } from './service-account-review.ts';
 import { createServiceAccountTokenIssuer } from './service-account-tokens.ts';
-import { memoryFiles } from '../testing/edge-server.ts';
+import { memoryFiles } from '../testing/test-https-server.ts';
 import { createTestApi } from '../testing/test-api.ts';
 
 const accounts = '/api/v1/namespaces/default/serviceaccounts';

@@ -1,7 +1,7 @@
 // Listens on each node's kubelet port, for monitoring. The server is loaded on first connection.
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
-import type { HttpsServer } from '../https-edge.ts';
+import type { HttpsServer } from '../https-server.ts';
 import type { KubeletServerOptions } from './kubelet-server.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { KUBELET_PORT } from '../../../core/base/node-connection.ts';

@@ -15,7 +15,7 @@ import { issueServer } from '../../../core/pki/certificate-authority.ts';
 import type { Certificates } from '../identity/certificates.ts';
 import { getObject } from '../registry/object-store.ts';
 import type { HttpExchange } from '../wire/exchange.ts';
-import { createHttpsServer, type HttpsServer } from '../https-edge.ts';
+import { createHttpsServer, type HttpsServer } from '../https-server.ts';
 import { negotiate } from '../wire/negotiation.ts';
 import { send } from '../wire/reply.ts';
 import { writeResponse } from '../wire/response-writer.ts';

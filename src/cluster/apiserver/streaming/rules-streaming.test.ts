@@ -4,7 +4,7 @@ import { PassThrough } from 'node:stream';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import type { ApiResponse } from '../api-request.ts';
-import { startTestHttpsServer, type TestHttpsServer } from '../testing/edge-server.ts';
+import { startTestHttpsServer, type TestHttpsServer } from '../testing/test-https-server.ts';
 
 let edge: TestHttpsServer;
 let end: (code: number) => void = () => {};

@@ -9,7 +9,7 @@ import { WebSocket } from 'ws';
 import { pods } from '../../../core/api/resources.ts';
 import { notFound } from '../../../core/api/meta/status-error.ts';
 import type { ApiRequest, ApiResponse } from '../api-request.ts';
-import { startTestHttpsServer, type TestHttpsServer } from '../testing/edge-server.ts';
+import { startTestHttpsServer, type TestHttpsServer } from '../testing/test-https-server.ts';
 import { fakeProcess, type FakeProcess } from './testing/fake-process.ts';
 import { spdyClient } from './testing/spdy-client.ts';
 import { createHeaderCodec, encodeHeaderBlock } from './spdy-headers.ts';

@@ -1,6 +1,6 @@
 // Which table shows which resource.
 import { storedVersionConversion } from '../../../core/api/other-forms.ts';
-import type { StoredVersionConversion } from '../../../core/api/form-conversion.ts';
+import type { StoredVersionConversion } from '../../../core/api/stored-version-conversion.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { nodeMetrics, podMetrics } from '../../../core/api/metrics/metrics-resources.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';

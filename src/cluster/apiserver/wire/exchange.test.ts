@@ -3,7 +3,7 @@ import { connect as connectHttp2 } from 'node:http2';
 import { request as requestHttps } from 'node:https';
 import { expect, it } from 'vitest';
 import type { ApiResponse, UserInfo } from '../api-request.ts';
-import { startTestHttpsServer } from '../testing/edge-server.ts';
+import { startTestHttpsServer } from '../testing/test-https-server.ts';
 
 it('API-1107: repeated Impersonate-Group headers are not split at commas in their values', async () => {
   const users: UserInfo[] = [];

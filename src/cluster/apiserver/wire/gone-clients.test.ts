@@ -6,7 +6,7 @@ import { PassThrough } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { pods } from '../../../core/api/resources.ts';
 import type { ApiRequest, ApiResponse } from '../api-request.ts';
-import { startTestHttpsServer, type TestHttpsServer } from '../testing/edge-server.ts';
+import { startTestHttpsServer, type TestHttpsServer } from '../testing/test-https-server.ts';
 
 let edge: TestHttpsServer;
 let asked: () => void;

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import type { ConfigMap, Pod, Status } from '../../../core/api/generated/types.ts';
 import { ManualClock } from '../../../core/base/manual-clock.ts';
-import { startTestHttpsServer, type TestHttpsServer } from '../testing/edge-server.ts';
+import { startTestHttpsServer, type TestHttpsServer } from '../testing/test-https-server.ts';
 import { createTestApi, type TestApi } from '../testing/test-api.ts';
 
 const NS = '/api/v1/namespaces/default';

@@ -7,7 +7,7 @@ import { certificateSigningRequests } from '../../../core/api/other-resources.ts
 import type { Runnable } from '../../../core/base/runnable.ts';
 import type { ControllerContext } from '../../../core/client/controller-context.ts';
 import { createController } from '../../../core/client/controller.ts';
-import { isRequestExpired } from './plan/is-past.ts';
+import { isRequestExpired } from './plan/is-request-expired.ts';
 
 const INTERVAL_MS = 3_600_000;
 const ALL = 'all';

@@ -12,7 +12,7 @@ import type {
 } from '../../../core/client/controller-context.ts';
 import type { Informer, InformerFactory } from '../../../core/client/informer.ts';
 import { parsedLabels } from '../../../core/workload/plan/selector.ts';
-import { WriteThrottle } from '../../../core/workload/write-pace.ts';
+import { WriteThrottle } from '../../../core/workload/write-throttle.ts';
 import { endpointFingerprint } from './plan/service-endpoints.ts';
 
 export interface ServicePods {

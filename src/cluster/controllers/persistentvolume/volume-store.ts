@@ -16,7 +16,7 @@ import {
 import { classOf } from '../../../core/api/storage/match-volume.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { ControllerContext } from '../../../core/client/controller-context.ts';
-import { WriteThroughCache } from './latest-cache.ts';
+import { WriteThroughCache } from './write-through-cache.ts';
 
 const BY_CLASS = 'storage class';
 const BY_CLAIM = 'claim of volume';

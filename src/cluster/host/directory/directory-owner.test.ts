@@ -13,7 +13,7 @@ import {
   releaseDirectory,
   type AcquireOptions,
 } from './directory-owner.ts';
-import { keepOwnership } from './keep-directory.ts';
+import { keepOwnership } from './keep-ownership.ts';
 import { encodeOwner, ownRecord, type OwnerRecord } from './owner-record.ts';
 
 let directory: DataDirectory;

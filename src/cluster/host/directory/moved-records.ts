@@ -1,5 +1,5 @@
 // Pod records contain absolute paths, which are rewritten after the data directory was moved or
-// copied. settle-volumes.ts does the same for paths in the store.
+// copied. relocate-volumes.ts does the same for paths in the store.
 import { existsSync, readlinkSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { isDiskFull } from '../../../core/base/errors.ts';

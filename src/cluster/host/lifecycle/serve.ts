@@ -39,8 +39,8 @@ import { createAuditFile, readAuditPolicyFile, type AuditFile } from './audit-fi
 import { enabledBundledOperators } from '../bundled-operators.ts';
 import { dataDirectory, type DataDirectory } from '../directory/data-directory.ts';
 import { hostResolvers } from '../network/host-resolvers.ts';
-import { keepOwnership, type OwnershipMonitor } from '../directory/keep-directory.ts';
-import { exitAfterLostOwnership } from '../directory/leave-directory.ts';
+import { keepOwnership, type OwnershipMonitor } from '../directory/keep-ownership.ts';
+import { exitAfterLostOwnership } from '../directory/lost-ownership.ts';
 import { extraCaSource } from '../network/extra-cas.ts';
 import { imageStoreOptions } from '../image/place-images.ts';
 import { announceRegistry, startRegistry, type LocalRegistry } from '../registry/local-registry.ts';

@@ -9,7 +9,7 @@ import type { DataDirectory } from '../directory/data-directory.ts';
 import { acquireDirectory, type HeldDirectory } from '../directory/directory-owner.ts';
 import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
 import { clusterLocationArguments } from './cluster-location.ts';
-import { adaptMovedDirectory } from './settle-directory.ts';
+import { adaptMovedDirectory } from './adapt-moved-directory.ts';
 import { readServerRecord, type ServerRecord } from '../directory/server-record.ts';
 
 export type ServerOrDirectory =

@@ -32,7 +32,7 @@ import {
 } from '../../../core/api/resources.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
-import { poll } from '../../../core/client/until-seen.ts';
+import { poll } from '../../../core/client/poll.ts';
 import { removeLinkBindings, syncLinkBindings } from './link-bindings.ts';
 
 /** The name of the controller's ClusterRoleBinding, which `ordinal install` creates. */

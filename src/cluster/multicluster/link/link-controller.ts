@@ -32,7 +32,12 @@ import {
   readPeerAnnouncement,
   type PeerAnnouncement,
 } from './plan/peer-exports.ts';
-import type { FlowAdmissionResult, LinkTransport, Tunnel, TunnelOptions } from './carrier.ts';
+import type {
+  FlowAdmissionResult,
+  LinkTransport,
+  Tunnel,
+  TunnelOptions,
+} from './link-transport.ts';
 import { createFlowAdmission } from './flow-admission.ts';
 
 export interface LinkControllerOptions extends Pick<TunnelOptions, 'api'> {

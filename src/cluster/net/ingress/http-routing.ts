@@ -18,14 +18,14 @@ import type { ControllerContext, Watch } from '../../../core/client/controller-c
 import { createController } from '../../../core/client/controller.ts';
 import { createEventRecorder } from '../../../core/client/event-recorder.ts';
 import { watchMapped } from '../../../core/client/watches.ts';
-import { oldestFirst } from './plan/facts.ts';
+import { oldestFirst } from './plan/routing-lookups.ts';
 import { gatewayPorts, sharedPortRoutes } from './plan/plan-ports.ts';
 import { planGateways } from './plan/plan-gateways.ts';
 import { planIngress } from './plan/plan-ingress.ts';
 import { HttpListeners, type PortListenersOptions, type ListenerPorts } from './http-listeners.ts';
-import { createRoutingLookupReader, type RoutingLookupReader } from './read-facts.ts';
+import { createRoutingLookupReader, type RoutingLookupReader } from './routing-lookup-reader.ts';
 import { StatusWriter, type ServedRoutes } from './status-writer.ts';
-import { ReconcileThrottle } from './work-share.ts';
+import { ReconcileThrottle } from './reconcile-throttle.ts';
 
 export interface HttpRoutingOptions extends PortListenersOptions {
   /** For a cluster in a container, the ports that are in use on the host. */

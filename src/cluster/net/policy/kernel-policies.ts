@@ -13,7 +13,7 @@ import {
 import { runOrThrow, type CommandRunner } from '../../node/runtime/command-runner.ts';
 import { BRIDGE_RULES, NO_POLICY_RULES, nftPolicies } from './plan/nft-policies.ts';
 import type { PolicyPlan } from './plan/plan-policies.ts';
-import type { PolicyEnforcer } from './policy-feeder.ts';
+import type { PolicyEnforcer } from './network-policy-controller.ts';
 
 export interface KernelPoliciesOptions {
   /** Runs commands in the cluster namespace. */

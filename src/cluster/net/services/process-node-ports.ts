@@ -6,7 +6,7 @@ import { dialFirst } from '../transport/dial.ts';
 import { machineSockets } from './listener-sockets.ts';
 import { createServiceProxy } from './service-proxy.ts';
 import { trafficForProcessRuntime } from './plan/process-traffic.ts';
-import type { PolicyEnforcer } from '../policy/policy-feeder.ts';
+import type { PolicyEnforcer } from '../policy/network-policy-controller.ts';
 import type { PortReport, TrafficSubscriber } from './traffic-feeder.ts';
 
 export const NO_POLICY_ENFORCER: PolicyEnforcer = {

@@ -21,7 +21,7 @@ import {
 import { podDirectories } from '../pod-directories.ts';
 import type { PodEvents } from '../pod-events.ts';
 import type { ObjectReader } from '../volume/object-reader.ts';
-import { KeyedQueue } from '../volume/turns.ts';
+import { KeyedQueue } from '../volume/keyed-queue.ts';
 import { VolumeError } from '../volume/volume-error.ts';
 import { CAPABILITY, NODE_UNPUBLISH_VOLUME, NODE_UNSTAGE_VOLUME } from './csi-messages.ts';
 import {

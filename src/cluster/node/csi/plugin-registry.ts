@@ -8,7 +8,7 @@ import { errorMessage } from '../../../core/base/errors.ts';
 import type { Logger } from '../../../core/base/logger.ts';
 import type { Runnable } from '../../../core/base/runnable.ts';
 import { pathOnMachine, PLUGIN_REGISTRY, PLUGINS } from '../kubelet-directory.ts';
-import { applyLatestOnly } from '../runtime/latest-in-turn.ts';
+import { applyLatestOnly } from '../runtime/apply-latest-only.ts';
 import { announceDriver, withdrawDriver, type CsiNodeTarget } from './announce-driver.ts';
 import {
   GET_INFO,

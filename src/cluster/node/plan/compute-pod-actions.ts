@@ -2,8 +2,8 @@
 // carries the actions out and asks again whenever something has changed.
 import type { Container } from '../../../core/api/generated/types.ts';
 import { ActionList } from './action-list.ts';
-import { deadlineOf } from './grant-pod.ts';
-import { planTermination } from './plan-ending.ts';
+import { deadlineOf } from './update-pod-admission.ts';
+import { planTermination } from './plan-termination.ts';
 import { planInit } from './plan-init.ts';
 import { planRunningContainer } from './plan-running.ts';
 import { NO_ACTIONS, earliest } from './pod-actions.ts';

@@ -8,7 +8,7 @@ import {
   type PodAdmission,
   type PodAdmissionInput,
   type PodEvent,
-} from './grant-pod.ts';
+} from './update-pod-admission.ts';
 import { earliest, type PodActions } from './pod-actions.ts';
 import { allContainers, monotonicTimeOf, type PodSnapshot } from './pod-snapshot.ts';
 import { podStatus } from './pod-status.ts';

@@ -9,7 +9,7 @@ import { sleep, monotonicMs, type Clock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { Logger } from '../../../core/base/logger.ts';
 import type { Random } from '../../../core/base/random.ts';
-import { readContainerMetrics } from './container-details.ts';
+import { readContainerMetrics } from './read-container-metrics.ts';
 import { Container, LIVENESS_CHECK_MS, startErrorOutcome } from './container.ts';
 import type { OutputListener } from './container-log.ts';
 import { writeRecord } from './disk-record.ts';
@@ -24,7 +24,7 @@ import {
   type TerminalSize,
 } from './exec-session.ts';
 import { findExecutable } from './find-executable.ts';
-import { applyLatestOnly } from './latest-in-turn.ts';
+import { applyLatestOnly } from './apply-latest-only.ts';
 import { descendantPids, processStat, residentBytes } from './process-identity.ts';
 import {
   containerDirectory,

@@ -15,7 +15,7 @@ import {
 } from './disk-format.ts';
 import { attachDevice, detachDevices, growDevices } from './loop-devices.ts';
 import { installFsShutdownProgram, shutDownCommand } from './shut-down.ts';
-import { KeyedQueue } from './turns.ts';
+import { KeyedQueue } from './keyed-queue.ts';
 import type { EmptyVolume } from './volume-directory.ts';
 
 /**

@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, test } from 'vitest';
-import { loadSchemaCompilers } from '../../../cluster/apiserver/custom-resources/load-engines.ts';
+import { loadSchemaCompilers } from '../../../cluster/apiserver/custom-resources/load-schema-compilers.ts';
 import type { Json } from '../meta/object.ts';
 import { evaluateJsonPath } from './json-path.ts';
 import { prune } from './prune.ts';

@@ -1,7 +1,7 @@
 // Converts autoscalers between v1, which has only CPU utilization, and v2. The other fields of v2
 // travel in annotations, so that a v1 client does not lose them.
 import { jsonText, parseExact } from '../meta/exact-json.ts';
-import type { StoredVersionConversion } from '../form-conversion.ts';
+import type { StoredVersionConversion } from '../stored-version-conversion.ts';
 import type {
   HorizontalPodAutoscaler,
   HorizontalPodAutoscalerSpec,

@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, test } from 'vitest';
-import { loadSchemaCompilers } from '../../../cluster/apiserver/custom-resources/load-engines.ts';
+import { loadSchemaCompilers } from '../../../cluster/apiserver/custom-resources/load-schema-compilers.ts';
 import type { Schema } from '../apiextensions/structural-schema.ts';
 import { CelEvaluationError, compileExpression } from './compile-expression.ts';
 

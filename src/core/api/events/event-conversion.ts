@@ -1,6 +1,6 @@
 // Converts between the Events of events.k8s.io and core Events, which hold the same data under
 // different field names.
-import type { StoredVersionConversion } from '../form-conversion.ts';
+import type { StoredVersionConversion } from '../stored-version-conversion.ts';
 import type { KubernetesObject } from '../meta/object.ts';
 import { events } from '../resources.ts';
 

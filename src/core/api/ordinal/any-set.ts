@@ -68,7 +68,7 @@ export interface AnySet extends Omit<StatefulSet, 'spec' | 'status'> {
 /**
  * True for a multi-cluster set, also while its members return after `spec.clusters` was removed.
  */
-export const isMultiClusterSet = ({ spec, status }: AnySet): boolean =>
+export const isDividedSet = ({ spec, status }: AnySet): boolean =>
   spec?.clusters !== undefined || status?.division !== undefined;
 
 export const ORDINAL_GROUP = 'apps.ordinal.dev';

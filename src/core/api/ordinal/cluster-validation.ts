@@ -1,5 +1,5 @@
 // Validates `spec.clusters` of an OrdinalSet.
-import { type AnySet, type AnySetSpec, isMultiClusterSet, type SetCluster } from './any-set.ts';
+import { type AnySet, type AnySetSpec, isDividedSet, type SetCluster } from './any-set.ts';
 import {
   parseOrdinals,
   parseRange,
@@ -11,7 +11,7 @@ import {
 /** Returns a message for each validation error in `spec.clusters`. */
 export function clusterFaults(set: AnySet): string[] {
   const { spec } = set;
-  if (!spec || !isMultiClusterSet(set)) return [];
+  if (!spec || !isDividedSet(set)) return [];
   const { clusters } = spec;
   if (!clusters) return localFields(spec);
   const wrong = clusters.flatMap((_, at) => entryFaults(clusters, at));

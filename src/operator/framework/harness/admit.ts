@@ -9,7 +9,7 @@ import { DEFAULT_VERSION } from '../../../core/api/emulated-version.ts';
 import type { StatusCause } from '../../../core/api/generated/types.ts';
 import type { JsonObject, KubernetesObject } from '../../../core/api/meta/object.ts';
 import { groupVersion } from '../../../core/api/resource-definition.ts';
-import { loadSchemaCompilers } from '../../../cluster/apiserver/custom-resources/load-engines.ts';
+import { loadSchemaCompilers } from '../../../cluster/apiserver/custom-resources/load-schema-compilers.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 
 const CONTEXT = {

@@ -13,7 +13,7 @@ import { applyManifests } from '../../../core/client/apply-manifests.ts';
 import { createOperator, type OperatorOptions } from '../create-operator.ts';
 import { definitionsOf, type OperatorDefinition } from '../define-operator.ts';
 import { rbacObjects } from '../operator-manifests.ts';
-import { PermissionUsageRecorder } from './rights-record.ts';
+import { PermissionUsageRecorder } from './permission-usage-recorder.ts';
 
 export type TrialOptions = Pick<OperatorOptions, 'namespaces' | 'logger' | 'metricsAddress'> & {
   /** Enables leader election, with the Lease in the namespace `default`. */

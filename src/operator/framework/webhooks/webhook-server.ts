@@ -20,7 +20,7 @@ import {
   secretData,
   type Certificates,
 } from './certificates.ts';
-import { keepTunnelsOpen } from './keep-lines.ts';
+import { keepTunnelsOpen } from './keep-tunnels-open.ts';
 import { webhookHandler, type WebhookHandlerContext } from './webhook-handler.ts';
 import {
   conversionOf,

@@ -6,7 +6,7 @@ import { ordinalSets, type AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { statefulSets } from '../../../core/api/resources.ts';
 import type { Clock } from '../../../core/base/clock.ts';
 import type { Client } from '../../../core/client/client.ts';
-import { poll } from '../../../core/client/until-seen.ts';
+import { poll } from '../../../core/client/poll.ts';
 import { ADOPTED_REVISION } from '../plan/revisions.ts';
 
 const POLLING = { timeoutMs: 20_000, intervalMs: 100 };

@@ -18,14 +18,14 @@ import {
   isForbidden,
   isNotFound,
 } from '../../../core/api/meta/status-error.ts';
-import { type AnySet, isMultiClusterSet, ordinalSets } from '../../../core/api/ordinal/any-set.ts';
+import { type AnySet, isDividedSet, ordinalSets } from '../../../core/api/ordinal/any-set.ts';
 import { ordinalSetFieldsInUse } from '../../../core/api/ordinal/ordinalset-fields.ts';
 import { groupVersion, type ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import { statefulSets } from '../../../core/api/resources.ts';
 import type { Clock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
-import { poll } from '../../../core/client/until-seen.ts';
+import { poll } from '../../../core/client/poll.ts';
 import { withAcceptedSpec } from '../../../core/workload/accepted-set.ts';
 import { quotedCommand } from '../../../core/base/pure/command.ts';
 import { claimsOwnedBy, transferClaimOwnership } from './adopt-claims.ts';
@@ -209,7 +209,7 @@ function appliedAs(type: object, applied = ''): Record<string, string> {
 /** OS-503: refuses to convert a set that uses fields which a StatefulSet lacks. */
 function refuseWhatIsLost(set: AnySet, isStalled: boolean): void {
   // Even after `spec.clusters` was removed, members may still be running in other clusters.
-  const divided = isMultiClusterSet(set) ? ['spec.clusters'] : [];
+  const divided = isDividedSet(set) ? ['spec.clusters'] : [];
   const fields = [...new Set([...ordinalSetFieldsInUse(set.spec), ...divided])];
   if (fields.length === 0) return;
   throw new OrdinalError(

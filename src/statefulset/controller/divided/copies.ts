@@ -15,7 +15,7 @@ import {
   type AnySet,
   type AnySetSpec,
   type ClusterAssignment,
-  isMultiClusterSet,
+  isDividedSet,
   ordinalSets,
 } from '../../../core/api/ordinal/any-set.ts';
 import { controllerRevisions, pods } from '../../../core/api/resources.ts';
@@ -25,14 +25,14 @@ import { isClusterUnused, unfencedUnreachableClusters } from '../plan/divided/di
 import { strayPodsIn } from '../plan/divided/plan-members.ts';
 import { specOfCopies, updatedCopy } from '../plan/divided/outside-changes.ts';
 import { membersIn } from '../plan/divided/observation.ts';
-import { storedSet, reportStatus, type MultiClusterSync } from './multi-cluster-sync.ts';
+import { storedSet, reportStatus, type DividedSync } from './multi-cluster-sync.ts';
 
 /** Keeps the set in its home cluster until its copies are deleted. */
 const FINALIZER = 'apps.ordinal.dev/clusters';
 
 /** Returns whether the finalizers changed. */
 export async function setFinalizer(
-  { observation, engine }: MultiClusterSync,
+  { observation, engine }: DividedSync,
   isWanted: boolean,
 ): Promise<boolean> {
   const set = storedSet(observation);
@@ -64,7 +64,7 @@ function specWhileStalled(stalled: AnySet, copy: AnySet | undefined, division: C
 
 /** Updates the copies in all reachable clusters. Returns the errors by cluster. */
 export async function syncSetCopies(
-  sync: MultiClusterSync,
+  sync: DividedSync,
   division: ClusterAssignment,
 ): Promise<Map<string, string>> {
   const { observation, memory } = sync;
@@ -95,7 +95,7 @@ export async function syncSetCopies(
 }
 
 async function writeCopy(
-  { observation, memory }: MultiClusterSync,
+  { observation, memory }: DividedSync,
   context: string,
   division: ClusterAssignment,
 ) {
@@ -109,7 +109,7 @@ async function writeCopy(
     const { apiVersion, kind } = own;
     const empty = { apiVersion, kind, metadata: splitKey(keyOf(own)) };
     copy = await api.create(updatedCopy(empty, { ...own, spec }));
-  } else if (!isMultiClusterSet(copy)) {
+  } else if (!isDividedSet(copy)) {
     throw new Error(`it already has another OrdinalSet ${nameOf(own)}, without spec.clusters`);
   } else {
     const wanted = updatedCopy(copy, { ...own, spec });
@@ -123,12 +123,12 @@ async function writeCopy(
 }
 
 async function deleteCopy(
-  { observation, memory }: MultiClusterSync,
+  { observation, memory }: DividedSync,
   context: string,
   propagationPolicy: string,
 ) {
   const copy = observation.seen.get(context)?.set;
-  if (!copy || !isMultiClusterSet(copy) || isTerminating(copy)) return;
+  if (!copy || !isDividedSet(copy) || isTerminating(copy)) return;
   const api = memory.clientOf(context).resource(ordinalSets);
   const options = { propagationPolicy, preconditions: { uid: uidOf(copy) } };
   await api.delete(splitKey(keyOf(copy)), options).catch(ignoring(isNotFound));
@@ -137,16 +137,13 @@ async function deleteCopy(
 /**
  * Deletes the copies of a terminating set, which stays until each is gone or its cluster is fenced.
  */
-export async function deleteCopies(
-  sync: MultiClusterSync,
-  division: ClusterAssignment,
-): Promise<void> {
+export async function deleteCopies(sync: DividedSync, division: ClusterAssignment): Promise<void> {
   const { observation } = sync;
   const { self, set, seen } = observation;
   const known = division.clusters.map(({ context }) => context).filter((one) => one !== self);
   const left = known.filter((context) => {
     const copy = seen.get(context)?.set;
-    return copy !== undefined && isMultiClusterSet(copy);
+    return copy !== undefined && isDividedSet(copy);
   });
   const policy = left.length > 0 && (await leavesOrphans(sync)) ? 'Orphan' : 'Background';
   for (const context of left) await deleteCopy(sync, context, policy);
@@ -162,7 +159,7 @@ export async function deleteCopies(
  * `orphan` finalizer when it is done, so after that, the sign is that the set's revision has no
  * controller.
  */
-async function leavesOrphans({ observation: { set }, engine }: MultiClusterSync): Promise<boolean> {
+async function leavesOrphans({ observation: { set }, engine }: DividedSync): Promise<boolean> {
   if (set.metadata.finalizers?.includes('orphan')) return true;
   const name = set.status?.updateRevision;
   if (name === undefined) return false;
@@ -176,7 +173,7 @@ async function leavesOrphans({ observation: { set }, engine }: MultiClusterSync)
  * be running in another cluster.
  */
 export async function deleteStrayPods(
-  { observation, memory }: MultiClusterSync,
+  { observation, memory }: DividedSync,
   division: ClusterAssignment,
   context: string,
 ) {

@@ -3,7 +3,7 @@
 import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { splitKey, uidOf } from '../../../core/api/meta/object.ts';
 import { isAlreadyExists, isConflict } from '../../../core/api/meta/status-error.ts';
-import { type AnySet, isMultiClusterSet } from '../../../core/api/ordinal/any-set.ts';
+import { type AnySet, isDividedSet } from '../../../core/api/ordinal/any-set.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { createController } from '../../../core/client/controller.ts';
 import {
@@ -13,11 +13,15 @@ import {
   type UnreachableCluster,
 } from '../plan/divided/observation.ts';
 import { SYNC_FAILED } from '../plan/rollout/conditions.ts';
-import { readCluster, combinedVersionOf } from './look.ts';
+import { readCluster, combinedVersionOf } from './read-cluster.ts';
 import { PeerConnections } from './peers.ts';
-import { type DividedContext, type LinkedClusterAccess, DividedSetState } from './set-memory.ts';
+import {
+  type DividedContext,
+  type LinkedClusterAccess,
+  DividedSetState,
+} from './divided-set-state.ts';
 import { syncDivided } from './sync-divided.ts';
-import { reportStatus, type MultiClusterSync } from './multi-cluster-sync.ts';
+import { reportStatus, type DividedSync } from './multi-cluster-sync.ts';
 import type { DividedSets, SharedSyncContext } from './when-needed.ts';
 
 /** The polling interval after a change. It backs off while nothing changes. */
@@ -70,10 +74,10 @@ async function syncKey(
 ) {
   const cached = engine.caches.sets.get(splitKey(key));
   let memory = memories.get(key);
-  if (!cached || !isMultiClusterSet(cached) || memory?.uid !== uidOf(cached)) {
+  if (!cached || !isDividedSet(cached) || memory?.uid !== uidOf(cached)) {
     memory?.stop();
     memories.delete(key);
-    if (!cached || !isMultiClusterSet(cached)) return undefined;
+    if (!cached || !isDividedSet(cached)) return undefined;
     memories.set(key, (memory = new DividedSetState(cached, engine)));
   }
   memory.justMarked.clear();
@@ -91,7 +95,7 @@ async function syncKey(
  * OS-105: runs a sync, and reports a persistent failure in the status. If the failed sync has
  * already written the status, this write conflicts, and the next sync reports the failure instead.
  */
-async function syncAndReport(sync: MultiClusterSync): Promise<void> {
+async function syncAndReport(sync: DividedSync): Promise<void> {
   const { observation, memory } = sync;
   try {
     await syncDivided(sync);
@@ -129,7 +133,7 @@ async function look(
   // Read the local cluster last, so that its data is fresh even if the other clusters were slow to
   // answer.
   const own = await readCluster(client, key);
-  if (!own.set || uidOf(own.set) !== memory.uid || !isMultiClusterSet(own.set)) return undefined;
+  if (!own.set || uidOf(own.set) !== memory.uid || !isDividedSet(own.set)) return undefined;
   const set = kind.read(own.set);
   const asked = new Set([self, ...others]);
   if (!contextsOf(set, set.status?.division).every((one) => asked.has(one))) return undefined;

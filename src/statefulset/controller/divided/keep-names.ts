@@ -20,14 +20,14 @@ import {
   sliceLabelsOf,
   slicesFor,
 } from '../plan/divided/member-names.ts';
-import type { MultiClusterSync } from './multi-cluster-sync.ts';
+import type { DividedSync } from './multi-cluster-sync.ts';
 
 /** The longest delay before a change of the Service, or a deleted slice, is noticed. */
 const REFRESH_MS = 30_000;
 
 /** Never throws, because members that use other names must keep running. */
 export async function syncMemberNames(
-  sync: MultiClusterSync,
+  sync: DividedSync,
   division: ClusterAssignment,
 ): Promise<void> {
   const { observation, engine, memory } = sync;
@@ -80,7 +80,7 @@ function obstacleOf({ name, peerPods }: { name: string; peerPods?: string | unde
 }
 
 async function writeSlices(
-  { observation, engine: { client } }: MultiClusterSync,
+  { observation, engine: { client } }: DividedSync,
   division: ClusterAssignment,
   contexts: readonly string[],
 ): Promise<void> {

@@ -14,9 +14,9 @@ import { reportOnAllBudgets, type ClusterObservation } from '../plan/divided/obs
 import { withReadiness } from '../plan/rollout/conditions.ts';
 import { newFailures } from '../plan/rollout/progress.ts';
 import { createSetEvents } from '../status/set-events.ts';
-import type { DividedContext, DividedSetState } from './set-memory.ts';
+import type { DividedContext, DividedSetState } from './divided-set-state.ts';
 
-export interface MultiClusterSync {
+export interface DividedSync {
   readonly observation: ClusterObservation;
   readonly engine: DividedContext;
   readonly memory: DividedSetState;
@@ -31,7 +31,7 @@ export const storedSet = ({ seen, self, set }: ClusterObservation): AnySet =>
  * status records which cluster makes the decisions. `troubles` has the errors by cluster.
  */
 export async function reportStatus(
-  sync: MultiClusterSync,
+  sync: DividedSync,
   given: AnySetStatus | undefined,
   troubles?: ReadonlyMap<string, string>,
 ): Promise<void> {
@@ -61,10 +61,7 @@ export async function reportStatus(
 }
 
 /** A copy mirrors the conditions of the home, but each cluster has its own DNS. */
-function withOwnNames(
-  status: AnySetStatus,
-  { observation, memory }: MultiClusterSync,
-): AnySetStatus {
+function withOwnNames(status: AnySetStatus, { observation, memory }: DividedSync): AnySetStatus {
   const before = (observation.set.status?.conditions ?? []).filter(
     ({ type }) => type === MEMBER_NAMES_MISSING_CONDITION,
   );

@@ -10,7 +10,7 @@ import {
 import { isConflict } from '../../../core/api/meta/status-error.ts';
 import {
   type ClusterAssignment,
-  isMultiClusterSet,
+  isDividedSet,
   ordinalSets,
 } from '../../../core/api/ordinal/any-set.ts';
 import { controllerRevisions, pods } from '../../../core/api/resources.ts';
@@ -33,12 +33,12 @@ import { patchableRevisions } from '../rollout/rewrite-revisions.ts';
 import { createSetEvents } from '../status/set-events.ts';
 import { resolveRevisions, truncateRevisionHistory } from '../sync-set.ts';
 import { deleteStrayPods } from './copies.ts';
-import { copyDependencies } from './supply.ts';
-import { reportStatus, type MultiClusterSync } from './multi-cluster-sync.ts';
+import { copyDependencies } from './copy-dependencies.ts';
+import { reportStatus, type DividedSync } from './multi-cluster-sync.ts';
 
 /** Plans and applies the changes to the members. `troubles` has the errors so far, by cluster. */
 export async function reconcileMembers(
-  sync: MultiClusterSync,
+  sync: DividedSync,
   division: ClusterAssignment,
   troubles: Map<string, string>,
 ) {
@@ -88,10 +88,7 @@ export async function reconcileMembers(
   if (error !== undefined && !(error instanceof TransientError)) throw error;
 }
 
-async function ownRevisions({
-  observation: { set },
-  engine: { client, caches },
-}: MultiClusterSync) {
+async function ownRevisions({ observation: { set }, engine: { client, caches } }: DividedSync) {
   const selector = parsedSelector(set.spec?.selector);
   const isOwn = (revision: ControllerRevision) =>
     selector && isRevisionOfSet(set, selector, revision);
@@ -106,7 +103,7 @@ async function ownRevisions({
 
 /** Writes one cluster's PDB and its pods' dependencies, before the plan is applied. */
 async function prepareCluster(
-  sync: MultiClusterSync,
+  sync: DividedSync,
   {
     context,
     division,
@@ -115,12 +112,7 @@ async function prepareCluster(
 ): Promise<void> {
   const { observation, engine, memory } = sync;
   const { set: copy, budget, budgets } = observation.seen.get(context) ?? {};
-  if (
-    !copy ||
-    !isMultiClusterSet(copy) ||
-    isTerminating(copy) ||
-    !clusterShareOf(division, context)
-  )
+  if (!copy || !isDividedSet(copy) || isTerminating(copy) || !clusterShareOf(division, context))
     return;
   await deleteStrayPods(sync, division, context);
   if (isFenced(division, context)) return;
@@ -150,7 +142,7 @@ async function prepareCluster(
  * none is taken down.
  */
 async function carryOut(
-  { observation, engine, memory }: MultiClusterSync,
+  { observation, engine, memory }: DividedSync,
   decided: MembersPlan,
   isReady: boolean,
 ) {

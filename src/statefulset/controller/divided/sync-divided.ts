@@ -36,15 +36,15 @@ import {
   linkFaults,
   readyMembers,
 } from '../plan/divided/report.ts';
-import { type MultiClusterRole, roleOf } from '../plan/divided/role.ts';
+import { type DividedRole, roleOf } from '../plan/divided/role.ts';
 import { isGated, membersIn } from '../plan/divided/observation.ts';
 import { podNameOf } from '../plan/identity.ts';
 import { deleteCopies, syncSetCopies, deleteStrayPods, setFinalizer } from './copies.ts';
 import { syncMemberNames } from './keep-names.ts';
 import { reconcileMembers, withoutPlacementGate } from './run-members.ts';
-import { storedSet, reportStatus, type MultiClusterSync } from './multi-cluster-sync.ts';
+import { storedSet, reportStatus, type DividedSync } from './multi-cluster-sync.ts';
 
-export async function syncDivided(sync: MultiClusterSync): Promise<void> {
+export async function syncDivided(sync: DividedSync): Promise<void> {
   const { observation, engine } = sync;
   const { set } = observation;
   const role = roleOf(observation);
@@ -65,7 +65,7 @@ export async function syncDivided(sync: MultiClusterSync): Promise<void> {
   return await decide(judged, role.division);
 }
 
-function membersOf({ observation, memory }: MultiClusterSync): Members {
+function membersOf({ observation, memory }: DividedSync): Members {
   const { self, seen, set } = observation;
   const places = [...seen.keys()].map((name) => ({ name, pods: membersIn(observation, name) }));
   const claims = [...seen.values()].flatMap((cluster) => cluster.claims);
@@ -81,7 +81,7 @@ function membersOf({ observation, memory }: MultiClusterSync): Members {
   };
 }
 
-async function decide(sync: MultiClusterSync, division: ClusterAssignment): Promise<void> {
+async function decide(sync: DividedSync, division: ClusterAssignment): Promise<void> {
   const { observation, memory } = sync;
   const { self, set, seen } = observation;
   const isFencedByPeer = [...seen.values()].some(
@@ -118,7 +118,7 @@ async function decide(sync: MultiClusterSync, division: ClusterAssignment): Prom
  * Removes the AWAITS_RESTORE annotation. From then on, a member whose PVC is missing gets a new
  * PVC, as in any other set.
  */
-async function endRestore({ observation, engine }: MultiClusterSync): Promise<void> {
+async function endRestore({ observation, engine }: DividedSync): Promise<void> {
   const set = storedSet(observation);
   const { [AWAITS_RESTORE]: _done, ...annotations } = set.metadata.annotations ?? {};
   const metadata = { ...set.metadata, annotations };
@@ -129,7 +129,7 @@ async function endRestore({ observation, engine }: MultiClusterSync): Promise<vo
  * Stores a new division in the status. A member that moves to another cluster gets new volumes
  * there, so it is dropped from `status.members` and joins as a new member.
  */
-async function divide(sync: MultiClusterSync, division: ClusterAssignment): Promise<void> {
+async function divide(sync: DividedSync, division: ClusterAssignment): Promise<void> {
   const { observation, engine } = sync;
   const { set } = observation;
   const before = set.status?.division;
@@ -154,7 +154,7 @@ async function divide(sync: MultiClusterSync, division: ClusterAssignment): Prom
 }
 
 /** Turns the set back into a single-cluster set once all members are local. */
-async function unite({ observation, engine }: MultiClusterSync): Promise<void> {
+async function unite({ observation, engine }: DividedSync): Promise<void> {
   // Remove the scheduling gates of new pods now, because the single-cluster sync would never remove
   // them.
   for (const pod of membersIn(observation, observation.self).filter(isGated)) {
@@ -169,8 +169,8 @@ async function unite({ observation, engine }: MultiClusterSync): Promise<void> {
 }
 
 async function learn(
-  sync: MultiClusterSync,
-  role: Extract<MultiClusterRole, { type: 'learn' }>,
+  sync: DividedSync,
+  role: Extract<DividedRole, { type: 'learn' }>,
 ): Promise<void> {
   const { observation, engine, memory } = sync;
   const { division, from, withSpec } = role;
@@ -195,7 +195,7 @@ async function learn(
  * Syncs a copy of the set. Its status mirrors the home cluster's replica counts as long as those
  * can be read.
  */
-async function follow(sync: MultiClusterSync, division: ClusterAssignment): Promise<void> {
+async function follow(sync: DividedSync, division: ClusterAssignment): Promise<void> {
   const { observation, memory } = sync;
   const { self, set, seen } = observation;
   if (isFenced(division, self)) await deleteStrayPods(sync, division, self);
@@ -225,7 +225,7 @@ async function follow(sync: MultiClusterSync, division: ClusterAssignment): Prom
 const acceptedByOther = (status: Partial<AnySetStatus> | undefined) =>
   status?.accepted && { accepted: { ...status.accepted, generation: 0 } };
 
-async function refuse(sync: MultiClusterSync, stall: Stall): Promise<void> {
+async function refuse(sync: DividedSync, stall: Stall): Promise<void> {
   const { set, nowMs } = sync.observation;
   const refused = { type: 'Progressing', status: 'False', ...stall };
   const now = formatTime(nowMs);
@@ -234,7 +234,7 @@ async function refuse(sync: MultiClusterSync, stall: Stall): Promise<void> {
   await reportStatus(sync, { replicas: 0, ...set.status, observedGeneration, conditions });
 }
 
-function withoutRefusal({ observation: { set } }: MultiClusterSync): Partial<AnySetStatus> {
+function withoutRefusal({ observation: { set } }: DividedSync): Partial<AnySetStatus> {
   if (stallOf(set)) return { ...set.status };
   const conditions = set.status?.conditions?.map((condition) =>
     condition.type === 'Progressing' && isStallReason(condition.reason)

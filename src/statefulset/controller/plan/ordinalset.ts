@@ -32,7 +32,7 @@ import type { Plan, Snapshot, PlanStage, PlanContribution } from './snapshot.ts'
 import { planGrowth } from './volumes/growth.ts';
 import { planClaimDisowning } from './volumes/kept-claims.ts';
 import { nextMigrationPollMs, planOrphanedCopies } from './volumes/migration.ts';
-import { planClaimAnnotations } from './volumes/plan-marks.ts';
+import { planClaimAnnotations } from './volumes/plan-claim-annotations.ts';
 import { nextStableMs } from './volumes/stable-members.ts';
 import { replacementDueMs } from './volumes/replacement.ts';
 import { hookWaits } from './waits/waits.ts';

@@ -22,14 +22,14 @@ import {
   beginVolumeReturn,
   unretainVolume,
   retainUnexaminedVolume,
-} from '../../../core/volume-guard/give-back.ts';
+} from '../../../core/volume-guard/return-volume.ts';
 import { deleteClaim } from '../../../core/volume-guard/guard.ts';
 import {
   judgeEmptiness,
   isConclusiveFailure,
   reserveCommand,
   notEmptyText,
-} from '../../../core/volume-guard/plan/look.ts';
+} from '../../../core/volume-guard/plan/judge-emptiness.ts';
 import {
   type LossReason,
   emptinessIfUnbound,

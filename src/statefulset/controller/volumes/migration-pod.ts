@@ -18,7 +18,7 @@ import { COPY_PREFLIGHT_SCRIPT, copyScript } from '../../../core/volume-copy/cop
 import { dropMemberLabels } from '../../../core/volume-copy/member-labels.ts';
 import { isReadWriteOncePod } from '../../../core/volume-copy/plan/helper-pod.ts';
 import { progressOf, type HelperProgress } from '../../../core/volume-copy/plan/pod-progress.ts';
-import { emptinessScript } from '../../../core/volume-guard/plan/look.ts';
+import { emptinessScript } from '../../../core/volume-guard/plan/judge-emptiness.ts';
 import { writable, isUnexamined } from '../../../core/volume-guard/plan/reason.ts';
 import { migrationClaimName } from '../plan/volumes/migration.ts';
 import type { ClaimMigration } from '../plan/snapshot.ts';

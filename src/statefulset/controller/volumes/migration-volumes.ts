@@ -6,7 +6,7 @@ import { keyOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object
 import { ignoring, isNotFound } from '../../../core/api/meta/status-error.ts';
 import { persistentVolumes } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
-import { continueVolumeReturn } from '../../../core/volume-guard/give-back.ts';
+import { continueVolumeReturn } from '../../../core/volume-guard/return-volume.ts';
 import { patchVolume, RETAIN } from '../../../core/volume-guard/guard.ts';
 import { reclaimedBy } from '../../../core/volume-guard/plan/reason.ts';
 

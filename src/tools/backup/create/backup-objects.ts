@@ -1,7 +1,7 @@
 // Decides which objects go into a backup, and what it has to report about the others.
 import { isTerminating, keyOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
-import { isMultiClusterSet, type AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { isDividedSet, type AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import type { DividedSet, LeftOutItem } from '../format/backup-format.ts';
@@ -97,7 +97,7 @@ export async function backupObjects(
   const movedSets = moved.map(({ set, reason, action }) => {
     return { what: `${titleOf(set)} and its PVCs`, reason: `${reason} (${action})` };
   });
-  const divided = sets.filter((set) => set.kind === 'OrdinalSet' && isMultiClusterSet(set));
+  const divided = sets.filter((set) => set.kind === 'OrdinalSet' && isDividedSet(set));
   return {
     objects,
     excluded,

@@ -3,7 +3,7 @@ import { monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import type { Environment } from '../../../core/client/connection/proxy.ts';
-import { withOutageRetries } from '../../../core/client/patient-cluster.ts';
+import { withOutageRetries } from '../../../core/client/outage-retries.ts';
 import {
   operationContextOf,
   type OperationContext,
@@ -17,7 +17,7 @@ import { readNamespaceFacts } from '../objects/namespace-facts.ts';
 import { withFullSnapshotsIfNeeded } from './omitted-files.ts';
 import { restoreHookWarnings } from '../objects/restore-hooks.ts';
 import { explainFullTarget } from '../storage/full-target.ts';
-import { openLocation } from '../storage/open-place.ts';
+import { openLocation } from '../storage/open-location.ts';
 import type { BackupOutput } from './part-writer.ts';
 import type { BackupHooks } from './plan-hooks.ts';
 import type { RetentionPolicy } from '../retention/retention.ts';

@@ -15,7 +15,7 @@ import {
   SMALLER_HOLD_TEXT,
 } from '../retention/holds.ts';
 import { measureLegacyBackups } from '../retention/read-history.ts';
-import type { BackupLocation } from '../storage/backup-place.ts';
+import type { BackupLocation } from '../storage/backup-location.ts';
 import { volumeRecords, type ReadVolumes } from './volume-records.ts';
 import { inOrderOfTime, overtakenBackup } from '../format/future-backups.ts';
 import { isOnlySmaller } from '../retention/volume-loss.ts';

@@ -32,7 +32,7 @@ import {
 import { monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
-import { pollUntilDefined } from '../../../core/client/until-seen.ts';
+import { pollUntilDefined } from '../../../core/client/poll.ts';
 import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { setContentPolicyDelete } from './retained-copies.ts';
 import { driverOf, snapshotClasses, type SnapshotClass } from './snapshot-classes.ts';

@@ -7,7 +7,7 @@ import { podDisruptionBudgets } from '../../../core/api/resources.ts';
 import { monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
-import { pollUntilDefined, poll } from '../../../core/client/until-seen.ts';
+import { pollUntilDefined, poll } from '../../../core/client/poll.ts';
 import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { namedClaims, podsUsing } from '../objects/claim-users.ts';

@@ -17,7 +17,7 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { OUTAGE_MS_MAX } from '../../../core/client/outage.ts';
-import { pollUntilDefined, poll } from '../../../core/client/until-seen.ts';
+import { pollUntilDefined, poll } from '../../../core/client/poll.ts';
 import { POD_NAME_LABEL, type Member } from '../../../core/volume-copy/plan/member.ts';
 import { OUTGOING_LABEL } from '../../../core/volume-copy/plan/placement.ts';
 import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';

@@ -7,7 +7,7 @@ import {
   namespaceOf,
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
-import { isMultiClusterSet, type AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { isDividedSet, type AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { dataOriginOf } from '../../../core/api/ordinal/data-origin.ts';
 import { scopeName, sha256 } from '../format/backup-format.ts';
 import type { VolumeMeasure, VolumeRecord } from '../format/volume-record.ts';
@@ -77,7 +77,7 @@ function idsOf(claim: PersistentVolumeClaim): string[] {
 
 /** The PVCs that the set's running members should have in this cluster. */
 function claimNamesOf(set: AnySet): string[] {
-  if (set.kind === 'OrdinalSet' && isMultiClusterSet(set)) return [];
+  if (set.kind === 'OrdinalSet' && isDividedSet(set)) return [];
   return (set.spec?.volumeClaimTemplates ?? []).flatMap((template) =>
     activeOrdinalsOf(set).map((ordinal) => `${nameOf(template)}-${nameOf(set)}-${ordinal}`),
   );

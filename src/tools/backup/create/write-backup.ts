@@ -29,7 +29,7 @@ import {
 import { RAW_FORMAT, scopeOf, SUMS_FILE, ignoreDamaged } from '../format/backup-format.ts';
 import { EXTENDED_FORMAT, isEncrypted } from '../format/backup-format.ts';
 import type { BackupInfo, ClusterIdentity, LeftOutItem } from '../format/backup-format.ts';
-import type { BackupLocation } from '../storage/backup-place.ts';
+import type { BackupLocation } from '../storage/backup-location.ts';
 import { identityOf, legacyClusterIdOf, originOf } from '../format/cluster-id.ts';
 import { openEncryption, type Encryption, type EncryptionOptions } from '../format/encryption.ts';
 import { fieldOwners } from '../format/field-owners.ts';
@@ -41,7 +41,7 @@ import { describeRelatedBackups } from '../retention/read-history.ts';
 import { removeExpiredBackups } from '../retention/remove-old.ts';
 import type { RetentionPolicy } from '../retention/retention.ts';
 import { isSet } from '../objects/set-objects.ts';
-import { DeferredTasks } from './idle-work.ts';
+import { DeferredTasks } from './deferred-tasks.ts';
 import type { PreviousBackup } from '../format/volume-index.ts';
 import type { VolumeMeasure } from '../format/volume-record.ts';
 import type { WriteTotals } from '../format/volume-data.ts';

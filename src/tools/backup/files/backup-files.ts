@@ -10,7 +10,7 @@ import type { DecryptionOptions } from '../format/encryption.ts';
 import { leftOutFor } from '../format/left-out.ts';
 import { readBackup, type ReadBackup } from '../format/read-backup.ts';
 import { CLAIM_SUBJECT, parseNonSetSubject, setKeyOf } from '../objects/set-name.ts';
-import { openLocation, type OpenedLocation } from '../storage/open-place.ts';
+import { openLocation, type OpenedLocation } from '../storage/open-location.ts';
 import { toByteString, isWithin, displayPath, tidyPath } from './file-paths.ts';
 import type { Visitor } from './visit-archive.ts';
 

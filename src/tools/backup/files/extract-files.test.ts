@@ -11,7 +11,7 @@ import { noGnuPrograms, skipWithout } from '../../../cluster/node/runtime/needs-
 import { packScript, type Compression } from '../../../core/volume-copy/archive-scripts.ts';
 import { operationContextOf } from '../../../core/volume-copy/operation-context.ts';
 import { formatSums, sha256 } from '../format/backup-format.ts';
-import { openLocation } from '../storage/open-place.ts';
+import { openLocation } from '../storage/open-location.ts';
 import { startS3Server } from '../testing/s3-server.ts';
 import { openFiles, visitSelected, type FileSource } from './backup-files.ts';
 import { extractFiles } from './extract-files.ts';

@@ -17,7 +17,7 @@ import {
   type FileChecksums,
 } from './backup-format.ts';
 import { scopeOf } from './backup-format.ts';
-import type { BackupLocation } from '../storage/backup-place.ts';
+import type { BackupLocation } from '../storage/backup-location.ts';
 import { readVerifications, type Verification } from './verifications.ts';
 import { hasValidHistory } from './volume-record.ts';
 

@@ -7,7 +7,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { operationContextOf } from '../../../core/volume-copy/operation-context.ts';
 import { originOf } from './cluster-id.ts';
-import { folderLocation } from '../storage/folder-place.ts';
+import { folderLocation } from '../storage/folder-location.ts';
 import { readBackup } from './read-backup.ts';
 import { writeBackup } from '../create/write-backup.ts';
 

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { formatSums, sha256 } from './backup-format.ts';
-import { folderLocation } from '../storage/folder-place.ts';
+import { folderLocation } from '../storage/folder-location.ts';
 import { listBackups, readBackup } from './read-backup.ts';
 
 const NAME = '20261221T010000.000Z-shop.web';

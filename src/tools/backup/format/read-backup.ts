@@ -24,7 +24,7 @@ import {
   RESTIC_FORMAT,
 } from './backup-format.ts';
 import type { BackupInfo, VolumeFiles } from './backup-format.ts';
-import type { BackupLocation } from '../storage/backup-place.ts';
+import type { BackupLocation } from '../storage/backup-location.ts';
 import { identityOf, originOf } from './cluster-id.ts';
 import { keyError, openDecryption, type DecryptionOptions } from './encryption.ts';
 import { withFieldOwners, type FieldOwners } from './field-owners.ts';
@@ -32,7 +32,7 @@ import { checkHistoryBreaks, historyBreakText, unresolvedBreaks } from '../reten
 import { describeRelatedBackups } from '../retention/read-history.ts';
 import { failureText, lastBackup, type BackupChoiceOptions } from '../retention/last-backup.ts';
 import { parseNamespaceFacts, type NamespaceFacts } from '../objects/namespace-facts.ts';
-import type { OpenedLocation } from '../storage/open-place.ts';
+import type { OpenedLocation } from '../storage/open-location.ts';
 import { scopeText, backupViewsWithScope, backupViewForScope } from './scope-view.ts';
 import { readVerifications } from './verifications.ts';
 import { archiveReader } from './archive-reader.ts';

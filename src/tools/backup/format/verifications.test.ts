@@ -1,7 +1,7 @@
 import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { operationContextOf } from '../../../core/volume-copy/operation-context.ts';
-import { openLocation } from '../storage/open-place.ts';
+import { openLocation } from '../storage/open-location.ts';
 import { startS3Server } from '../testing/s3-server.ts';
 import {
   commandFailureOf,

@@ -4,7 +4,7 @@ import { systemClock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { ignoreDamaged, VERIFICATION_FILE } from './backup-format.ts';
-import type { BackupLocation } from '../storage/backup-place.ts';
+import type { BackupLocation } from '../storage/backup-location.ts';
 import { COMMAND_FAILED } from '../verify/plan/verdict.ts';
 
 export interface Verification {

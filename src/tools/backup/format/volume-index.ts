@@ -8,7 +8,7 @@ import {
   type FileChecksums,
   type VolumeName,
 } from './backup-format.ts';
-import { readIntact, type BackupLocation, type StoredFile } from '../storage/backup-place.ts';
+import { readIntact, type BackupLocation, type StoredFile } from '../storage/backup-location.ts';
 
 /** The last backup of the same scope. */
 export interface PreviousBackup {

@@ -2,7 +2,7 @@
 // annotations on the ControllerRevisions that it stores, which earlier versions ignore. Pure.
 import type { ControllerRevision, Pod } from '../../../core/api/generated/types.ts';
 import { controllerOf, isControlledBy, nameOf } from '../../../core/api/meta/object.ts';
-import { isMultiClusterSet, type AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { isDividedSet, type AnySet } from '../../../core/api/ordinal/any-set.ts';
 import {
   formatOrdinals,
   ordinalsIn,
@@ -32,7 +32,7 @@ const includes = (list: string | undefined, ordinal: number) =>
 export const canKeepRevisions = (set: AnySet) =>
   set.kind === 'OrdinalSet' &&
   !controllerOf(set) &&
-  !isMultiClusterSet(set) &&
+  !isDividedSet(set) &&
   (set.spec?.updateStrategy?.type ?? 'RollingUpdate') === 'RollingUpdate';
 
 /** The name of each member's revision. The status knows it for the members that have no pod. */

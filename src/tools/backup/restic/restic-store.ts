@@ -2,7 +2,7 @@
 import { systemClock } from '../../../core/base/clock.ts';
 import { describeBackups } from '../format/backup-description.ts';
 import type { ResticSnapshot } from '../format/restic-snapshot.ts';
-import type { BackupLocation } from '../storage/backup-place.ts';
+import type { BackupLocation } from '../storage/backup-location.ts';
 import type { DescriptionSnapshots } from './descriptions.ts';
 import { leftoverSnapshotIds } from './leftovers.ts';
 import { volumeRepository } from './location.ts';

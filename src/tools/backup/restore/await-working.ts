@@ -7,7 +7,7 @@ import { monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
-import { poll } from '../../../core/client/until-seen.ts';
+import { poll } from '../../../core/client/poll.ts';
 import { dataContainerOf } from '../../../core/volume-copy/plan/member.ts';
 import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
 import { type OperationContext, timeoutOf } from '../../../core/volume-copy/operation-context.ts';

@@ -23,7 +23,7 @@ import type { DecryptionOptions } from '../format/encryption.ts';
 import { leftOutFor } from '../format/left-out.ts';
 import { subjectObjects } from '../objects/named-objects.ts';
 import { restoreHookWarnings } from '../objects/restore-hooks.ts';
-import { openLocation, type OpenedLocation } from '../storage/open-place.ts';
+import { openLocation, type OpenedLocation } from '../storage/open-location.ts';
 import { readBackup, type ReadBackup, type ReadOptions } from '../format/read-backup.ts';
 import {
   CLAIM_SUBJECT,

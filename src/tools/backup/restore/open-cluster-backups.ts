@@ -14,7 +14,7 @@ import {
 import { homeNamespaceOf } from '../objects/home-namespace.ts';
 import { restoreHookWarnings } from '../objects/restore-hooks.ts';
 import { chooseForNamespaces } from '../retention/cluster-choice.ts';
-import type { BackupLocation } from '../storage/backup-place.ts';
+import type { BackupLocation } from '../storage/backup-location.ts';
 import { listBlockingRestores } from '../unfinished/read-unfinished.ts';
 import { namespacesWithData } from '../verify/plan/next-namespaces.ts';
 import { matchesAnyNamespace } from '../plan/namespace-patterns.ts';

@@ -4,7 +4,7 @@ import { keyOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { hasKeptData } from '../../../core/api/ordinal/restore-marks.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
-import { withOutageRetries } from '../../../core/client/patient-cluster.ts';
+import { withOutageRetries } from '../../../core/client/outage-retries.ts';
 import {
   operationContextOf,
   type OperationContext,

@@ -7,7 +7,7 @@ import { type BackupInfo, isInFuture, scopeOf } from '../format/backup-format.ts
 import { recordedIdentity } from '../format/cluster-id.ts';
 import { backupViewForScope } from '../format/scope-view.ts';
 import { parseNonSetSubject, setKeyOf } from '../objects/set-name.ts';
-import type { OpenedLocation } from '../storage/open-place.ts';
+import type { OpenedLocation } from '../storage/open-location.ts';
 import { isOfSameSeries } from './plan-removal.ts';
 import { isIntact, removeExpiredBackups } from './remove-old.ts';
 import { type RetentionPolicy, hasRules } from './retention.ts';

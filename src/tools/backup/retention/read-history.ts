@@ -3,7 +3,7 @@ import { describeBackups, readDescription } from '../format/backup-description.t
 import type { DescribedBackup } from '../format/backup-description.ts';
 import { scopeOf, ignoreDamaged, volumesOf } from '../format/backup-format.ts';
 import type { VolumeMeasure } from '../format/volume-record.ts';
-import type { BackupLocation } from '../storage/backup-place.ts';
+import type { BackupLocation } from '../storage/backup-location.ts';
 
 /** The backups that may have volumes in common with one of `scope`, the oldest first. */
 export async function describeRelatedBackups(

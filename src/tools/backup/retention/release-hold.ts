@@ -7,7 +7,7 @@ import {
   RELEASED_NAMESPACES_FILE,
   namespaceIn,
 } from '../format/backup-format.ts';
-import type { OpenedLocation } from '../storage/open-place.ts';
+import type { OpenedLocation } from '../storage/open-location.ts';
 import { heldBackups } from './holds.ts';
 import { describeRelatedBackups } from './read-history.ts';
 import { describeBackups, type DescribedBackup } from '../format/backup-description.ts';
@@ -15,7 +15,7 @@ import { inOrderOfTime } from '../format/future-backups.ts';
 import { planRelease } from './many-holds.ts';
 import { isPattern } from '../plan/namespace-patterns.ts';
 import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
-import type { BackupLocation } from '../storage/backup-place.ts';
+import type { BackupLocation } from '../storage/backup-location.ts';
 
 const SEE_HOLDS = '`ordinal backup list SOURCE` shows which backups are held';
 

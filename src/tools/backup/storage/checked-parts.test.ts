@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { formatSums, sha256 } from '../format/backup-format.ts';
 import { CHECKS_FILE, parseChecks } from './checked-parts.ts';
-import { folderLocation } from './folder-place.ts';
+import { folderLocation } from './folder-location.ts';
 
 const content = Buffer.alloc(16 * 2 ** 20);
 const digest = sha256(content);

@@ -4,7 +4,7 @@
 import { lstat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { bytesMaxOf } from '../format/backup-format.ts';
-import type { StoredFile } from './backup-place.ts';
+import type { StoredFile } from './backup-location.ts';
 import { digestOfFile } from './bounded-read.ts';
 
 /**

@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { quotedCommand } from '../../../core/base/pure/command.ts';
 import { looksLikeObject } from '../plan/backup-arguments.ts';
-import { isRemote } from './open-place.ts';
+import { isRemote } from './open-location.ts';
 
 /**
  * Matches remote locations such as `gs://bucket`, `nas:/backups` and `user@host:backups`, and URLs

@@ -5,8 +5,8 @@ import { constants, copyFile, link, readdir, rename } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import { exists } from '../../../core/base/path-exists.ts';
 import { AMENDED_FILES, isBackupName } from '../format/backup-format.ts';
-import { readIntact, type BackupLocation } from './backup-place.ts';
-import { fileLocation } from './file-place.ts';
+import { readIntact, type BackupLocation } from './backup-location.ts';
+import { fileLocation } from './file-location.ts';
 
 export function fileLocationWithHolds(path: string, nowMs: () => number): BackupLocation {
   const main = fileLocation(path, nowMs);

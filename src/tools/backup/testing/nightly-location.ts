@@ -2,7 +2,7 @@
 import { withHistory } from '../create/record-history.ts';
 import type { DescribedBackup } from '../format/backup-description.ts';
 import { nextBackupName, namespaceScope } from '../format/backup-format.ts';
-import type { BackupLocation } from '../storage/backup-place.ts';
+import type { BackupLocation } from '../storage/backup-location.ts';
 import { staleBackups } from '../retention/backup-age.ts';
 import { chooseForNamespaces } from '../retention/cluster-choice.ts';
 import { heldBackups } from '../retention/holds.ts';

@@ -7,7 +7,7 @@ import { jobs } from '../../../core/api/other-resources.ts';
 import { OrdinalError, errorMessage } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
-import { pollUntilDefined } from '../../../core/client/until-seen.ts';
+import { pollUntilDefined } from '../../../core/client/poll.ts';
 import { STAGING_DIRECTORY } from '../../../core/volume-copy/archive-scripts.ts';
 import {
   planHelper,

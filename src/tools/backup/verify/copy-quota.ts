@@ -5,7 +5,7 @@ import { namespacedName } from '../../../core/api/meta/object.ts';
 import { ignoring, isAlreadyExists, isForbidden } from '../../../core/api/meta/status-error.ts';
 import { resourceQuotas } from '../../../core/api/other-resources.ts';
 import type { Client } from '../../../core/client/client.ts';
-import { poll } from '../../../core/client/until-seen.ts';
+import { poll } from '../../../core/client/poll.ts';
 
 /** Kubernetes refuses Services until it has counted the usage, which it does at once. */
 const COUNTED_MS_MAX = 5000;

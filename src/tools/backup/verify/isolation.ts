@@ -16,7 +16,7 @@ import { endpointSlices, pods } from '../../../core/api/resources.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
-import { pollUntilDefined } from '../../../core/client/until-seen.ts';
+import { pollUntilDefined } from '../../../core/client/poll.ts';
 import { createHelper, type Helper } from '../../../core/volume-copy/helper-job.ts';
 import type { Member } from '../../../core/volume-copy/plan/member.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';

@@ -4,7 +4,7 @@ import { nameOf } from '../../../core/api/meta/object.ts';
 import { pods } from '../../../core/api/resources.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
-import { pollUntilDefined } from '../../../core/client/until-seen.ts';
+import { pollUntilDefined } from '../../../core/client/poll.ts';
 import {
   withHelper,
   type Helper,

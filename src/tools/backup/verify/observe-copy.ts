@@ -17,7 +17,7 @@ import type { SetName } from '../objects/set-name.ts';
 import { awaitWorkloads, belongsTo } from '../restore/await-members.ts';
 import { containerWithData } from './plan/server-crash.ts';
 import type { MemberResult, Observation } from './plan/verdict.ts';
-import type { VerificationScope } from './trial-parts.ts';
+import type { VerificationScope } from './verification-scope.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
 import { titleOf } from '../objects/stored-objects.ts';
 import { notesOtherRevisions } from '../objects/rollouts.ts';

@@ -36,7 +36,7 @@ import { systemClock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import { nameSuffix, systemRandom } from '../../../core/base/random.ts';
 import type { Client } from '../../../core/client/client.ts';
-import { pollUntilDefined } from '../../../core/client/until-seen.ts';
+import { pollUntilDefined } from '../../../core/client/poll.ts';
 import {
   BACKUP_MANAGER,
   createLeasedJob,

@@ -7,7 +7,7 @@ import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { memberOf, type Member } from '../../../core/volume-copy/plan/member.ts';
 import { withoutPlacement } from '../../../core/volume-copy/plan/placement.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
-import { REFUSED } from '../../../core/volume-guard/give-back.ts';
+import { REFUSED } from '../../../core/volume-guard/return-volume.ts';
 import { isUnexamined } from '../../../core/volume-guard/plan/reason.ts';
 import { deleteRetainedVolumes, isProvisionedFor } from '../create/retained-copies.ts';
 import { activeOrdinalsOf, namedPodTemplatesOf } from '../objects/claim-users.ts';

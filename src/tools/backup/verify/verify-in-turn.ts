@@ -6,7 +6,7 @@ import { describeBackups } from '../format/backup-description.ts';
 import { scopeOf } from '../format/backup-format.ts';
 import { identityOf, originOf } from '../format/cluster-id.ts';
 import { hasRules } from '../retention/retention.ts';
-import { openLocation } from '../storage/open-place.ts';
+import { openLocation } from '../storage/open-location.ts';
 import { POLICIES_NOT_ENFORCED_TEXT } from './isolation.ts';
 import { nextNamespaces } from './plan/next-namespaces.ts';
 import { verifyBackup, type VerifyOptions, type VerifyResult } from './verify.ts';

@@ -3,7 +3,7 @@ import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
 import { keyOf, nameOf, namespacedName } from '../../../core/api/meta/object.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
-import { withOutageRetries } from '../../../core/client/patient-cluster.ts';
+import { withOutageRetries } from '../../../core/client/outage-retries.ts';
 import { findCustomKind } from '../../../core/client/served-kinds.ts';
 import { retryIfHelperLost } from '../../../core/volume-copy/start-again.ts';
 import {
@@ -26,11 +26,11 @@ import { selectObjects } from '../restore/objects/restore-selection.ts';
 import { openBackup, warnOfLeftOut, type BackupSource } from '../restore/open-backup.ts';
 import { removeExpiredBackups } from '../retention/remove-old.ts';
 import { hasRules, type RetentionPolicy } from '../retention/retention.ts';
-import { openLocation } from '../storage/open-place.ts';
+import { openLocation } from '../storage/open-location.ts';
 import type { ObservedPod } from './plan/server-crash.ts';
 import { verdictOf, type MemberResult, type Observation, type Verdict } from './plan/verdict.ts';
 import { newScratchName } from './scratch-namespace.ts';
-import { verificationScopeOf } from './trial-parts.ts';
+import { verificationScopeOf } from './verification-scope.ts';
 import { runTrialCopy } from './try-copy.ts';
 
 export interface VerifyOptions extends BackupSource, RetentionPolicy {

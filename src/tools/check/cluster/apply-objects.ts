@@ -10,7 +10,7 @@ import { namespaces } from '../../../core/api/resources.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { KindFinder } from '../../../core/client/kind-finder.ts';
-import { poll } from '../../../core/client/until-seen.ts';
+import { poll } from '../../../core/client/poll.ts';
 import { deleteObjectAt } from '../../../core/volume-guard/guard.ts';
 import type { CheckedCluster } from '../checked-cluster.ts';
 import { changedImmutableFields, isAboutImmutableFields } from './immutable-fields.ts';

@@ -2,7 +2,7 @@
 // copy of the checkpoint where that works, and a new installation otherwise.
 import { monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
-import { poll } from '../../../core/client/until-seen.ts';
+import { poll } from '../../../core/client/poll.ts';
 import type { CheckOptions } from '../check-options.ts';
 import type { CheckedCluster, ClusterSource } from '../checked-cluster.ts';
 import { Application } from '../observe/application.ts';

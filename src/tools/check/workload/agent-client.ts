@@ -5,7 +5,7 @@ import type { Pod } from '../../../core/api/generated/types.ts';
 import { systemClock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import { connectToPod } from '../../../core/client/connect-to-pod.ts';
-import { poll } from '../../../core/client/until-seen.ts';
+import { poll } from '../../../core/client/poll.ts';
 import type { WriteRun } from '../plan/traffic.ts';
 import { AGENT_PORT, type AgentCalls, type AnswerLine } from '../plan/workloads/agent-messages.ts';
 import type { AnswerOf, RequestOf } from '../plan/workloads/agent-messages.ts';

@@ -7,7 +7,7 @@ import { configMaps, pods } from '../../../core/api/resources.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { nameSuffix, systemRandom } from '../../../core/base/random.ts';
 import type { ContainerName } from '../../../core/client/pod-streams.ts';
-import { poll } from '../../../core/client/until-seen.ts';
+import { poll } from '../../../core/client/poll.ts';
 import { CLIENT_LABELS } from '../plan/subject.ts';
 import { clientPolicies, type ClientPodPlacement } from '../plan/workloads/client-pods.ts';
 import type { WorkloadContext } from './workload.ts';

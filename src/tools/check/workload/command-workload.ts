@@ -3,7 +3,7 @@ import type { HostAlias, Pod } from '../../../core/api/generated/types.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import { execInPod } from '../../../core/client/exec.ts';
 import { readLogLines } from '../../../core/client/pod-streams.ts';
-import { poll } from '../../../core/client/until-seen.ts';
+import { poll } from '../../../core/client/poll.ts';
 import { withTimeout } from '../../../core/base/with-timeout.ts';
 import type { MemberRead, Role, WriteRun } from '../plan/traffic.ts';
 import { commandPod } from '../plan/workloads/client-pods.ts';

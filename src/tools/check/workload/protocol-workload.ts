@@ -16,7 +16,7 @@ import {
   cachedHostAliases,
   type ServicePortName,
 } from '../plan/workloads/routes.ts';
-import { findDatabaseAgain, type DatabaseState } from '../plan/workloads/site.ts';
+import { findDatabaseAgain, type DatabaseState } from '../plan/workloads/database-state.ts';
 import { AgentGone, type AgentClient } from './agent-client.ts';
 import { allowClientTraffic } from './client-pod.ts';
 import { startAgent, type AgentContext } from './start-agent.ts';

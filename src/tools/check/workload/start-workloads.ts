@@ -2,7 +2,7 @@
 import { monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { PROTOCOLS } from '../../catalog/plan/catalog.ts';
-import { poll } from '../../../core/client/until-seen.ts';
+import { poll } from '../../../core/client/poll.ts';
 import type { LoginAnswer } from '../plan/workloads/agent-messages.ts';
 import { findCredentials } from '../plan/workloads/credentials.ts';
 import {
@@ -22,7 +22,7 @@ import {
   splitIndependentMembers,
   findDatabaseAgain,
   type DatabaseState,
-} from '../plan/workloads/site.ts';
+} from '../plan/workloads/database-state.ts';
 import type { AgentClient } from './agent-client.ts';
 import { CommandWorkload } from './command-workload.ts';
 import { ProtocolWorkload } from './protocol-workload.ts';

@@ -5,7 +5,7 @@ import type { Runnable } from '../../../core/base/runnable.ts';
 import type { Ref } from '../protocol.ts';
 import { EventHistory } from './event-history.ts';
 import { ClusterCache } from './cluster-cache.ts';
-import { TimelineRecorder } from './film-recorder.ts';
+import { TimelineRecorder } from './timeline-recorder.ts';
 import { CrashLogs } from './crash-logs.ts';
 import { UsageHistory } from './usage-history.ts';
 import type { WatchOptions } from './watched-kind.ts';

@@ -13,7 +13,7 @@ import {
   type NodeSummary,
 } from '../../../core/client/node-summary.ts';
 import type { ClaimUsageStats } from '../../explain/plan/facts.ts';
-import { claimUsageIn } from '../../explain/read-fills.ts';
+import { claimUsageIn } from '../../explain/read-claim-usage.ts';
 import type { ClusterCache } from './cluster-cache.ts';
 
 const PERIOD_MS = 5000;

@@ -3,7 +3,7 @@ import { signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
 import type { PageMessage, ProcessMessage, TopicName, Topics } from '../protocol.ts';
 import { runAfterDelay } from './browser/browser-clock.ts';
-import { chosenContext } from './place.ts';
+import { chosenContext } from './navigation.ts';
 
 type Params<Name extends TopicName> = Topics[Name]['params'];
 type Data<Name extends TopicName> = Topics[Name]['data'];

@@ -1,6 +1,6 @@
 // The global keyboard shortcuts.
 import { signal } from '@preact/signals';
-import { navigate } from './place.ts';
+import { navigate } from './navigation.ts';
 import { switchTheme } from './theme.ts';
 
 export const showsHelp = signal(false);

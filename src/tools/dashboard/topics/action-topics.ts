@@ -27,7 +27,7 @@ import {
   PermissionChecker,
   permissionsForAdvice,
   type RequiredPermission,
-} from '../actions/needed-rights.ts';
+} from '../actions/required-permissions.ts';
 import { PortForwards } from '../actions/port-forwards.ts';
 import type { ClusterState } from '../cluster/cluster-state.ts';
 import { asSet, factsIn, workloadRefOf } from '../cluster/workloads.ts';

@@ -1,6 +1,6 @@
 // Serves the lesson of `ordinal learn` to the page: its texts and its running experiments.
 import type { Command } from '../../explain/plan/command.ts';
-import type { LessonEvent } from '../../lesson/bench.ts';
+import type { LessonEvent } from '../../lesson/experiment-operations.ts';
 import type { Lesson } from '../../lesson/lesson.ts';
 import { MANIFESTS } from '../../lesson/manifests.ts';
 import { FAREWELL, STEPS, WELCOME } from '../../lesson/steps.ts';

@@ -8,7 +8,7 @@ import type {
 } from '../../../core/api/generated/types.ts';
 import { isConditionTrue } from '../../../core/api/meta/conditions.ts';
 import { isTerminating } from '../../../core/api/meta/object.ts';
-import { type AnySet, isMultiClusterSet } from '../../../core/api/ordinal/any-set.ts';
+import { type AnySet, isDividedSet } from '../../../core/api/ordinal/any-set.ts';
 import { parseTime } from '../../../core/base/pure/time.ts';
 import { desiredOrdinals } from '../../../statefulset/controller/plan/ordinals.ts';
 import type { Command } from '../../explain/plan/command.ts';
@@ -56,7 +56,7 @@ export function diagnose(workload: Workload): Diagnosis {
     ),
   ]);
   const wanted = desiredOrdinals(set).count;
-  const ready = isMultiClusterSet(set)
+  const ready = isDividedSet(set)
     ? members
         .filter(({ state }) => state === 'ready')
         .reduce((sum, { ordinals }) => sum + ordinals.last - ordinals.first + 1, 0)

@@ -2,7 +2,7 @@
 import { podDnsName } from '../../../core/api/core/pod-dns-name.ts';
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
-import { type AnySet, isMultiClusterSet } from '../../../core/api/ordinal/any-set.ts';
+import { type AnySet, isDividedSet } from '../../../core/api/ordinal/any-set.ts';
 import { breakagesOf } from '../../../core/api/ordinal/breakage.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
 import { isRunningReady } from '../../../core/workload/plan/pod-state.ts';
@@ -126,8 +126,7 @@ export function remainingRollout(set: AnySet, { pods, facts }: Workload): Rollou
   const isDone = pods.length === set.spec?.replicas && !isUpdating(set, pods);
   const size = Math.max(pods.length, set.spec?.replicas ?? 1);
   const isInvalid = set.status?.conditions?.some(({ reason }) => reason === 'InvalidSpec');
-  if (isDone || isInvalid || isMultiClusterSet(set) || size > FORESEEN_MEMBERS_MAX)
-    return undefined;
+  if (isDone || isInvalid || isDividedSet(set) || size > FORESEEN_MEMBERS_MAX) return undefined;
   const holdsUp = (pod: Pod) =>
     revisionOf(pod) === updateRevisionOf(set) &&
     pod.status?.phase === 'Running' &&
@@ -147,7 +146,7 @@ const isUpdating = (set: AnySet, pods: readonly Pod[]) =>
 
 function turnsOf(set: AnySet, workload: Workload): (box: ReplicaCard) => string | undefined {
   // The order of an update depends on pods in other clusters.
-  if (isMultiClusterSet(set) || !isUpdating(set, workload.pods)) return () => undefined;
+  if (isDividedSet(set) || !isUpdating(set, workload.pods)) return () => undefined;
   const steps = remainingRollout(set, workload)?.steps ?? [];
   const coming = steps.filter(({ does }) => does === 'restart' || does === 'resize');
   return ({ name, pod, tone, state }) => {

@@ -4,7 +4,7 @@ import type {
   RenderedApplication,
   ApplicationsByRevision,
 } from '../plan/repository/rendered-application.ts';
-import { missingApplicationCause } from './blockers.ts';
+import { missingApplicationCause } from './missing-application-cause.ts';
 import { inParallel } from './deployment.ts';
 import { mappingsAt, orElse, textAt } from './fields.ts';
 import { submoduleChangeText } from './gaps.ts';

@@ -4,7 +4,7 @@ import type { Pod, PodDisruptionBudget } from '../../../core/api/generated/types
 import { controllerOf, isTerminating, nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { isRunningReady, isTerminal } from '../../../core/workload/plan/pod-state.ts';
-import { requiredReadyCount } from '../../../core/api/policy/kept-ready.ts';
+import { requiredReadyCount } from '../../../core/api/policy/required-ready-count.ts';
 import { budgetSelectsLabels } from '../../../core/workload/plan/budgets.ts';
 import { quorumSize } from '../../../core/api/meta/share.ts';
 import {

@@ -5,7 +5,7 @@ import { isReleaseRecordOf, releaseNameOf } from '../../../core/api/meta/helm-re
 import { controllerOf, isTerminating, nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { reportedStall } from '../../../core/api/ordinal/accepted-spec.ts';
-import { isMultiClusterSet, type AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { isDividedSet, type AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { budgetCountsFor } from './budgets.ts';
 import { isReadWriteOncePod } from '../../../core/volume-copy/plan/helper-pod.ts';
 import { otherUserOf } from './claim-users.ts';
@@ -124,7 +124,7 @@ function ofSource(survey: PreMoveState): Found[] {
       `the last edit of ${name} is stalled, so its members do not have its spec: ${stall.message}`,
       'correct or revert that edit',
     ],
-    isMultiClusterSet(set) && [`${name} is divided over clusters`, 'change spec.clusters instead'],
+    isDividedSet(set) && [`${name} is divided over clusters`, 'change spec.clusters instead'],
     autoscaler !== undefined && [
       `the autoscaler ${autoscaler} would restart members that have moved`,
       'delete it, and create it in the target cluster after the move',

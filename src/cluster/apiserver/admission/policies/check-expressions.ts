@@ -20,7 +20,7 @@ import type { AdmissionRequest } from '../admission-request.ts';
 import { whenExpressionsLoad } from '../expressions.ts';
 import type { CelType } from '../../../../core/api/cel/language/types.ts';
 import { isExemptFromAdmission } from '../match-request.ts';
-import { thenMaybeAsync } from '../when-done.ts';
+import { thenMaybeAsync } from '../maybe-async.ts';
 
 /** An expression with its field path and compile options. */
 interface Placed extends ExpressionEnvironment {

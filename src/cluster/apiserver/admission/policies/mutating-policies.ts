@@ -22,7 +22,7 @@ import {
 import type { ExpressionScope } from '../expressions.ts';
 import { isExemptFromAdmission } from '../match-request.ts';
 import { replaceRequestObject } from '../replace-object.ts';
-import { thenMaybeAsync } from '../when-done.ts';
+import { thenMaybeAsync } from '../maybe-async.ts';
 import { policyMatchesOf, meetsPolicyConditions, scopeOfPolicyMatch } from './policy-bindings.ts';
 import type { PolicyMatch } from './policy-bindings.ts';
 

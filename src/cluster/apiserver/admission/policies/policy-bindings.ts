@@ -17,7 +17,7 @@ import type { ExpressionScope } from '../expressions.ts';
 import { evaluateMatchConditions } from '../match-conditions.ts';
 import { convertMatchedRequest, matchRequest } from '../match-request.ts';
 import type { MatchedRequest } from '../match-request.ts';
-import { thenMaybeAsync } from '../when-done.ts';
+import { thenMaybeAsync } from '../maybe-async.ts';
 import {
   convertParams,
   paramsOf,

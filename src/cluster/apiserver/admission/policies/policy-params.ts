@@ -9,7 +9,7 @@ import { builtinTable } from '../../registry/resource-table.ts';
 import type { Store } from '../../../storage/store.ts';
 import type { AdmissionRequest } from '../admission-request.ts';
 import { convertCustomObject } from '../object-forms.ts';
-import { thenMaybeAsync } from '../when-done.ts';
+import { thenMaybeAsync } from '../maybe-async.ts';
 
 /** A policy or a binding is misconfigured. The message has upstream's wording. */
 export class PolicyConfigurationError extends Error {

@@ -18,7 +18,7 @@ import {
 } from '../expressions.ts';
 import type { ExpressionScope } from '../expressions.ts';
 import { isExemptFromAdmission, matchRequest } from '../match-request.ts';
-import { allMaybeAsync, thenMaybeAsync } from '../when-done.ts';
+import { allMaybeAsync, thenMaybeAsync } from '../maybe-async.ts';
 import { policyMatchesOf, meetsPolicyConditions, scopeOfPolicyMatch } from './policy-bindings.ts';
 import type { PolicyMatch } from './policy-bindings.ts';
 

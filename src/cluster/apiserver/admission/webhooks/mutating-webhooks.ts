@@ -9,7 +9,7 @@ import type { AdmissionRequest } from '../admission-request.ts';
 import { whenExpressionsLoad } from '../expressions.ts';
 import { isExemptFromAdmission } from '../match-request.ts';
 import { replaceRequestObject } from '../replace-object.ts';
-import { thenMaybeAsync } from '../when-done.ts';
+import { thenMaybeAsync } from '../maybe-async.ts';
 import { askWebhook } from './ask-webhook.ts';
 import {
   haveMatchConditions,

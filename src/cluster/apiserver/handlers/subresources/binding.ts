@@ -6,7 +6,7 @@ import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { badRequest, conflict, statusError } from '../../../../core/api/meta/status-error.ts';
 import { bindings } from '../../../../core/api/other-resources.ts';
 import { pods } from '../../../../core/api/resources.ts';
-import { admitSubresource } from '../../admission/admit-part.ts';
+import { admitSubresource } from '../../admission/admit-subresource.ts';
 import type { ObjectResponse } from '../../api-request.ts';
 import { changeObject } from '../../registry/object-store.ts';
 import { decodeBody, ensureNamespaceMatchesPath } from '../body.ts';

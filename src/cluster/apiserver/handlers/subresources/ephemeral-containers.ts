@@ -11,7 +11,7 @@ import type { HandlerContext, ResourceRequest } from '../handler-context.ts';
 import { patchWithStrategy } from '../patch.ts';
 import { putWithStrategy } from '../update.ts';
 import type { UpdateStrategy } from '../update-object.ts';
-import { bumpGenerationIfChanged, resetPodToOld } from './keep-pod.ts';
+import { bumpGenerationIfChanged, resetPodToOld } from './reset-pod.ts';
 
 export function handleEphemeralUpdate(
   context: HandlerContext,

@@ -12,7 +12,7 @@ import type { JsonObject, KubernetesObject } from '../../../../core/api/meta/obj
 import { badRequest, isConflict, statusError } from '../../../../core/api/meta/status-error.ts';
 import type { StatusError } from '../../../../core/api/meta/status-error.ts';
 import { podDisruptionBudgets } from '../../../../core/api/resources.ts';
-import { admitSubresource } from '../../admission/admit-part.ts';
+import { admitSubresource } from '../../admission/admit-subresource.ts';
 import type { ObjectResponse } from '../../api-request.ts';
 import { changeObject, listObjects, requireObject } from '../../registry/object-store.ts';
 import { decodeBody, ensureNamespaceMatchesPath } from '../body.ts';

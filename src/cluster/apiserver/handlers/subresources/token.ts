@@ -20,7 +20,7 @@ import type { StatusCause } from '../../../../core/api/meta/status-error.ts';
 import { nodes, pods, secrets } from '../../../../core/api/resources.ts';
 import type { ResourceDefinition } from '../../../../core/api/resource-definition.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
-import { admitSubresource } from '../../admission/admit-part.ts';
+import { admitSubresource } from '../../admission/admit-subresource.ts';
 import { asSynthesizedObject } from '../../api-request.ts';
 import type { ObjectResponse } from '../../api-request.ts';
 import { getObject, requireObject } from '../../registry/object-store.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { seededRandom, type Random } from '../../../../core/base/random.ts';
-import { DeploymentSimulation } from './world.fixture.ts';
+import { DeploymentSimulation } from './simulation.fixture.ts';
 
 const rolling = (maxSurge: number | string, maxUnavailable: number | string) => ({
   strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge, maxUnavailable } },

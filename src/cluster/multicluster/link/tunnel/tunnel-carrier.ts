@@ -8,7 +8,7 @@ import { machineSockets, type ListenerSockets } from '../../../net/services/list
 import { acceptFlow, LINK_LISTENER } from '../../../net/transport/flow.ts';
 import { connectStream } from './pod-flows.ts';
 import { LinkTunnel } from './tunnel.ts';
-import type { LinkTransport } from '../carrier.ts';
+import type { LinkTransport } from '../link-transport.ts';
 
 const AGAIN_MS = 15_000;
 

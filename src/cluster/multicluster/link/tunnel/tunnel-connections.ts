@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import type { Server, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { connect, createServer, type TLSSocket } from 'node:tls';
-import type { TunnelOptions } from '../carrier.ts';
+import type { TunnelOptions } from '../link-transport.ts';
 
 /** Whether this side sends or serves requests on a connection. */
 export type ConnectionRole = 'asks' | 'answers';

@@ -8,7 +8,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { issuePeer, makeAuthority } from '../../../../core/pki/certificate-authority.ts';
 import { systemClock, type Clock } from '../../../../core/base/clock.ts';
 import { ManualClock } from '../../../../core/base/manual-clock.ts';
-import type { TunnelOptions } from '../carrier.ts';
+import type { TunnelOptions } from '../link-transport.ts';
 import { machineSockets } from '../../../net/services/listener-sockets.ts';
 import { pipeBothWays, type Flow } from '../../../net/transport/flow.ts';
 import { connectStream } from './pod-flows.ts';

@@ -7,7 +7,7 @@ import type { TLSSocket } from 'node:tls';
 import { backoffMs } from '../../../../core/base/pure/backoff.ts';
 import type { Clock, Timer } from '../../../../core/base/clock.ts';
 import { errorMessage } from '../../../../core/base/errors.ts';
-import type { Tunnel, TunnelOptions } from '../carrier.ts';
+import type { Tunnel, TunnelOptions } from '../link-transport.ts';
 import { readLines } from '../../../net/control-channel.ts';
 import {
   acceptFlow,

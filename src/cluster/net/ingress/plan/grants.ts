@@ -1,7 +1,7 @@
 // Checks cross-namespace references against ReferenceGrants.
 import { GATEWAY_GROUP } from '../../../../core/api/gateway/gateway-resources.ts';
 import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
-import type { RoutingLookups, NamespacedName, RoutingProblem } from './facts.ts';
+import type { RoutingLookups, NamespacedName, RoutingProblem } from './routing-lookups.ts';
 
 /**
  * Returns the problem if `from` may not refer to `to`, an object of the core group. Undefined if

@@ -9,7 +9,7 @@ import {
 import { fnv32 } from '../../../../core/api/meta/fnv.ts';
 import { isIpv4Loopback } from '../../../../core/api/meta/ip-address.ts';
 import { keyOf, namespaceOf, uidOf } from '../../../../core/api/meta/object.ts';
-import { oldestFirst, type RoutingLookups, type RoutingProblem } from './facts.ts';
+import { oldestFirst, type RoutingLookups, type RoutingProblem } from './routing-lookups.ts';
 import { bySpecificHost, commonHost } from './hostnames.ts';
 import { allowsRoute, planListener, type ListenerPlan } from './plan-listeners.ts';
 import { planRoute, type RoutePlan } from './plan-route.ts';

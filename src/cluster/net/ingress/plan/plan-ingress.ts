@@ -5,7 +5,7 @@ import {
   BACKEND_PROTOCOL,
   ignoredAnnotations,
 } from '../../../../core/api/networking/nginx-annotations.ts';
-import type { RoutingLookups, RoutingProblem } from './facts.ts';
+import type { RoutingLookups, RoutingProblem } from './routing-lookups.ts';
 import { findUpstream } from './find-upstream.ts';
 import {
   NO_FILTERS,

@@ -9,7 +9,7 @@ import { nftPolicies } from './nft-policies.ts';
 import { planPolicies, type DirectionPlan, type PolicyPlan } from './plan-policies.ts';
 import { DNS, POLICY_PODS, snapshotOf, testPod, testPolicy } from './policies.fixture.ts';
 import { judgeConnection, type Connection, type ConnectionEnd } from './policy-meaning.ts';
-import { resolvePolicyPods } from './policy-members.ts';
+import { resolvePolicyPods } from './resolve-policy-pods.ts';
 
 /** Reads a plan as the rules of the kernel do. */
 function passes(plan: PolicyPlan | undefined, connection: Connection): boolean {

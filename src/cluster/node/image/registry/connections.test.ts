@@ -11,7 +11,7 @@ import { createRegistryClient, type RegistryClient } from './client.ts';
 import type { ImagePullError } from './pull-error.ts';
 import type { Environment } from '../../../../core/client/connection/proxy.ts';
 import { readRegistriesFile } from './registries-file.ts';
-import { FastForwardClock } from './testing/hurried-clock.ts';
+import { FastForwardClock } from './testing/fast-forward-clock.ts';
 import { addImage, startMockRegistry, type MockRegistry } from './testing/mock-registry.ts';
 import { keyringOf } from './testing/test-client.ts';
 

@@ -10,7 +10,7 @@ import { parseImageReference } from '../reference.ts';
 import type { RegistryClient } from './client.ts';
 import type { ImagePullError } from './pull-error.ts';
 import { readRegistriesFile } from './registries-file.ts';
-import { FastForwardClock } from './testing/hurried-clock.ts';
+import { FastForwardClock } from './testing/fast-forward-clock.ts';
 import {
   addImage,
   digestOf,

@@ -9,7 +9,7 @@ import { parseImageReference } from '../reference.ts';
 import type { RegistryClient, RemoteImage } from './client.ts';
 import type { Credential } from './credentials.ts';
 import type { ImagePullError } from './pull-error.ts';
-import { FastForwardClock } from './testing/hurried-clock.ts';
+import { FastForwardClock } from './testing/fast-forward-clock.ts';
 import {
   addImage,
   sendRegistryError,

@@ -54,7 +54,7 @@ import {
   type SyscallRunnerContext,
 } from './pod-network.ts';
 import type { SandboxAbilities } from './probe-sandbox.ts';
-import { pauseProcess, pidNamespaceFor, startPause } from './process-space.ts';
+import { pauseProcess, pidNamespaceFor, startPause } from './pid-namespace.ts';
 import type { ContainerRootOptions } from './root-draft.ts';
 import { becomeUser, needsUserNamespace } from './user-calls.ts';
 import { untilEgressExists } from './egress-namespace.ts';

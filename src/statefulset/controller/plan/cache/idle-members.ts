@@ -1,7 +1,7 @@
 // Remembers which members needed no action, so that the next plan skips them until their pod, the
 // set or a PVC changes. This cache never changes the resulting plan.
 import { uidOf } from '../../../../core/api/meta/object.ts';
-import { internString } from '../../../../core/base/pure/shared-text.ts';
+import { internString } from '../../../../core/base/pure/intern-string.ts';
 import type { Snapshot } from '../snapshot.ts';
 import type { PodIndex } from './pod-index.ts';
 

@@ -4,7 +4,7 @@ import type { ControllerRevision, Pod } from '../../../../core/api/generated/typ
 import { matches } from '../../../../core/api/meta/labels.ts';
 import { isTerminating, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { internString } from '../../../../core/base/pure/shared-text.ts';
+import { internString } from '../../../../core/base/pure/intern-string.ts';
 import {
   isCreated,
   isReady,

@@ -6,7 +6,7 @@ import {
   type AnySetCondition,
   type AnySetStatus,
   type ClusterReport,
-  isMultiClusterSet,
+  isDividedSet,
 } from '../../../../core/api/ordinal/any-set.ts';
 import {
   formatOrdinals,
@@ -40,7 +40,7 @@ export function linkFaults({ self, set, seen, silent }: ClusterObservation): str
   const faults = (set.spec?.clusters ?? []).flatMap(({ context }, at) => {
     const path = `spec.clusters[${at}].context`;
     const other = seen.get(context)?.set;
-    if (other && !isMultiClusterSet(other)) {
+    if (other && !isDividedSet(other)) {
       return [
         `${path}: ${context} already has another OrdinalSet ` +
           `${nameOf(set)}, without spec.clusters`,

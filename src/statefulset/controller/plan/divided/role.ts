@@ -12,7 +12,7 @@ import {
 import { isMarkedFenced } from './fence-marks.ts';
 import { clusterSpecOf, type ClusterObservation } from './observation.ts';
 
-export type MultiClusterRole =
+export type DividedRole =
   /**
    * Another cluster has a newer division. If `withSpec` is set, that division comes from a later
    * home cluster, so the spec must be taken over as well.
@@ -29,7 +29,7 @@ export type MultiClusterRole =
   /** There is no home yet. */
   | { readonly type: 'wait' };
 
-export function roleOf(observation: ClusterObservation): MultiClusterRole {
+export function roleOf(observation: ClusterObservation): DividedRole {
   const { self, set, seen } = observation;
   const own = set.status?.division;
   let newest: { from: string; division: ClusterAssignment } | undefined;
@@ -52,7 +52,7 @@ export function roleOf(observation: ClusterObservation): MultiClusterRole {
  * The role of this cluster before any division exists. The first home is the first cluster in
  * `spec.clusters` to which the manifest was applied.
  */
-function firstRole(observation: ClusterObservation): MultiClusterRole {
+function firstRole(observation: ClusterObservation): DividedRole {
   const { self, set, seen, nowMs } = observation;
   const division = { home: self, epoch: 1, since: formatTime(nowMs), serial: 0, clusters: [] };
   const first = set.spec?.clusters?.find(

@@ -6,7 +6,7 @@ import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
 import { controllerOf, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { requiredReadyCount } from '../../../../core/api/policy/kept-ready.ts';
+import { requiredReadyCount } from '../../../../core/api/policy/required-ready-count.ts';
 import { budgetSelectsLabels } from '../../../../core/workload/plan/budgets.ts';
 import { quorumSize } from '../../../../core/api/meta/share.ts';
 import type { Snapshot } from '../snapshot.ts';

@@ -26,7 +26,7 @@ import { monotonicMs, systemClock } from '../../../../core/base/clock.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { OUTAGE_MS_MAX } from '../../../../core/client/outage.ts';
-import { pollUntilDefined } from '../../../../core/client/until-seen.ts';
+import { pollUntilDefined } from '../../../../core/client/poll.ts';
 import { planHelper } from '../../../../core/volume-copy/helper-job.ts';
 import { BACKUP_MANAGER, MANAGED_BY } from '../../../../core/volume-copy/leased-job.ts';
 import { withoutPlacement } from '../../../../core/volume-copy/plan/placement.ts';

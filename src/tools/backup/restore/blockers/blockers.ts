@@ -25,7 +25,7 @@ import { claimWorkloads, blockerObstacle, listWorkloads } from './claim-workload
 import type { LiveAndStoredWorkloads, ClaimWorkload } from './claim-workloads.ts';
 import { blockerNameOf, isUsedByOtherRestore, patchPod, createBlocker } from './blocker.ts';
 import { removeBlocker, replacePendingPods } from './blocker.ts';
-import { stopPodsUsingClaims } from './stop-users.ts';
+import { stopPodsUsingClaims } from './stop-pods-using-claims.ts';
 import { ownersOf, stopUnblockableWorkloads } from './unblocked-workloads.ts';
 
 export interface BlockerOptions {

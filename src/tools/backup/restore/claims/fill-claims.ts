@@ -19,7 +19,7 @@ import {
 import { persistentVolumeClaims } from '../../../../core/api/resources.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
-import { pollUntilDefined } from '../../../../core/client/until-seen.ts';
+import { pollUntilDefined } from '../../../../core/client/poll.ts';
 import { examineClaim, VolumeNotEmptyError } from '../../../../core/volume-copy/examine-volume.ts';
 import {
   createHelper,
@@ -34,9 +34,9 @@ import {
   timeoutOf,
   type OperationContext,
 } from '../../../../core/volume-copy/operation-context.ts';
-import { finishVolumeReturns } from '../../../../core/volume-guard/give-back.ts';
+import { finishVolumeReturns } from '../../../../core/volume-guard/return-volume.ts';
 import { deleteClaim } from '../../../../core/volume-guard/guard.ts';
-import { notEmptyText } from '../../../../core/volume-guard/plan/look.ts';
+import { notEmptyText } from '../../../../core/volume-guard/plan/judge-emptiness.ts';
 import {
   writable,
   UNEXAMINED,

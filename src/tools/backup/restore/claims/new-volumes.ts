@@ -28,7 +28,7 @@ import {
   operationContextOf,
   type OperationContext,
 } from '../../../../core/volume-copy/operation-context.ts';
-import { returnVolume, claimLeftBoundText } from '../../../../core/volume-guard/give-back.ts';
+import { returnVolume, claimLeftBoundText } from '../../../../core/volume-guard/return-volume.ts';
 import { volumeOfClaim, deleteClaim, patchVolume } from '../../../../core/volume-guard/guard.ts';
 import {
   isProvisioned,

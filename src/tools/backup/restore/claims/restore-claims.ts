@@ -3,7 +3,7 @@ import type { PersistentVolumeClaim } from '../../../../core/api/generated/types
 import { keyOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
-import { pollUntilDefined } from '../../../../core/client/until-seen.ts';
+import { pollUntilDefined } from '../../../../core/client/poll.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { existingClaimsError, viewNamespace } from './claim-facts.ts';
 import { fillClaims, type ClaimsRestore } from './fill-claims.ts';

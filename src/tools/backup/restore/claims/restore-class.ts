@@ -20,7 +20,7 @@ import type { Client } from '../../../../core/client/client.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { listVolumes } from '../../../../core/volume-guard/guard.ts';
-import { reserveCommand } from '../../../../core/volume-guard/plan/look.ts';
+import { reserveCommand } from '../../../../core/volume-guard/plan/judge-emptiness.ts';
 import { quoted } from '../../../../core/base/pure/command.ts';
 import { groupKindOf, isClaim, titleOf } from '../../objects/stored-objects.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';

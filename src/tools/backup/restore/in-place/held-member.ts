@@ -8,7 +8,7 @@ import { RESTORE_FINALIZER } from '../../../../core/api/ordinal/restore-finalize
 import { RESTORING_ANNOTATION } from '../../../../core/api/ordinal/restore-marks.ts';
 import { pods } from '../../../../core/api/resources.ts';
 import type { Client, ObjectName } from '../../../../core/client/client.ts';
-import { pollUntilDefined } from '../../../../core/client/until-seen.ts';
+import { pollUntilDefined } from '../../../../core/client/poll.ts';
 import { BACKUP_MANAGER, MANAGED_BY } from '../../../../core/volume-copy/leased-job.ts';
 import {
   timeoutOf,

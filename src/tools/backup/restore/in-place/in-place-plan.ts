@@ -9,7 +9,7 @@ import {
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
 import { ignoring, isNotFoundOrForbidden } from '../../../../core/api/meta/status-error.ts';
-import { isMultiClusterSet, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { isDividedSet, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { isRestoreBlockerPod } from '../../../../core/api/ordinal/restore-blocker.ts';
 import {
   RESTORING_ANNOTATION,
@@ -34,7 +34,7 @@ import { groupKindOf, isClaim } from '../../objects/stored-objects.ts';
 import { replacedDataOf } from '../../plan/unfinished-restore.ts';
 import { usersOf, viewNamespace, type NamespaceView } from '../claims/claim-facts.ts';
 import { claimWorkloads, isPodOf, listWorkloads } from '../blockers/claim-workloads.ts';
-import { canBeStopped, stopAdvice } from '../blockers/stop-users.ts';
+import { canBeStopped, stopAdvice } from '../blockers/stop-pods-using-claims.ts';
 import { mountsOtherPart, sharedVolumeAdvice } from './foreign-entries.ts';
 import { operatedSets, surplusMembers, type OperatedSet } from './operated-sets.ts';
 import { liveSet, restoredMembers, type RestoredMember } from './restored-members.ts';
@@ -153,7 +153,7 @@ function refuseMembersElsewhere(workload: KubernetesObject, refuse: Refuse): voi
   if (!isSet(workload)) return;
   const moved = moveObstacle(workload);
   if (moved) throw refuse(moved.reason, moved.action);
-  if (isMultiClusterSet(workload)) {
+  if (isDividedSet(workload)) {
     const action = 'delete it with its PVCs, and restore it in each cluster';
     throw refuse('it has members in other clusters', action);
   }

@@ -3,7 +3,7 @@ import type { PersistentVolumeClaim } from '../../../../core/api/generated/types
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { ignoring, isConflict } from '../../../../core/api/meta/status-error.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
-import { pollUntilDefined } from '../../../../core/client/until-seen.ts';
+import { pollUntilDefined } from '../../../../core/client/poll.ts';
 import {
   timeoutOf,
   type OperationContext,

@@ -49,7 +49,7 @@ import {
   RESTORED_BY_ANNOTATION,
 } from '../plan/blocker-pod.ts';
 import { hasUnsavedData } from '../plan/claim-state.ts';
-import { TerminatingClaimVolumes } from './doomed-volumes.ts';
+import { TerminatingClaimVolumes } from './terminating-claim-volumes.ts';
 import { holdMemberStopped } from './held-member.ts';
 import { Blockers, type BlockerOptions } from '../blockers/blockers.ts';
 import { assertNodeResponds, withLostNodeAdvice } from './lost-claims.ts';

@@ -14,7 +14,7 @@ import { systemClock } from '../../../../core/base/clock.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import type { Client } from '../../../../core/client/client.ts';
-import { poll } from '../../../../core/client/until-seen.ts';
+import { poll } from '../../../../core/client/poll.ts';
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
 import {
   containerStatusesOf,

@@ -21,7 +21,7 @@ import {
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { KindFinder, type ServedKind } from '../../../../core/client/kind-finder.ts';
-import { pollUntilDefined } from '../../../../core/client/until-seen.ts';
+import { pollUntilDefined } from '../../../../core/client/poll.ts';
 import { userAdditionsPatch, differsFromLiveObject } from './existing-objects.ts';
 import { RESTORING_ANNOTATION } from '../../../../core/api/ordinal/restore-marks.ts';
 import { adoptsClaims } from '../../../catalog/plan/judge-recovery.ts';

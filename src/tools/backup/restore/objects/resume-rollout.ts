@@ -10,7 +10,7 @@ import {
 } from '../../../../core/api/ordinal/restored-revisions.ts';
 import { statefulSets } from '../../../../core/api/resources.ts';
 import type { Client } from '../../../../core/client/client.ts';
-import { pollUntilDefined } from '../../../../core/client/until-seen.ts';
+import { pollUntilDefined } from '../../../../core/client/poll.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { withInvalidSetAnnotation } from '../../objects/invalid-sets.ts';
 import type { MemberRevisions } from '../../objects/member-revisions.ts';

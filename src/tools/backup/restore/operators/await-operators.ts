@@ -12,7 +12,7 @@ import { dataRecordsOf } from '../../../../core/api/ordinal/data-records.ts';
 import { monotonicMs, systemClock } from '../../../../core/base/clock.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { KindFinder } from '../../../../core/client/kind-finder.ts';
-import { pollUntilDefined } from '../../../../core/client/until-seen.ts';
+import { pollUntilDefined } from '../../../../core/client/poll.ts';
 import {
   timeoutOf,
   type OperationContext,

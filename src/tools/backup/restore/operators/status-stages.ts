@@ -3,7 +3,7 @@
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../../../core/api/meta/status-error.ts';
 import type { Client } from '../../../../core/client/client.ts';
-import { poll } from '../../../../core/client/until-seen.ts';
+import { poll } from '../../../../core/client/poll.ts';
 import {
   timeoutOf,
   type OperationContext,

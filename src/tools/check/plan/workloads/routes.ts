@@ -13,7 +13,7 @@ import {
   servicesOf,
   targetPortOf,
 } from './servers.ts';
-import type { DatabaseState } from './site.ts';
+import type { DatabaseState } from './database-state.ts';
 
 export interface ServicePortName {
   readonly name: string;

@@ -2,7 +2,7 @@
 import type { Ref } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
 import { sortedOverview } from '../overview/rows.ts';
-import { navigate, refOf, routeOf } from '../place.ts';
+import { navigate, refOf, routeOf } from '../navigation.ts';
 import { ReplicaCards } from '../workload/replica-cards.tsx';
 
 export function LiveCluster() {

@@ -4,7 +4,7 @@ import type { AuditResultView } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
 import { Failure, MessageText, StatusBadge } from '../parts/marks.tsx';
 import { Steps } from '../parts/reasons.tsx';
-import { chosenNamespace } from '../place.ts';
+import { chosenNamespace } from '../navigation.ts';
 
 export function AuditPage() {
   const [round, setRound] = useState(0);

@@ -1,7 +1,7 @@
 // The overview's four meters, which summarize the cluster.
 import type { Meter } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
-import { linkTo } from '../place.ts';
+import { linkTo } from '../navigation.ts';
 import { bytesText, coresText, countWithNoun, durationText } from '../words.ts';
 
 export function Meters() {

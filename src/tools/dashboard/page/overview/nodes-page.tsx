@@ -3,7 +3,7 @@ import type { NodeRow } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
 import { Failure, StatusBadge, TruncatedListNote } from '../parts/marks.tsx';
 import { Reason } from '../parts/reasons.tsx';
-import { refOf, searchQuery } from '../place.ts';
+import { refOf, searchQuery } from '../navigation.ts';
 import { bytesText, coresText, countWithNoun } from '../words.ts';
 
 export function NodesPage() {

@@ -4,7 +4,7 @@ import { useTopic } from '../connection.ts';
 import { ForwardButton } from '../parts/forwards.tsx';
 import { Failure, StatusBadge, TruncatedListNote } from '../parts/marks.tsx';
 import { Reason } from '../parts/reasons.tsx';
-import { currentFilter, linkTo, refOf } from '../place.ts';
+import { currentFilter, linkTo, refOf } from '../navigation.ts';
 import { countWithNoun } from '../words.ts';
 
 export function ServicesPage() {

@@ -3,7 +3,7 @@ import type { SnapshotRow } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
 import { ActionButton } from '../parts/action-dialog.tsx';
 import { Age, TruncatedListNote } from '../parts/marks.tsx';
-import { currentFilter, refOf, routeOf } from '../place.ts';
+import { currentFilter, refOf, routeOf } from '../navigation.ts';
 import { bytesText } from '../words.ts';
 
 export function Snapshots() {

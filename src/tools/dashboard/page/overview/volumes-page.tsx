@@ -4,7 +4,7 @@ import { useTopic } from '../connection.ts';
 import { ActionButton } from '../parts/action-dialog.tsx';
 import { ClaimButtons } from '../parts/claim-buttons.tsx';
 import { Age, Failure, VolumeUsageBar, HIGH_PERCENT, TruncatedListNote } from '../parts/marks.tsx';
-import { currentFilter, linkTo, refOf, routeOf } from '../place.ts';
+import { currentFilter, linkTo, refOf, routeOf } from '../navigation.ts';
 import { bytesText, countWithNoun } from '../words.ts';
 import { Snapshots } from './snapshots.tsx';
 

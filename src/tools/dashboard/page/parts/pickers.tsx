@@ -1,6 +1,6 @@
 // The context and the namespace in the header. They are pickers only where there is a choice.
 import type { ClusterView } from '../../protocol.ts';
-import { chooseContext, chooseNamespace, chosenNamespace } from '../place.ts';
+import { chooseContext, chooseNamespace, chosenNamespace } from '../navigation.ts';
 
 export function ContextPicker({ cluster: { context, contexts } }: { cluster: ClusterView }) {
   const names = [...new Set([...contexts, context])];

@@ -4,7 +4,7 @@ import { ActionButton } from '../parts/action-dialog.tsx';
 import { ClaimButtons } from '../parts/claim-buttons.tsx';
 import { ForwardButton } from '../parts/forwards.tsx';
 import { Reason } from '../parts/reasons.tsx';
-import { linkTo, refOf, routeOf } from '../place.ts';
+import { linkTo, refOf, routeOf } from '../navigation.ts';
 
 export function MemberPanel({ view, member }: { view: WorkloadView; member: MemberView }) {
   const { namespace } = view;

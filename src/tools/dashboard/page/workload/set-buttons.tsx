@@ -2,7 +2,7 @@
 import type { WorkloadView } from '../../protocol.ts';
 import { currentTimeSignal } from '../browser/browser-clock.ts';
 import { ActionButton } from '../parts/action-dialog.tsx';
-import { linkTo, refOf, routeOf } from '../place.ts';
+import { linkTo, refOf, routeOf } from '../navigation.ts';
 
 export function SetButtons({ view }: { view: WorkloadView }) {
   const { name, kind, isSet, wanted } = view;

@@ -3,11 +3,11 @@ import { useState } from 'preact/hooks';
 import type { MemberView, Ref, WorkloadView } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
 import { Failure } from '../parts/marks.tsx';
-import { lazyComponent } from '../parts/on-demand.tsx';
+import { lazyComponent } from '../parts/lazy-component.tsx';
 import { Reason } from '../parts/reasons.tsx';
-import { linkTo, refOf, routeOf } from '../place.ts';
+import { linkTo, refOf, routeOf } from '../navigation.ts';
 import { Events, RecentEvents } from './events.tsx';
-import { Timeline } from './film.tsx';
+import { Timeline } from './timeline.tsx';
 import { Logs } from './logs.tsx';
 import { ReplicaCards } from './replica-cards.tsx';
 import { MemberPanel } from './member-panel.tsx';
@@ -15,7 +15,7 @@ import { SetButtons } from './set-buttons.tsx';
 import { YamlTab } from './yaml-tab.tsx';
 
 const Shell = lazyComponent(async () => (await import('./shell.tsx')).Shell);
-const Figures = lazyComponent(async () => (await import('./figures.tsx')).UsageCharts);
+const Figures = lazyComponent(async () => (await import('./usage-charts.tsx')).UsageCharts);
 
 export function WorkloadPage({ target, tab }: { target: Ref; tab: string | undefined }) {
   const [from, setFrom] = useState<number>();

@@ -3,8 +3,8 @@ import { useState } from 'preact/hooks';
 import type { Ref, WorkloadView } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
 import { Failure } from '../parts/marks.tsx';
-import { refOf } from '../place.ts';
-import { ManifestEditor } from '../plan/workbench.tsx';
+import { refOf } from '../navigation.ts';
+import { ManifestEditor } from '../plan/manifest-editor.tsx';
 
 export function YamlTab({ view }: { view: WorkloadView }) {
   const { namespace } = view;

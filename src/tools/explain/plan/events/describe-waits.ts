@@ -1,7 +1,7 @@
 // Waits as events: which member of a set waits for which, and what any other object waits for. Each
 // wait has a key that is stable while it lasts, so that it is reported once.
 import { isTerminating, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
-import { type AnySet, isMultiClusterSet } from '../../../../core/api/ordinal/any-set.ts';
+import { type AnySet, isDividedSet } from '../../../../core/api/ordinal/any-set.ts';
 import { reportedStall } from '../../../../core/api/ordinal/accepted-spec.ts';
 import { validationErrorsOf } from '../../../../core/api/ordinal/ordinalset-validation.ts';
 import type { GateName } from '../../../../statefulset/controller/plan/waits/gates.ts';
@@ -34,8 +34,7 @@ export function describeNextMember(set: AnySet, facts: ClusterFacts): Map<string
   const told = new Map<string, ClusterEvent>();
   const isInvalid = validationErrorsOf(set).length > 0 || reportedStall(set) !== undefined;
   // Multi-cluster sets are skipped, because their pods in other clusters would look missing.
-  if (isInvalid || isMultiClusterSet(set) || set.metadata.deletionTimestamp !== undefined)
-    return told;
+  if (isInvalid || isDividedSet(set) || set.metadata.deletionTimestamp !== undefined) return told;
   const snapshot = snapshotOf(set, facts);
   const going = new Set(snapshot.pods.filter(isTerminating).map(ordinalOf));
   for (const { gate, object, ordinals, waitsFor } of plan(snapshot).waits) {

@@ -32,7 +32,7 @@ import {
 } from '../reason.ts';
 import { notesOnClusters, notesOnElection } from './divided-notes.ts';
 
-export function explainMultiClusterSet(
+export function explainDividedSet(
   set: AnySet,
   facts: ClusterFacts,
 ): DerivedExplanation & { isSettled: boolean } {

@@ -5,7 +5,7 @@ import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { helmReleaseOf, helmRollbackText } from '../../../../core/api/meta/helm-release.ts';
 import { controllerOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { reportedStall, type Stall } from '../../../../core/api/ordinal/accepted-spec.ts';
-import { isMultiClusterSet, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { isDividedSet, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { validationErrorsOf } from '../../../../core/api/ordinal/ordinalset-validation.ts';
 import {
   ordinalOf,
@@ -35,10 +35,10 @@ import { explainPeerDnsWait } from '../network/explain-peers.ts';
 import { explainPod, stateOf, stateSince } from '../pods/explain-pod.ts';
 import { explainRollback } from './explain-rollback.ts';
 import { explainSetService } from '../network/explain-set-service.ts';
-import { explainSetWaits } from './explain-whole.ts';
+import { explainSetWaits } from './explain-set-waits.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { withHelmRemedies } from '../helm-remedies.ts';
-import { explainMultiClusterSet } from '../kinds/explain-divided.ts';
+import { explainDividedSet } from '../kinds/explain-divided.ts';
 import { notesOnHeldFields } from './held-fields.ts';
 import { mergeMembers } from './merge-members.ts';
 import { explainOutdated } from './outdated-pods.ts';
@@ -85,9 +85,9 @@ function explainMembers(set: AnySet, facts: ClusterFacts): ExplainedSet {
       ? { reason: 'InvalidSpec' as const, message: faults.join('; ') }
       : reportedStall(set);
   // A divided set explains a missing link better, together with its clusters.
-  if (stall && (faults.length > 0 || !isMultiClusterSet(set)))
+  if (stall && (faults.length > 0 || !isDividedSet(set)))
     return withHeldFields(set, facts, explainStalled(set, stall, facts));
-  if (isMultiClusterSet(set)) return withHeldFields(set, facts, explainMultiClusterSet(set, facts));
+  if (isDividedSet(set)) return withHeldFields(set, facts, explainDividedSet(set, facts));
   const snapshot = snapshotOf(set, facts);
   const decided = plan(snapshot);
   const pods = new Map(snapshot.pods.map((pod) => [ordinalOf(pod), pod]));
@@ -202,7 +202,7 @@ function explainStalled(set: AnySet, stall: Stall, facts: ClusterFacts) {
 function removalWaitsOfStalled(set: AnySet, facts: ClusterFacts): Map<number, Reason[]> {
   const running = setWithRunningSpec(set, facts);
   const isHeld = set.status?.accepted?.lastEdit?.holdsRemovals;
-  if (running === set || !running.spec || isHeld || isMultiClusterSet(set)) return new Map();
+  if (running === set || !running.spec || isHeld || isDividedSet(set)) return new Map();
   const spec = { ...running.spec, paused: true, persistentVolumeClaimRetentionPolicy: undefined };
   const snapshot = snapshotOf({ ...running, spec }, facts);
   const gates = [...gatesByOrdinal(snapshot, plan(snapshot), facts)];

@@ -7,7 +7,7 @@ import { applicationOf, objectsOfKind } from '../application.ts';
 import type { Finding } from '../finding.ts';
 import { identityOf, isBuiltIn, kindAndNameOf, listText } from '../object-names.ts';
 import { successionsOf } from '../successors.ts';
-import { manifestsOf, type FindingContext } from './case.ts';
+import { manifestsOf, type FindingContext } from './finding-context.ts';
 import { asGenerated } from './generated-secrets.ts';
 import { unexaminedReasonOf } from './pairs.ts';
 import { changesKnownValues } from './changed-values.ts';

@@ -5,7 +5,7 @@ import { shortKindOf } from '../deletions.ts';
 import { RESOURCES_FINALIZER } from '../effect/argo-cd.ts';
 import { identityOf, kindAndNameOf, listText } from '../object-names.ts';
 import { KINDS_WITH_DATA } from '../rules/upgrade-rejected.ts';
-import type { FindingContext } from './case.ts';
+import type { FindingContext } from './finding-context.ts';
 import {
   causeLocationOf,
   commonAnnotationOf,

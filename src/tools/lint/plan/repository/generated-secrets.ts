@@ -4,7 +4,7 @@ import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { valuesOf } from '../credentials.ts';
 import type { Finding } from '../finding.ts';
 import { identityOf } from '../object-names.ts';
-import type { FindingContext } from './case.ts';
+import type { FindingContext } from './finding-context.ts';
 import { filesOf, lineWithValue } from './places.ts';
 import type { RenderedApplication } from './rendered-application.ts';
 import { applyingToolOf } from './tools.ts';

@@ -8,7 +8,7 @@ import {
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
 import { RULE_TRAITS } from '../rule-traits.ts';
-import { manifestsOf, type FindingContext } from './case.ts';
+import { manifestsOf, type FindingContext } from './finding-context.ts';
 import { changedLines, linesOf, type ChangedLine } from './changed-lines.ts';
 import type { RenderedApplicationPair } from './pairs.ts';
 import type { Removal } from './removals.ts';

@@ -3,7 +3,7 @@
 import type { PodDisruptionBudget } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { requiredReadyCount } from '../../../../core/api/policy/kept-ready.ts';
+import { requiredReadyCount } from '../../../../core/api/policy/required-ready-count.ts';
 import { quorumSize } from '../../../../core/api/meta/share.ts';
 import { append } from '../../../../core/base/pure/lists.ts';
 import { budgetedWorkloads } from '../budgeted-workloads.ts';

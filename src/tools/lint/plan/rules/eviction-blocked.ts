@@ -1,5 +1,5 @@
 // Finds PodDisruptionBudgets that allow no eviction even while all pods are ready.
-import { requiredReadyCount } from '../../../../core/api/policy/kept-ready.ts';
+import { requiredReadyCount } from '../../../../core/api/policy/required-ready-count.ts';
 import { budgetedWorkloads } from '../budgeted-workloads.ts';
 import type { Rule } from '../change.ts';
 import type { Problem } from '../finding.ts';

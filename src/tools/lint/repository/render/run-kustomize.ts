@@ -19,7 +19,7 @@ import {
   type Workspace,
 } from '../workspace.ts';
 import { copyKustomization, HELM_GENERATED, type KustomizationCopy } from './copy-kustomization.ts';
-import { cachedBuild } from './kept-build.ts';
+import { cachedBuild } from './cached-build.ts';
 import type { Kustomization } from './kustomization-file.ts';
 
 /** A thousand objects take a few seconds. */

@@ -9,7 +9,7 @@ import {
 } from '../client.ts';
 import type { Connections } from '../connections.ts';
 import type { Credential, Keyring } from '../credentials.ts';
-import { FastForwardClock } from './hurried-clock.ts';
+import { FastForwardClock } from './fast-forward-clock.ts';
 
 /** `routes`: host → URL of a server on loopback. The server sees the host as `x-host`. */
 function connectionsTo(routes: Readonly<Record<string, string>>): Connections {

@@ -3,7 +3,7 @@ import { jsonEqual } from '../../../../../core/api/meta/json-equal.ts';
 import { nameOf } from '../../../../../core/api/meta/object.ts';
 import { applicationOf } from '../../application.ts';
 import { identityOf, kindAndNameOf, listText } from '../../object-names.ts';
-import { isDeployerResource } from '../case.ts';
+import { isDeployerResource } from '../finding-context.ts';
 import type { RenderedApplicationPair } from '../pairs.ts';
 import { changesOf, declarationLocation } from '../places.ts';
 import type { RenderedApplication } from '../rendered-application.ts';

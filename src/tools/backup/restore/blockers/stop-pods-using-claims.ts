@@ -1,0 +1,62 @@
+// Stops the pods that run on some PVCs, once a blocker keeps their successors pending.
+import type { Pod } from '../../../../core/api/generated/types.ts';
+import { controllerOf, isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
+import { ignoring, isNotFoundOrConflict } from '../../../../core/api/meta/status-error.ts';
+import { pods } from '../../../../core/api/resources.ts';
+import { OrdinalError } from '../../../../core/base/errors.ts';
+import type { Client } from '../../../../core/client/client.ts';
+import { pollUntilDefined } from '../../../../core/client/poll.ts';
+import {
+  timeoutOf,
+  type OperationContext,
+} from '../../../../core/volume-copy/operation-context.ts';
+import { listPods } from '../../objects/list-pods.ts';
+import { usersOf } from '../claims/claim-facts.ts';
+import { assertNodeResponds } from '../in-place/lost-claims.ts';
+
+/**
+ * Whether the restore may stop the pod. A pod without a controller would never come back, and a Job
+ * would count its pod as failed.
+ */
+export const canBeStopped = (pod: Pod) =>
+  isTerminating(pod) || (controllerOf(pod)?.kind ?? 'Job') !== 'Job';
+
+export function stopAdvice(pod: Pod): string {
+  const owner = controllerOf(pod);
+  // A Deployment would scale its ReplicaSet up again.
+  const suffix = `-${pod.metadata.labels?.['pod-template-hash']}`;
+  if (owner?.kind === 'ReplicaSet' && owner.name.endsWith(suffix))
+    return `scale Deployment ${owner.name.slice(0, -suffix.length)} to zero first`;
+  return `stop ${owner ? `${owner.kind} ${owner.name}` : 'that pod'} first`;
+}
+
+/** Returns the pods of the namespace when none runs on the PVCs any more. */
+export async function stopPodsUsingClaims(
+  client: Client,
+  { namespace, claims }: { readonly namespace: string; readonly claims: readonly string[] },
+  work: OperationContext,
+): Promise<readonly Pod[]> {
+  let users: Pod[] = [];
+  const look = async () => {
+    const all = await listPods(client, namespace);
+    users = usersOf(claims, all);
+    for (const pod of users.filter((one) => !isTerminating(one))) {
+      if (!canBeStopped(pod)) {
+        const message = `pod ${nameOf(pod)} uses one of the PVCs, and would not come back if it were stopped`;
+        throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action: stopAdvice(pod) });
+      }
+      await assertNodeResponds(client, pod, work);
+      await client
+        .resource(pods)
+        .delete({ namespace, name: nameOf(pod) }, { preconditions: { uid: uidOf(pod) } })
+        .catch(ignoring(isNotFoundOrConflict));
+    }
+    return users.length === 0 ? all : undefined;
+  };
+  return await pollUntilDefined(look, {
+    what: 'the pods that use the PVCs have stopped',
+    reason: () => `pod ${users.map(nameOf).join(', ')} is still running`,
+    timeoutMs: timeoutOf(work),
+    signal: work.signal,
+  });
+}
