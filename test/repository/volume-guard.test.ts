@@ -49,7 +49,7 @@ const RULES: readonly Rule[] = [
     example: "plainKubectl('delete', `pvc/${name}`)",
     except: {
       'src/tools/lesson/experiment-operations.ts':
-        'it only shows the command; stage.ts deletes through the guard',
+        'it only shows the command; lesson-objects.ts deletes through the guard',
     },
   },
   {

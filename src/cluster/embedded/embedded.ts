@@ -1,5 +1,6 @@
-// The composition root: joins the store, the API server and DNS in one process. finish-cluster-startup.ts
-// adds the controllers and the nodes. Every part sees the others only through the API server.
+// The composition root: joins the store, the API server and DNS in one process.
+// finish-cluster-startup.ts adds the controllers and the nodes. Every part sees the others only
+// through the API server.
 import {
   MASTERS_GROUP,
   type ApiHandler,
