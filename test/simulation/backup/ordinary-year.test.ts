@@ -145,3 +145,10 @@ test('a pattern releases no namespace that is still backed up, and the advice ta
   expect(planRelease(location.backups, 'shop-*').spared).toEqual(['shop-live']);
   expect(location.release('shop-live')).toEqual(['shop-live']);
 });
+
+test('the advice never singles out one deleted namespace', async () => {
+  const location = new NightlyLocation();
+  for (const name of ['billing', 'pr-1', 'shop'])
+    await location.night({ [name]: 'healthy' }, { keep: 1 });
+  expect(location.remarks.at(-1)).toMatch(/2 backups are held.*the reason for each$/);
+});

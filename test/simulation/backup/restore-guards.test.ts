@@ -371,7 +371,9 @@ describe.skipIf(!hasGnuTar)('a restore', () => {
         'declined',
       );
       expect(await app.read()).toBe('new');
-      expect(await app.restore({ inPlace: true })).toMatch(/^ok: .*less than a third/);
+      expect(await app.restore({ inPlace: true })).toMatch(
+        /^ok: .*less than a third.*files: .*, then 103/,
+      );
     }));
 
   test('of a cluster creates nothing if all its data was lost before the last backup', () =>

@@ -68,6 +68,6 @@ export function warnOfHistoryBreaks(
     const outlook = isOnlySmaller(one)
       ? SMALLER_HOLD_TEXT
       : `${restoreAdvice(one, { all: earlier, info })}. ${one.before} is kept until you release it with ${releaseCommand(one.before, one)}`;
-    warn(`warning: ${historyBreakText(one, earlier)}. ${outlook}`);
+    warn(`warning: ${historyBreakText(one, [...earlier, { name, info }])}. ${outlook}`);
   }
 }

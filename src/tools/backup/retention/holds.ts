@@ -1,5 +1,6 @@
 // Evaluates the breaks that backups record: which backups retention has to keep, and when a restore
 // has to ask whether the user wants the data from before or after a break. Pure.
+import { formatBytes } from '../../../core/api/meta/byte-size.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
 import { isUsableBackup, type DescribedBackup } from '../format/backup-description.ts';
@@ -168,7 +169,16 @@ export function unresolvedBreaks(
 export function historyBreakText(one: HistoryBreak, all: readonly DescribedBackup[]): string {
   const [good = one.before] = heldFor(one, all);
   const other = good === one.before ? '' : `; the last good backup before it is ${good}`;
-  return `${lossText(one)} since the backup ${one.before}${other}`;
+  return `${lossText(one)} since the backup ${one.before}${sizesText(one, all)}${other}`;
+}
+
+/** The sizes help to tell a compaction from a wipe. */
+function sizesText({ losses, after }: HistoryBreak, all: readonly DescribedBackup[]): string {
+  const loss = losses.find(isSmaller);
+  const records = loss && all.find(({ name }) => name === after)?.info?.volumes;
+  const now = records?.find(({ claim }) => claim === loss?.claim)?.measure?.fileBytes;
+  const before = loss?.measure.fileBytes;
+  return before && now ? ` (files: ${formatBytes(before)}, then ${formatBytes(now)})` : '';
 }
 
 /**

@@ -64,7 +64,7 @@ export function manyHoldsWarnings(
   const kept = backups.length - held.length;
   if (held.length <= kept) return [];
   const count = `warning: ${held.length} backups are held, and only ${kept} ${kept === 1 ? 'is' : 'are'} kept otherwise`;
-  const holders = held.flatMap(({ name }) => holds.get(name)!).map(namespaceOfHold);
+  const holders = held.flatMap(({ name }) => [...new Set(holds.get(name)!.map(namespaceOfHold))]);
   // No command is suggested for a namespace in which a volume may still lack its data.
   const isOpen = ({ state, losses }: HistoryBreak) =>
     state === 'total' || (state === 'partial' && losses.some(({ cause }) => cause !== 'gone'));
@@ -84,7 +84,7 @@ export function manyHoldsWarnings(
   const location = /\/\/[^/]*@/.test(source) ? 'SOURCE' : source;
   const release = commandOf('ordinal', 'backup', 'release', location, '-n', pattern);
   return [
-    `${count}.${prevention} If you no longer need the earlier data of ${names}, run:${commandLines([release])}`,
+    `${count}.${prevention} To let retention delete the last copies of the earlier data of ${names}, run:${commandLines([release])}`,
   ];
 }
 
@@ -98,7 +98,8 @@ const patternsFor = (namespace: string) => [
 
 /**
  * The narrowest pattern that is more than half as frequent as the most frequent one. Among many
- * `shop-pr-N` and one `shop-production`, that is `shop-pr-*`.
+ * `shop-pr-N` and one `shop-production`, that is `shop-pr-*`. A single hold is no pattern, and
+ * may be that of a namespace that was deleted by mistake.
  */
 function commonPattern(patterns: readonly string[]): string | undefined {
   const counts = new Map<string, number>();
@@ -106,6 +107,6 @@ function commonPattern(patterns: readonly string[]): string | undefined {
   const most = Math.max(...counts.values());
   const fixedLength = (pattern: string) => pattern.replace('*', '').length;
   return [...counts.keys()]
-    .filter((one) => counts.get(one)! > most / 2)
+    .filter((one) => counts.get(one)! > Math.max(most / 2, 1))
     .toSorted((one, other) => fixedLength(other) - fixedLength(one))[0];
 }

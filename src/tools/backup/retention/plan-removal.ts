@@ -103,9 +103,11 @@ export async function planRemoval(
 }
 
 function holdReason(backup: string, holds: readonly HistoryBreak[]): string {
-  const lasting = holds.find((one) => !isOnlySmaller(one));
-  return lasting
-    ? `${lossText(lasting)} after it; to let --keep delete it, run ${releaseCommand(backup, lasting)}`
+  const lasting = holds.filter((one) => !isOnlySmaller(one));
+  const commands = new Set(lasting.map((one) => releaseCommand(backup, one)));
+  const others = commands.size > 1 ? '; other namespaces hold it too' : '';
+  return lasting[0]
+    ? `${lossText(lasting[0])} after it; to let --keep delete it, run ${releaseCommand(backup, lasting[0])}${others}`
     : `${lossText(holds[0]!)} after it. ${SMALLER_HOLD_TEXT}`;
 }
 

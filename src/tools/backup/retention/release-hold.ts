@@ -41,7 +41,9 @@ export async function releaseHold(
   const all = await describeRelatedBackups(place, scopeOf(backup), await place.list());
   const found = all.find(({ name }) => name === backup);
   if (!found) {
-    throw new OrdinalError('ORD_BACKUP_MISSING', `the backup ${backup} does not exist`, { action });
+    throw new OrdinalError('ORD_BACKUP_MISSING', `the backup ${backup} does not exist`, {
+      action: `replace SOURCE with the location of your backups; ${action}`,
+    });
   }
   const { isReleased, releasedNamespaces = [] } = found;
   const holders = new Set(
