@@ -91,8 +91,8 @@ export async function passwordOf(
     if (!user.isInUse) return { username: user.name, password: randomBytes(24).toString('hex') };
     const message =
       `Secret ${secretName} is missing. The password of ${user.name} is unchanged. Recreate the ` +
-      `Secret with that password or a new one: kubectl -n ${namespaceOf(mongodb)} create secret ` +
-      `generic ${secretName} --from-literal=username=${user.name} --from-literal=password=PASSWORD`;
+      `Secret from a file with that password or a new one: kubectl -n ${namespaceOf(mongodb)} create secret ` +
+      `generic ${secretName} --from-literal=username=${user.name} --from-file=password=PASSWORD_FILE`;
     throw new BlockedError(needsAction('SecretMissing', message));
   };
   const password = await readOrCreate(
