@@ -21,6 +21,7 @@ import { podEvaluator } from '../../../../core/api/quota/pod-evaluator.ts';
 import type { QuotaEvaluator } from '../../../../core/api/quota/quota-evaluator.ts';
 import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { explainSilentController } from './controller-silence.ts';
+import { explainRival } from './explain-rival.ts';
 import { eventTime, newestEvent, type ClusterFacts } from '../facts.ts';
 import { kubectl, plainKubectl, safeNameArgument } from '../command.ts';
 import { makeReason, type Reason } from '../reason.ts';
@@ -42,7 +43,10 @@ export function explainCreation(
   const podName = nameOf(creation.pod);
   const other = facts.pods.find((pod) => nameOf(pod) === podName);
   const owner = other && controllerOf(other);
-  if (owner) return explainCollision(set, owner);
+  if (owner) {
+    const isOfRival = owner.kind === 'StatefulSet' && owner.name === nameOf(set);
+    return (isOfRival && explainRival(set, facts)) || explainCollision(set, owner);
+  }
   if (other && hasMovedGate(other.spec)) {
     return makeReason('Moved', {
       message: 'a move has stopped this member, and a placeholder pod keeps it from starting here',

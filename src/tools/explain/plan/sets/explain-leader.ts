@@ -15,7 +15,7 @@ export function explainLeader(set: AnySet, nowMs: number): Reason | undefined {
       message: rivals.message,
       since: status.leader?.rivalsTime,
       opens:
-        'stop the clients, and ask the database which member has the data to keep; if only one member leads, correct spec.leader.selector',
+        'if only one member leads, correct spec.leader.selector, which matches every pod if it is empty; otherwise stop the clients, and ask the database which member has the data to keep',
     });
   }
   const { message } = findCondition(status.conditions, NO_LEADER) ?? {};

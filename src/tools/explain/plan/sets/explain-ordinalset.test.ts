@@ -124,3 +124,19 @@ it('OS-114: why says what the scale-down of a stalled set waits for', () => {
     'web-1 ready: MemberLeaves',
   ]);
 });
+
+it('why advises deleting a newer StatefulSet of the same name, and never the adopted set', () => {
+  const createdIn = (set: StatefulSet, year: string) => ({
+    ...set,
+    metadata: { ...set.metadata, uid: year, creationTimestamp: `${year}-01-01T00:00:00Z` },
+  });
+  const set = createdIn(setOf({ replicas: 1 }), '2020');
+  const [older, newer] = [createdIn(buildSet(), '2019'), createdIn(buildSet(), '2021')];
+  const deleted = (other: StatefulSet, owner: StatefulSet) => {
+    const facts = buildFacts({ sets: [set, other], pods: [memberOf(owner, 0)] });
+    return [...new Set(JSON.stringify(explainSet(set, facts)).match(/(?<="delete",")\w+/g))];
+  };
+  expect(deleted(newer, set)).toEqual(['statefulset']);
+  expect(deleted(newer, newer)).toEqual(['statefulset']);
+  expect(deleted(older, older)).toEqual(['ordinalset']);
+});

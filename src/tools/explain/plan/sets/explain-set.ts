@@ -33,6 +33,7 @@ import { explainOldData, notesOnLeaving } from './explain-leaving.ts';
 import { explainMove } from './explain-move.ts';
 import { explainPeerDnsWait } from '../network/explain-peers.ts';
 import { explainPod, stateOf, stateSince } from '../pods/explain-pod.ts';
+import { explainRival } from './explain-rival.ts';
 import { explainRollback } from './explain-rollback.ts';
 import { explainSetService } from '../network/explain-set-service.ts';
 import { explainSetWaits } from './explain-set-waits.ts';
@@ -54,18 +55,15 @@ import { undoStep } from './undo-step.ts';
 
 /** Explains what each member of a set waits for. The function is pure. */
 export function explainSet(set: AnySet, facts: ClusterFacts): ExplainedSet {
-  return withHelmRemedies(set, withLeaderProblem(set, facts, explainMembers(set, facts)));
+  return withHelmRemedies(set, withDangers(set, facts, explainMembers(set, facts)));
 }
 
-function withLeaderProblem(
-  set: AnySet,
-  { nowMs }: ClusterFacts,
-  explained: ExplainedSet,
-): ExplainedSet {
-  const reason = explainLeader(set, nowMs);
-  if (!reason) return explained;
+/** Adds what endangers the data although all members may be ready. */
+function withDangers(set: AnySet, facts: ClusterFacts, explained: ExplainedSet): ExplainedSet {
+  const reasons = [explainLeader(set, facts.nowMs) ?? [], explainRival(set, facts) ?? []].flat();
+  if (reasons.length === 0) return explained;
   const severity = explained.severity === 'down' ? 'down' : 'degraded';
-  return { ...explained, severity, waits: [reason, ...explained.waits], isSettled: false };
+  return { ...explained, severity, waits: [...reasons, ...explained.waits], isSettled: false };
 }
 
 function withHeldFields(set: AnySet, facts: ClusterFacts, explained: ExplainedSet): ExplainedSet {
