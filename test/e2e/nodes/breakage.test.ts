@@ -20,7 +20,7 @@ describeWithPods('things broken on purpose', () => {
   const server = new TestServer('--detach', '--nodes=2', ...flags);
   const run = async (...args: readonly string[]) => {
     const { code, stdout, stderr } = await ordinal(args, { env: server.environment });
-    return { code, text: stdout + stderr };
+    return { code, text: stdout + stderr.replace(/^\w+ faults in context ordinal .*\n/, '') };
   };
   const isReady = (name: string, status: string) =>
     server.untilField(name, '{.status.conditions[?(@.type=="Ready")].status}', { is: status });
