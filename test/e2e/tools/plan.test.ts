@@ -105,6 +105,7 @@ describe.skipIf(kubectlPath === undefined)('after kubectl apply', () => {
     await plane.client.resource(statefulSets).patch(name, { type: 'merge', body });
     const [, set] = await plan(text('b'));
     expect(set?.rollout?.replicas).toBe(1);
+    expect(set?.wayAround?.[0]?.how).toContain('first set replicas to 3');
     expect(set?.fields.map(({ field }) => field).join()).toMatch(/template.metadata.annotations/);
   });
 

@@ -387,3 +387,23 @@ it('SS-122: a set whose name is too long is forecast to get no pods, and why adv
   expect(explainRefusal(wanted, refusal, undefined).opens[0]?.how).toMatch(/shorter name/);
   expect(explainRefusal(set, refusal, undefined).opens[0]?.how).toMatch(/change the template/);
 });
+
+it('reports the loss of PVCs when a new set adopts more orphaned pods than it wants', () => {
+  const lossesWith = (replicas: number, whenScaled: string) => {
+    const persistentVolumeClaimRetentionPolicy = { whenScaled };
+    const volumeClaimTemplates = [claimTemplate('data')];
+    const wanted = buildSet({
+      replicas,
+      volumeClaimTemplates,
+      persistentVolumeClaimRetentionPolicy,
+    });
+    const pods = readyPods(wanted, 3).map((pod) => ({
+      ...pod,
+      metadata: { ...pod.metadata, ownerReferences: [] },
+    }));
+    return forecastSet({ live: undefined, wanted }, buildFacts({ pods })).losses.length;
+  };
+  expect([lossesWith(1, 'Delete'), lossesWith(3, 'Delete'), lossesWith(1, 'Retain')]).toEqual([
+    1, 0, 0,
+  ]);
+});

@@ -47,6 +47,7 @@ import {
   replacementSteps,
   workaroundFor,
 } from './workarounds.ts';
+import { ordinalOf } from '../../../../statefulset/controller/plan/identity.ts';
 import { desiredOrdinals } from '../../../../statefulset/controller/plan/ordinals.ts';
 
 /** What would become of the pods. */
@@ -125,7 +126,7 @@ export function forecastSet({ live, wanted, given }: SetChange, facts: ClusterFa
   const stopped = effect.stopsPods ? members : stoppedBy(rollout, facts);
   const released = (describe: typeof terminatingClaimWarnings) =>
     stopped.flatMap((pod) => describe(deletedClaimsOf(pod, facts), nameOf(pod), facts.volumes));
-  const removal = live && noteOnRemovedClaims(live, wanted);
+  const removal = noteOnRemovedClaims({ live, wanted }, members);
   const isLoss = removal && retentionPolicy(wanted).whenScaled === 'Delete';
   return {
     fields,
@@ -399,9 +400,14 @@ function notesOn({ live, wanted, fields, facts, keepsPods }: Change): string[] {
   return notes;
 }
 
-function noteOnRemovedClaims(live: AnySet, wanted: AnySet): string | undefined {
+/** A new set removes members too, if it adopts more orphaned pods than it wants. */
+function noteOnRemovedClaims({ live, wanted }: SetChange, members: readonly Pod[]) {
   const hasClaims = (wanted.spec?.volumeClaimTemplates ?? []).length > 0;
-  if (!hasClaims || desiredOrdinals(wanted).count >= desiredOrdinals(live).count) return undefined;
+  const { count, indexOf } = desiredOrdinals(wanted);
+  const removes = live
+    ? count < desiredOrdinals(live).count
+    : members.some((pod) => indexOf(ordinalOf(pod)) < 0);
+  if (!hasClaims || !removes) return undefined;
   return retentionPolicy(wanted).whenScaled === 'Retain'
     ? 'The PVCs of the removed pods are retained, with their data.'
     : `The PVCs of the removed pods are deleted, with their data (whenScaled: Delete)${wanted.spec?.hooks?.leave ? ', once hooks.leave has succeeded' : ''}.`;

@@ -40,6 +40,7 @@ export function workaroundFor(
     allowsLaterSteps: true,
   });
   return [
+    ...replicasWarning(live, wanted),
     ...renameWarning(changedFields(live, wanted)),
     ...steps.map(({ how, commands = [] }) => ({ how, commands })),
     withUpgradeNote({ how: 'Apply the manifest:', commands: [applyCommand(live)] }),
@@ -67,6 +68,13 @@ function claimsOf(
     const { ordinal } = parsePodName(nameOf(claim));
     return indexOf(ordinal) >= 0 && claimName(template, set, ordinal) === nameOf(claim);
   });
+}
+
+/** A manifest without `replicas` keeps the size of an existing set, but a new set gets one pod. */
+function replicasWarning(live: AnySet, wanted: AnySet): Step[] {
+  const [before, after] = [desiredOrdinals(live).count, desiredOrdinals(wanted).count];
+  const how = `The next steps scale the set from ${before} to ${after}. To keep its members, first set replicas to ${before} in the manifest`;
+  return after < before ? [{ how, commands: [] }] : [];
 }
 
 function renameWarning(changes: readonly FieldChange[]): Step[] {
