@@ -29,7 +29,7 @@ export function parseObjectArgument(words: readonly string[]): WhyOptions['objec
     'ORD_WHY_WHAT',
     `"${words.join(' ')}" does not name an object that Ordinal can explain`,
     {
-      action: `name one object as TYPE/NAME, such as sts/web; the types are ${types.join(', ')}`,
+      action: `name one object as TYPE/NAME, such as sts/web; the types are ${[...types, 'ns'].join(', ')}`,
     },
   );
 }

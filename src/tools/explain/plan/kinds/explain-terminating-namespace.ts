@@ -43,7 +43,7 @@ function explainCondition(namespace: string, condition: NamespaceCondition): Rea
     const byItself = namesIn(message).every((name) => name.startsWith('kubernetes.io/'));
     const opens = byItself
       ? 'wait until its pods have stopped'
-      : 'check that the controller of each finalizer is running';
+      : 'check that the controller of each finalizer is running; if it is gone for good, clean up in its place, and remove its finalizer from the metadata of those objects';
     return makeReason(type, { message, since, opens, byItself });
   }
   return makeReason(type, {
