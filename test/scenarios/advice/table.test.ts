@@ -18,7 +18,7 @@ const FILES = [
   'sets/explain-leaving',
   'sets/explain-rollback',
   'sets/explain-set',
-  'sets/explain-whole',
+  'sets/explain-set-waits',
   'sets/outdated-pods',
   'volumes/explain-claim',
   'volumes/explain-full-volume',
