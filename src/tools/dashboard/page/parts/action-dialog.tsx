@@ -65,7 +65,7 @@ export function ActionDialog() {
 }
 
 /** Longer output keeps the dialog open instead of appearing in a toast. */
-const TOAST_LINES_MAX = 4;
+const TOAST_LINES_MAX = 5;
 
 function useRun(request: ActionRequest, close: () => void) {
   const [state, set] = useState<{ output: string; isRunning?: boolean; error?: string }>({
