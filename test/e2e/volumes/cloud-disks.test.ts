@@ -46,7 +46,7 @@ describeWithPods('a cloud disk', () => {
   const server = new TestServer('--detach', '--nodes=2', ...timers);
   const run = async (...args: readonly string[]) => {
     const { code, stdout, stderr } = await ordinal(args, { env: server.environment });
-    return { code, text: stdout + stderr };
+    return { code, text: stdout + stderr.replace(/^\w+ faults in context ordinal .*\n/, '') };
   };
   const sh = (name: string, script: string) =>
     server.kubectl('exec', name, '--', 'sh', '-c', script);
