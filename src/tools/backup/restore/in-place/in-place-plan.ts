@@ -109,7 +109,7 @@ export async function planInPlace(
   else if (workloads.some((one) => isSet(one) && (one.spec?.replicas ?? 1) > 1))
     work.warn(`only PVC ${subject.name} is restored; members that replicate undo this or diverge`);
   refuseOtherPods({ ...plan, view, refuse, subject }, stored);
-  await refuseStuckRollouts(client, members);
+  await refuseStuckRollouts(client, members, backup);
   for (const { member } of added)
     work.warn(
       `the backup has no member ${member.name}, so its PVCs count as replaced data and are deleted; its operator then adds it again`,

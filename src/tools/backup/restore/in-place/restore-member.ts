@@ -46,7 +46,7 @@ export async function planMember(
   }
   const claims = members.flatMap(({ volumes }) => volumes.map(({ stored }) => stored));
   await checkMember(cluster.client, set, { backup, claims });
-  await refuseStuckRollouts(cluster.client, members);
+  await refuseStuckRollouts(cluster.client, members, backup);
   return { name, set, members };
 }
 

@@ -3,6 +3,7 @@
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import {
   isControlledBy,
+  keyOf,
   nameOf,
   namespacedName,
   namespaceOf,
@@ -22,6 +23,9 @@ import {
   readyLongEnoughAtMs,
 } from '../../../../core/workload/plan/working-pods.ts';
 import { listPods } from '../../objects/list-pods.ts';
+import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
+import type { ReadBackup } from '../../format/read-backup.ts';
+import { notesOtherRevisions, setVersionsToRestore } from '../../objects/rollouts.ts';
 import { revisionOfPod } from '../../objects/member-revisions.ts';
 import { ordinalInName } from '../../objects/set-objects.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
@@ -31,7 +35,11 @@ import type { RestoredMember } from './restored-members.ts';
 const OBSERVED_MS_MAX = 5000;
 
 /** Throws OrdinalError `ORD_RESTORE_IN_PLACE`. */
-export async function refuseStuckRollouts(client: Client, members: readonly RestoredMember[]) {
+export async function refuseStuckRollouts(
+  client: Client,
+  members: readonly RestoredMember[],
+  backup: ReadBackup,
+) {
   // A restore that has begun to write must be able to finish.
   if (members.some(({ unfinished }) => unfinished)) return;
   const names = new Set(members.map(({ member }) => member.name));
@@ -43,9 +51,27 @@ export async function refuseStuckRollouts(client: Client, members: readonly Rest
       { timeoutMs: OBSERVED_MS_MAX },
     );
     const all = await listPods(client, namespaceOf(set));
+    if (awaitsEarlierData(set, all, backup)) continue;
     const pods = endangeredPods(set, all).filter((pod) => names.has(nameOf(pod)));
     if (pods.length > 0) throw await stuckRolloutError(client, set, pods);
   }
+}
+
+/**
+ * Whether the set is back at the template that all members had in the backup, and crashes with it.
+ * A newer version has then probably converted the data, and the restore is the remedy.
+ */
+function awaitsEarlierData(set: AnySet, all: readonly Pod[], { objects, info }: ReadBackup) {
+  const stored = objects.find(
+    (one): one is AnySet => one.kind === set.kind && keyOf(one) === keyOf(set),
+  );
+  if (!stored || !jsonEqual(stored.spec?.template, set.spec?.template)) return false;
+  if (setVersionsToRestore(stored, objects).earlier || notesOtherRevisions(info, stored))
+    return false;
+  return all
+    .filter((pod) => isControlledBy(pod, set) && revisionOfPod(pod) === set.status?.updateRevision)
+    .flatMap(containerStatusesOf)
+    .some(({ restartCount, state }) => restartCount > 0 || !!state?.terminated?.exitCode);
 }
 
 /** The ready pods that would return with a template that is not known to work. */
