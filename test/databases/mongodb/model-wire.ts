@@ -15,6 +15,7 @@ const hmac = (key: Buffer, text: string) => createHmac('sha256', key).update(tex
 type Commands = Record<string, (command: Document) => object | void>;
 
 export function connectToModel(sets: ReplicaSets, server: Mongod, signal?: AbortSignal): Duplex {
+  signal?.throwIfAborted();
   const [asked, answered] = [new PassThrough(), new PassThrough()];
   const client = Duplex.from({ writable: asked, readable: answered }).on('error', () => {});
   signal?.addEventListener('abort', () => client.destroy(), { once: true });
