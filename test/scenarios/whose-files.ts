@@ -6,13 +6,17 @@ import type { Scenario } from './scenario.ts';
 import type { TestNamespace } from './test-namespace.ts';
 import { sized, TestSet } from './test-set.ts';
 
+/** A printed command of ours, whose first words depend on how the tests were started. */
+const OUR_COMMAND = /^ {2}(?:ordinal|npx ordinalset|node .*ordinal\.js'?) (.*)$/m;
+
 /** Runs the indented commands that follow `heading` in the output. */
 async function follow({ cluster }: TestNamespace, output: string, heading: string) {
   const [, lines = ''] = new RegExp(`${heading}\n((?: {2}.*\n)+)`).exec(output) ?? [];
   expect(lines).not.toBe('');
-  for (const line of lines.trim().split('\n')) {
-    const [program, ...words] = line.trim().replaceAll("'", '').split(' ');
-    await (program === 'kubectl' ? cluster.api.kubectl(words) : cluster.api.ordinal(words));
+  for (const line of lines.trimEnd().replaceAll("'", '').split('\n')) {
+    const ours = OUR_COMMAND.exec(line)?.[1];
+    if (ours) await cluster.api.ordinal(ours.split(' '));
+    else await cluster.api.kubectl(line.trim().split(' ').slice(1));
   }
 }
 
@@ -96,7 +100,7 @@ export const whoseFilesScenarios: readonly Scenario[] = [
       await expect(restore(wiki.word)).rejects.toThrow(/replace "apps\/photos".* pvc\/share/);
       await wiki.expectData([0]);
 
-      const [, undo = ''] = /^ {2}ordinal (.*)$/m.exec(await restore('pvc/share')) ?? [];
+      const [, undo = ''] = OUR_COMMAND.exec(await restore('pvc/share')) ?? [];
       await saved.running([0]);
       await saved.expectData([0]);
       await namespace.ordinal(...undo.split(' '), '--min-ready=1s');
