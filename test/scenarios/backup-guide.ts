@@ -101,14 +101,18 @@ async function followGuide(stage: Stage, bucket: S3Server): Promise<void> {
     await night('first');
     await night('second');
     backdate(bucket);
-    const [, second] = namesIn(bucket);
+    const [first, second] = namesIn(bucket);
     expect(await check()).toMatch(/^\/1 .*the last verified backup of \S+ is [67]d/s);
     await night('third');
-    expect(namesIn(bucket)).toEqual([second, expect.any(String)]);
+    // One backup after a gap of a week could have a wrong clock, so only the next one prunes.
+    expect(namesIn(bucket)).toEqual([first, second, expect.any(String)]);
     expect(await check()).toMatch(/^1\/ /);
+    const third = namesIn(bucket)[2];
+    await night('fourth');
+    expect(namesIn(bucket)).toEqual([second, third, expect.any(String)]);
     await write('damaged');
     await type(restore);
-    await expectPage('third');
+    await expectPage('fourth');
   } finally {
     await type(
       nightly.at(-1)!.replace('kubectl apply', 'kubectl delete --wait=false --ignore-not-found'),
