@@ -101,6 +101,29 @@ describe.skipIf(!hasGnuTar)('a rollout', () => {
     }));
 
   test.for([
+    ['db:1', /^ok/, ['db:1 db:1', 'old']],
+    ['db:3', /^refused: .*healthy db-0/, ['db:2 db:3', 'new']],
+  ] as const)(
+    "that crashes on converted data is finished by a restore only with the backup's template: %s",
+    ([image, result, state]) =>
+      play(async (app) => {
+        await app.start({ spec: { replicas: 2 } });
+        await app.backUp();
+        await app.edit({ template: templateOf('db:2') });
+        await app.stage.time.pass(120_000);
+        await app.write('', BAD_FILE);
+        void new Crashes(app.stage, app.site);
+        const updateStrategy = { type: 'OnDelete', rollingUpdate: null };
+        await app.edit({ template: templateOf(image), updateStrategy });
+        await app.remove(addressOf('Pod', 'db-1'));
+        await app.stage.time.pass(60_000);
+        expect(app.images()).toBe(`db:2 ${image}`);
+        expect(await app.restore({ inPlace: true })).toMatch(result);
+        expect([app.images(), await app.read()]).toEqual(state);
+      }),
+  );
+
+  test.for([
     ['OrdinalSet', /failed its verification/],
     ['StatefulSet', /could not be verified.*taken during a rollout/],
   ] as const)(
