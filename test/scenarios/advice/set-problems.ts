@@ -147,6 +147,17 @@ const rollouts: readonly Problem[] = [
     solved: allRun('2'),
   },
   {
+    name: 'offline-voter',
+    reasons: ['QuorumOfAll'],
+    async cause({ db }) {
+      await db.start(3, { spec: { hooks: { leave: { command: ['true'] } } } });
+      await db.apply({ spec: { ordinals: { offline: [2] } } });
+      await db.running([0, 1]);
+      await db.apply({ version: '2' });
+    },
+    solved: allRun('2'),
+  },
+  {
     name: 'verify-fails',
     reasons: ['MemberVerifies'],
     async cause({ db }) {

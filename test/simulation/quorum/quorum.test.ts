@@ -110,6 +110,8 @@ test.each([
   ['OS-302: a broken template arrives while the quorum is returning', 1091],
   ['OS-335: a crashing member is taken offline, and is then needed for the quorum', 1022],
   ['OS-312: the extra member of an update is taken offline, and is still a voter', 5032],
+  ['OS-323: a broken update meets an offline member, without minAvailable', 64192445],
+  ['OS-323: the same happens during a scale-down', 64192551],
   ['SS-801: a fenced pod is removed while the watch of pods lags', 20261395],
 ])('the seed that once found this bug violates no invariant: %s', async (_title, seed) => {
   expect((await run(quorumScenario(seed))).violation).toBeUndefined();

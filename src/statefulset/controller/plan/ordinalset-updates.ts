@@ -1,16 +1,18 @@
 // What an OrdinalSet decides differently in step 3 (update-outdated.ts). None of these functions
 // changes the plan of a StatefulSet.
+import { nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { isRunningReady } from '../../../core/workload/plan/pod-state.ts';
 import { internedNameOf } from './cache/pod-facts.ts';
 import type { FoundMembers } from './find-members.ts';
 import { isLeaderPod } from './leader/leader-record.ts';
 import type { Member } from './member.ts';
+import { spareBesideOffline } from './membership/quorum.ts';
 import { missingVoterWait } from './membership/restart-to-leave.ts';
 import { crashingMember } from './rollout/down-members.ts';
 import { groupSetToWaitFor } from './rollout/group.ts';
 import { isInUpdateRange } from './rollout/reach.ts';
-import { isBeingResized } from './rollout/resize.ts';
+import { isBeingResized, isResizable } from './rollout/resize.ts';
 import { verificationOf } from './rollout/verify.ts';
 import type { Snapshot } from './snapshot.ts';
 import type { UpdateDecision } from './update.ts';
@@ -33,11 +35,30 @@ export function restrictUpdate(
   found: FoundMembers,
   wanted: UpdateDecision,
 ): UpdateDecision {
-  const decided = leaderAlone(snapshot, found, wanted);
+  const decided = keepMajority(snapshot, found, leaderAlone(snapshot, found, wanted));
   const closed = gateForAllMembers(snapshot, found);
   if (!closed) return decided;
   const deletions = decided.deletions.filter((member) => isBeingResized(snapshot, member));
   return { ...decided, deletions, closed };
+}
+
+/** OS-323: the update and the offline members together must leave a majority. */
+function keepMajority(
+  snapshot: Snapshot,
+  { unavailable }: FoundMembers,
+  decided: UpdateDecision,
+): UpdateDecision {
+  const { set } = snapshot;
+  const spare = spareBesideOffline(set);
+  if (spare === Infinity) return decided;
+  const held = decided.deletions
+    .filter(({ pod, ordinal }) => !pod || !isResizable(snapshot, pod, ordinal))
+    .slice(Math.max(spare - unavailable.length, 0));
+  if (held.length === 0) return decided;
+  const deletions = decided.deletions.filter((member) => !held.includes(member));
+  if (spare > 0) return { ...decided, deletions, awaited: deletions[0] ?? unavailable[0] };
+  const blocker = waitForSelf('QuorumOfAll', `${set.kind}/${nameOf(set)}`);
+  return { ...decided, deletions, closed: { gate: 'QuorumOfAll', blocker } };
 }
 
 /** OS-306: the leader is updated alone, once all other members are available to take over. */

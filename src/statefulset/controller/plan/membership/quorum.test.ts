@@ -137,6 +137,40 @@ describe('OS-323: an update that the quorum can never allow', () => {
   });
 });
 
+describe('OS-323: an update beside offline members, without minAvailable', () => {
+  const hooks = { leave: { command: ['leave'] } };
+  const planned = (replicas: number, offline: number[], spec: object = { hooks }) => {
+    const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 2 } };
+    const common = { ...parallel, minAvailable: undefined, updateStrategy };
+    const set = buildOrdinalSet({ ...common, replicas, ordinals: { offline }, ...spec });
+    const pods = members(set, Array(replicas).fill('ready'), 'web-old');
+    return planForPods(set, pods.slice(offline.length));
+  };
+
+  it.each([
+    [3, [0], 0],
+    [4, [0], 0],
+    [5, [0], 1],
+    [5, [0, 1], 0],
+    [7, [0], 2],
+    [3, [], 2],
+    [4, [0, 1], 2],
+  ])('with hooks.leave, %i members and %j offline, takes down %i', (replicas, offline, count) => {
+    expect(actionTexts(planned(replicas, offline))).toHaveLength(count);
+  });
+
+  it('reports why it is held', () => {
+    const { status, waits } = planned(3, [0]);
+    const message = expect.stringMatching(/^a majority requires 2 .* 1 of 3 are offline/);
+    expect(status.conditions).toMatchObject([{ reason: 'Held', message }]);
+    expect(waits[0]).toMatchObject({ gate: 'QuorumOfAll', ordinals: { first: 1, last: 2 } });
+  });
+
+  it('is not limited without hooks.leave', () => {
+    expect(actionTexts(planned(3, [0], {}))).toHaveLength(2);
+  });
+});
+
 describe('OS-312: scaling down', () => {
   it.each([
     [2, 1, 1],

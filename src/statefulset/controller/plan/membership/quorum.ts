@@ -21,21 +21,32 @@ import { removalWait } from './removal-order.ts';
 import { pendingLeaves } from './restart-to-leave.ts';
 
 /**
+ * OS-323: how many members an update may take down beside the offline ones, in a set without
+ * `minAvailable`. With `hooks.leave`, an offline member has not left, so it is still a voter.
+ */
+export function spareBesideOffline(set: AnySet): number {
+  const { minAvailable, hooks, replicas = 1 } = set.spec ?? {};
+  if (minAvailable !== undefined || !hooks?.leave) return Infinity;
+  const { count } = desiredOrdinals(set);
+  const spare = count - (Math.floor(replicas / 2) + 1);
+  // Members that are ready without a majority do not need one.
+  return count < replicas && spare >= 0 ? spare : Infinity;
+}
+
+/**
  * OS-323: if the quorum needs every running member, returns a message that no member can ever be
  * taken down. Offline members count towards the quorum's size, but can never be ready.
  */
 export function noSpareMemberMessage(set: AnySet): string | undefined {
   const { minAvailable, replicas = 1 } = set.spec ?? {};
-  if (minAvailable === undefined) return undefined;
+  if (minAvailable === undefined && spareBesideOffline(set) > 0) return undefined;
   const { count } = desiredOrdinals(set);
-  const least = quorumSize(minAvailable, replicas);
+  const least = quorumSize(minAvailable ?? 'Majority', replicas);
   if (least < count || least === 0) return undefined;
   const resting = replicas - count;
   const rest = resting > 0 ? `, and ${resting} of ${replicas} are offline` : '';
-  return (
-    `minAvailable (${minAvailable}) requires ${least} ready ` +
-    `members${rest}: no member can be disrupted`
-  );
+  const rule = minAvailable === undefined ? 'a majority' : `minAvailable (${minAvailable})`;
+  return `${rule} requires ${least} ready members${rest}: no member can be disrupted`;
 }
 
 /** A set's ready members and the number that it requires. */
