@@ -7,7 +7,7 @@ import type { CreationStep } from './creation.ts';
 import type { FoundMembers } from './find-members.ts';
 import { ordinalOf } from './identity.ts';
 import { mayHoldOnlyCopy } from './leader/take-over.ts';
-import { deletionOrHookAction } from './membership/hooks.ts';
+import { deletionOrHookAction, isLeaving } from './membership/hooks.ts';
 import {
   mayScaleDownPastUnhealthy,
   removalOrder,
@@ -129,6 +129,8 @@ function scaleDownWait(
   if (!own || isTerminating(pod)) return own;
   // OS-318: with `minAvailable`, only the quorum check can delay this pod's deletion.
   if (snapshot.set.spec?.minAvailable !== undefined) return undefined;
+  // OS-307: leaving can make a pod unready for good, so two such pods would wait for each other.
+  if (isLeaving(snapshot.set, pod)) return undefined;
   return nameOf(pod) === firstUnavailable ? undefined : { ...own, gate: 'NotFirstUnavailable' };
 }
 
