@@ -20,6 +20,7 @@ import { memberScenarios } from './members.ts';
 import { missingControllerScenario } from './missing-controller.ts';
 import { mistakeScenarios } from './mistakes.ts';
 import { mongodbScenario } from './mongodb.ts';
+import { movedMemberScenario } from './moved-member.ts';
 import { namespaceVerificationScenarios } from './namespace-verification.ts';
 import { operatorGuideScenarios } from './operator-guides.ts';
 import { postgresqlScenario } from './postgresql.ts';
@@ -98,6 +99,7 @@ const written: readonly Scenario[] = [
     ...cassandraSequences,
   ].map((one): Scenario => ({ ...one, group: 'operators' })),
   wholeLifeScenario,
+  movedMemberScenario,
 ];
 
 export const scenarios: readonly Scenario[] = [

@@ -139,7 +139,10 @@ class HelperWatch {
       if (reason === 'FailedScheduling' || reason === 'FailedCreate') continue;
       this.obstacle = `${reason}: ${message}`;
       if (reason === 'FailedMount' && IN_USE.test(message))
-        await this.#refuseSecondMount(pod, message);
+        await this.#refuseSecondMount(message, (user) => uidOf(user) !== uidOf(pod ?? {}));
+      // The member was replaced since the helper's node was chosen, and took its volume along.
+      if (message.startsWith('Multi-Attach'))
+        await this.#refuseSecondMount(message, (user) => runsElsewhere(user, pod));
       if (message.includes('PVC is not bound')) await this.#selectNode(pod?.spec?.nodeName);
       // Do not report this transient error. The node authorizer needs a moment to learn that the
       // node may read the pod's PVCs.
@@ -152,7 +155,7 @@ class HelperWatch {
    * Throws SecondMountRefused if an application pod has one of the PVCs mounted. Terminating pods
    * and other helpers are ignored, because they release their mounts by themselves.
    */
-  async #refuseSecondMount(own: Pod | undefined, cause: string): Promise<void> {
+  async #refuseSecondMount(cause: string, isInTheWay: (user: Pod) => boolean): Promise<void> {
     const { namespace, claims } = this.#helper;
     const user = (await this.#client.resource(pods).list({ namespace })).items
       .filter(
@@ -161,10 +164,7 @@ class HelperWatch {
           !isTerminating(pod) &&
           /^(Pending|Running)$/.test(pod.status?.phase ?? ''),
       )
-      .filter(
-        (pod) =>
-          uidOf(pod) !== uidOf(own ?? {}) && !controllerOf(pod)?.name.startsWith(BACKUP_MANAGER),
-      )
+      .filter((pod) => isInTheWay(pod) && !controllerOf(pod)?.name.startsWith(BACKUP_MANAGER))
       .find((pod) => claimNames(pod).some((claim) => claims.includes(claim)));
     if (user) throw new SecondMountRefused(user, cause);
   }
@@ -212,6 +212,9 @@ class HelperWatch {
     return new OrdinalError('ORD_HELPER_POD', message, action ? { action } : {});
   }
 }
+
+const runsElsewhere = ({ spec, status }: Pod, helper: Pod | undefined) =>
+  status?.phase === 'Running' && spec?.nodeName !== helper?.spec?.nodeName;
 
 /** True if Cluster Autoscaler or Karpenter runs, or if the caller lacks the permission to check. */
 async function mayAddNodes(client: Client): Promise<boolean> {
