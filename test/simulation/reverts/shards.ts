@@ -164,7 +164,8 @@ export class Shards {
       else for (const [key, volume] of process.volumes) this.#write(pod, key, volume);
     }
     const members = this.#members();
-    if (this.set?.spec?.leader && !members.some(isPrimary)) this.#elect(members);
+    // A leader that was down during an election returns with its label.
+    if (this.set?.spec?.leader && members.filter(isPrimary).length !== 1) this.#elect(members);
   }
 
   #write(pod: Pod, key: string, volume: string): void {
