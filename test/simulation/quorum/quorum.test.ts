@@ -112,6 +112,8 @@ test.each([
   ['OS-312: the extra member of an update is taken offline, and is still a voter', 5032],
   ['OS-323: a broken update meets an offline member, without minAvailable', 64192445],
   ['OS-323: the same happens during a scale-down', 64192551],
+  ['OS-323: a pod is evicted while that update is held', 7002083],
+  ['OS-323: a probe fails briefly while that update is held', 7001187],
   ['OS-307: two members of an ordered set are unready, because they have left', 7000235],
   ['SS-801: a fenced pod is removed while the watch of pods lags', 20261395],
 ])('the seed that once found this bug violates no invariant: %s', async (_title, seed) => {

@@ -10,6 +10,7 @@ import { internedNameOf } from '../cache/pod-facts.ts';
 import { needsMigration } from '../claims.ts';
 import { revisionOf } from '../identity.ts';
 import type { Member } from '../member.ts';
+import { spareBesideOffline } from '../membership/quorum.ts';
 import type { Snapshot, Wait } from '../snapshot.ts';
 import { memberBlocker, waitsOfBlockedRanges } from '../waits/waits.ts';
 import { isGroupAwaitingUpdate } from './group.ts';
@@ -162,7 +163,8 @@ function waitsForGroup(snapshot: Snapshot, { pod, ordinal }: Member): boolean {
  */
 function mayRecover(snapshot: Snapshot, member: Member, members: readonly Member[]): boolean {
   const { pod, ordinal } = member;
-  const { minAvailable = 1, replicas = 1 } = snapshot.set.spec ?? {};
+  const implied = spareBesideOffline(snapshot.set) === Infinity ? 1 : 'Majority';
+  const { minAvailable = implied, replicas = 1 } = snapshot.set.spec ?? {};
   const others = members.flatMap((other) => (other !== member && other.pod) || []);
   const hasQuorum = others.filter(isRunningReady).length >= quorumSize(minAvailable, replicas);
   if (hasQuorum || others.length === 0 || cannotStart(snapshot, member)) return false;
