@@ -120,6 +120,10 @@ export class TestNamespace {
     return () => fewest;
   }
 
+  onPodDeleted(handler: (pod: Pod) => void): void {
+    this.#pods.addEventHandler({ delete: handler });
+  }
+
   claimNames(): string[] {
     return namesOf(this.#claims.lister.list());
   }

@@ -2,6 +2,9 @@
 import { setTimeout as lasting } from 'node:timers/promises';
 import { pods } from 'ordinalset';
 import { expect } from 'vitest';
+import { nameOf } from '../../../src/core/api/meta/object.ts';
+import { reportedStall } from '../../../src/core/api/ordinal/accepted-spec.ts';
+import { hasLeft } from '../../../src/statefulset/controller/plan/membership/hooks.ts';
 import { ON_POOL } from '../profiles.ts';
 import type { Scenario, Stage } from '../scenario.ts';
 import type { TestNamespace } from '../test-namespace.ts';
@@ -186,10 +189,36 @@ const mistakes: Steps = Object.fromEntries(
   Object.entries(MISTAKES).map(([name, mistake]) => [name, ({ db }) => db.apply(mistake)]),
 );
 
+/**
+ * A scale-down during a stall keeps the PVC (OS-114), and etcd refuses the data of a member that
+ * has left. After correcting the spec, this user follows the guide for exactly those members.
+ */
+async function startEtcdWithRemedy(stage: Stage): Promise<RestoredDatabase> {
+  const { namespace } = stage;
+  const database = await startEtcd(stage);
+  const claimUid = (pod: string) => namespace.claim(`data-${pod}`)?.metadata.uid;
+  const kept = new Set<string | undefined>();
+  namespace.onPodDeleted((pod) => {
+    const set = namespace.set('db');
+    if (hasLeft(pod) && set && reportedStall(set)) kept.add(claimUid(nameOf(pod)));
+  });
+  return {
+    ...database,
+    async isSettled() {
+      for (const pod of database.members()) {
+        if (!namespace.pod(pod) || !kept.delete(claimUid(pod))) continue;
+        process.stdout.write(`${pod} left during a stall, so its user deletes its PVC\n`);
+        await namespace.kubectl('delete', `pvc/data-${pod}`, `pod/${pod}`, '--wait=false');
+      }
+      return database.isSettled();
+    },
+  };
+}
+
 export const etcdMistakeSequences = sequenceScenarios({
   name: 'mistakes',
   images: ['etcd'],
-  start: startEtcd,
+  start: startEtcdWithRemedy,
   groups: [mistakes, accidents, accidents, edits, accidents],
   scenarios: 3,
   runsInPairs: true,
