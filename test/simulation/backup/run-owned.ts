@@ -131,15 +131,24 @@ class Run {
     if (left.length > 0) throw new Violated('leavesNothingBehind', left.join(', '));
   }
 
-  /** A backup that stops members may fail if the leader changes, but must not mix histories. */
+  /**
+   * A backup that stops members may fail or be partial if the leader changes, but must not mix
+   * histories.
+   */
   async #takeGoodBackup(): Promise<string> {
     const { withoutSnapshots = false } = this.#story;
     const actions: Action[] = withoutSnapshots ? ['apply', 'switch leader'] : ['apply'];
-    await this.#backUp({ actions, withoutSnapshots }).catch(async (error: unknown) => {
-      if (!withoutSnapshots || !(error instanceof OrdinalError)) throw error;
+    const mustRepeat = await this.#backUp({ actions, withoutSnapshots }).then(
+      (leftOut) => leftOut.some(({ reason }) => reason.includes('when the leader is stable')),
+      (error: unknown) => {
+        if (!withoutSnapshots || !(error instanceof OrdinalError)) throw error;
+        return true;
+      },
+    );
+    if (mustRepeat) {
       await this.#app.heal();
       await this.#backUp({ actions: ['apply'], withoutSnapshots });
-    });
+    }
     const terms = new Set([...this.#copiedTerms.values()].filter((term) => term !== undefined));
     if (terms.size > 1)
       throw new Violated(
@@ -147,7 +156,7 @@ class Run {
         `the copies are of the histories ${[...terms].join(', ')}`,
       );
     await this.#app.heal();
-    return readdirSync(this.#place)[0]!;
+    return readdirSync(this.#place).at(-1)!;
   }
 
   /** The owner brings the application back, empty, and the schedule runs. */
@@ -168,11 +177,17 @@ class Run {
   }: Disturbance & { withoutSnapshots?: boolean }) {
     const options = { to: this.#place, set: this.#app.subject, keep: 1, withoutSnapshots };
     this.#copiedTerms.clear();
+    const leftOut: { reason: string }[] = [];
     await this.#command(
       `backup${withoutSnapshots ? ' --without-snapshots' : ''}`,
       { actions },
-      ({ cluster, work }) => backup(cluster, { ...options, ...work }),
+      async ({ cluster, work }) => {
+        const done = await backup(cluster, { ...options, ...work });
+        leftOut.push(...done.leftOut);
+        return done;
+      },
     );
+    return leftOut;
   }
 
   async #recover({ good, inPlace: isInPlace }: { good: string; inPlace: boolean }): Promise<void> {
