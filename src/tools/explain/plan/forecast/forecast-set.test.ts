@@ -108,6 +108,17 @@ describe('forecast steps', () => {
     expect(down.notes).toEqual(['The PVCs of the removed pods are retained, with their data.']);
   });
 
+  it.each([
+    [{ offline: [2] }, false],
+    [{ removed: [2] }, true],
+    [{ start: 1 }, true],
+  ])('of the ordinals %j warn that PVCs are deleted: %s', (ordinals, warns) => {
+    const set = withObservedStatus({ ...buildSetWithClaims(), kind: 'OrdinalSet' } as never);
+    const persistentVolumeClaimRetentionPolicy = { whenScaled: 'Delete' };
+    const { notes } = forecast(set, { ordinals, persistentVolumeClaimRetentionPolicy } as never);
+    expect(notes.join().includes('The PVCs of the removed pods are deleted')).toBe(warns);
+  });
+
   it('include a surge member with maxSurge, so that all members stay available', () => {
     const rollingUpdate: AnyRollingUpdate = { partition: 0, maxSurge: 1, group: { name: 'zones' } };
     const set = withObservedStatus(

@@ -403,10 +403,12 @@ function notesOn({ live, wanted, fields, facts, keepsPods }: Change): string[] {
 /** A new set removes members too, if it adopts more orphaned pods than it wants. */
 function noteOnRemovedClaims({ live, wanted }: SetChange, members: readonly Pod[]) {
   const hasClaims = (wanted.spec?.volumeClaimTemplates ?? []).length > 0;
-  const { count, indexOf } = desiredOrdinals(wanted);
-  const removes = live
-    ? count < desiredOrdinals(live).count
-    : members.some((pod) => indexOf(ordinalOf(pod)) < 0);
+  // An offline member keeps its PVCs (OS-203).
+  const { isMember } = desiredOrdinals(wanted);
+  const wasMember = live ? desiredOrdinals(live).isMember : () => true;
+  const removes =
+    (live && (wanted.spec?.replicas ?? 1) < (live.spec?.replicas ?? 1)) ||
+    members.map(ordinalOf).some((ordinal) => wasMember(ordinal) && !isMember(ordinal));
   if (!hasClaims || !removes) return undefined;
   return retentionPolicy(wanted).whenScaled === 'Retain'
     ? 'The PVCs of the removed pods are retained, with their data.'
