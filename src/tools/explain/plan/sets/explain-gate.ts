@@ -296,7 +296,7 @@ function tellOrdinal(
       return {
         message: noSpareMemberMessage(set) ?? GATES[gate].why,
         opens: rests
-          ? 'bring the offline members back, or set a lower minAvailable:'
+          ? 'bring the offline members back, and the update continues:'
           : 'lower minAvailable, so that members can be down one at a time:',
         byItself: false,
         commands: [patchCommand(set, { spec: rests ? wake : lower })],
