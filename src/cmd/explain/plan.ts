@@ -9,6 +9,7 @@ import { onlyFileOf } from '../apply/given-manifests.ts';
 import { forecastOperatorObjects } from './foresee.ts';
 import { forecastText } from './forecast-text.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
+import { InvalidManifestError } from '../../tools/lint/invalid-manifest-error.ts';
 import { inputError } from '../../tools/lint/render/application-source.ts';
 import { lintApply } from '../../tools/lint/render/lint-in-cluster.ts';
 import {
@@ -82,7 +83,9 @@ async function planOf(flags: PlanCommandOptions, accepted: readonly Acceptance[]
   // A lint error is only a warning, because the forecast and the exit code do not depend on the
   // rules.
   const result = await lintApply(manifests, { cluster, accepted }).catch((error: unknown) => {
-    const problem = `the rules of \`ordinal lint\` were not applied: ${errorMessage(error)}`;
+    const where =
+      error instanceof InvalidManifestError && error.isOfPrevious ? 'in the cluster, ' : '';
+    const problem = `the rules of \`ordinal lint\` were not applied: ${where}${errorMessage(error)}`;
     warn(terminalLine(problem));
     return undefined;
   });
