@@ -1,9 +1,11 @@
 // `ordinal restore --abort`: starts the application again if its volumes are untouched.
 import type { Pod } from '../../../core/api/generated/types.ts';
-import { namespaceOf, nameOf } from '../../../core/api/meta/object.ts';
+import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
+import { namespacedName, namespaceOf, nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../../core/api/meta/status-error.ts';
 import { isRestoreBlockerPod } from '../../../core/api/ordinal/restore-blocker.ts';
 import { jobs } from '../../../core/api/other-resources.ts';
+import { pods } from '../../../core/api/resources.ts';
 import { OrdinalError, errorMessage } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
@@ -146,12 +148,19 @@ async function callOff(cluster: OpenCluster, restore: UnfinishedRestore, work: O
   }
 }
 
+/** Another restore would have changed the pod's annotations. A new status does not matter. */
 async function takeOver(client: Client, pod: Pod, job: string): Promise<void> {
-  const { resourceVersion } = pod.metadata;
-  if (
-    await patchPod(client, pod, { resourceVersion, annotations: { [RESTORED_BY_ANNOTATION]: job } })
-  )
-    return;
+  const isAsFound = ({ metadata }: Pod) =>
+    metadata.uid === uidOf(pod) && jsonEqual(metadata.annotations, pod.metadata.annotations);
+  const annotations = { [RESTORED_BY_ANNOTATION]: job };
+  let live: Pod | undefined = pod;
+  while (live && isAsFound(live)) {
+    const { resourceVersion } = live.metadata;
+    if (await patchPod(client, live, { resourceVersion, annotations })) return;
+    live = await client.resource(pods).get(namespacedName(pod)).catch(ignoring(isNotFound));
+  }
+  // After a lost answer, the repeated patch conflicts with the first one.
+  if (live?.metadata.annotations?.[RESTORED_BY_ANNOTATION] === job) return;
   const action = 'run this command again';
   throw new OrdinalError('ORD_RESTORE_ABORT', `pod ${nameOf(pod)} has changed meanwhile`, {
     action,
