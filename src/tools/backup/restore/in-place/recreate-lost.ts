@@ -44,8 +44,9 @@ export async function assertNotFilledMeanwhile(
     const facts = blockers.factsOf(nameOf(stored), view);
     const { live } = facts;
     // A pod is ignored if the PVC is known to be unused: the stopped pod may have a node although a
-    // blocker has kept it from running.
-    const state = claimState(facts.isKnownUnused ? { ...facts, user: undefined } : facts, '');
+    // blocker has kept it from running. So is the Job of a killed restore that has yet to expire.
+    const ignored = facts.isKnownUnused && { user: undefined, isBeingFilled: false };
+    const state = claimState({ ...facts, ...ignored }, '');
     if (!live || state === 'unused') continue;
     const history = held && { first: target.member.pod, stopped: held.stopped };
     await refuseUsedClaim(client, live, history);
