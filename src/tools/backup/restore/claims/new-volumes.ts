@@ -29,7 +29,13 @@ import {
   type OperationContext,
 } from '../../../../core/volume-copy/operation-context.ts';
 import { returnVolume, claimLeftBoundText } from '../../../../core/volume-guard/return-volume.ts';
-import { volumeOfClaim, deleteClaim, patchVolume } from '../../../../core/volume-guard/guard.ts';
+import {
+  volumeOfClaim,
+  deleteClaim,
+  isRetained,
+  patchVolume,
+  readVolume,
+} from '../../../../core/volume-guard/guard.ts';
 import {
   isProvisioned,
   type LossReason,
@@ -233,8 +239,19 @@ async function reasonToDelete(
   // empty.
   const volume = await handWrittenVolume(cluster.client, disposal.claim);
   if (volume) return hasUnfinishedCopy(volume) ? OWN_COPY : undefined;
+  if (await namesVolumeOfOther(cluster.client, disposal.claim))
+    return { is: 'stored', at: 'a retained volume that the PVC has never got' };
   const look = await examineClaim(cluster, disposal, work);
   return look.is === 'empty' ? look : undefined;
+}
+
+/** True if a restore was killed before it pointed the Released volume at this PVC. */
+async function namesVolumeOfOther(client: Client, claim: PersistentVolumeClaim) {
+  const name = claim.spec?.volumeName;
+  const volume = name && (await readVolume(client, name).catch(ignoring(isForbidden)));
+  if (!volume || !isRetained(volume)) return false;
+  const uid = volume.spec?.claimRef?.uid;
+  return !!uid && uid !== uidOf(claim);
 }
 
 /**
