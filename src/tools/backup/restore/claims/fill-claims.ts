@@ -51,6 +51,7 @@ import type { VolumeFiles } from '../../format/backup-format.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { claimUsers, mountsOf, type ClaimUser } from '../../objects/claim-users.ts';
 import { claimState } from '../plan/claim-state.ts';
+import { namedVolumeOf } from '../plan/own-volume.ts';
 import { existingClaimsError, viewNamespace } from './claim-facts.ts';
 import { assertOnlyHelpersUse, patchClaim, rereadClaim } from './claim-identity.ts';
 import type { Blockers } from '../blockers/blockers.ts';
@@ -344,11 +345,17 @@ async function fill(
         checkUnused,
       );
       await checkUnused();
-      await setUnfinishedCopyAnnotation(client, bound, 'complete');
       const ownerReferences = [{ $patch: 'delete', uid: helper.owner.uid }];
+      // Without its mark, a reserved volume would not be found again if the Job took the PVC along.
+      const isReserved = mayKeep && !namedVolumeOf(claim);
+      if (isReserved) {
+        const annotations = { [UNEXAMINED]: helper.owner.name };
+        await patchClaim(client, own, { ownerReferences, annotations });
+      }
+      await setUnfinishedCopyAnnotation(client, bound, 'complete');
       await patchClaim(client, own, {
-        ownerReferences,
-        annotations: restoredMarks(backup.name, uidOf(own)),
+        ...(!isReserved && { ownerReferences }),
+        annotations: { ...restoredMarks(backup.name, uidOf(own)), [UNEXAMINED]: null },
       });
     } catch (error) {
       restore.failed.set(claim, error);
