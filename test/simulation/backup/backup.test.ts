@@ -32,6 +32,9 @@ describe.skipIf(!hasGnuTar)('random stories', () => {
   );
   test('a verification reports the true result, and a restore can be undone', () =>
     passes(runCrashing(1)));
+  test('an abort goes on when an outage has interrupted it', () => passes(runCrashing(64192293)));
+  test('a restore goes on while the Job of a killed one still has a new PVC', () =>
+    passes(runOwned(64192362)));
 });
 
 describe.skipIf(!hasGnuTar)('scripted stories', () => {
@@ -118,6 +121,7 @@ describe.skipIf(!hasGnuTar)('scripted stories', () => {
       when: 'before the look',
       ...killed(/^after .*"schedulingGates":\[\]/),
     },
+    { gets: 'own volume', when: 'before it binds it', ...killed(/^after POST \S*claims /) },
     { gets: 'own volume', when: 'before it keeps the data', ...killed(/^before .*kept-uid/) },
     {
       gets: 'own empty volume',
@@ -129,5 +133,10 @@ describe.skipIf(!hasGnuTar)('scripted stories', () => {
       runStatic(1, story),
       story.gets === 'own volume' ? /That data was kept/ : /^(?!.*was kept)/s,
     );
+  });
+
+  test('a reserved volume is found again if the restore is killed right after filling it', () => {
+    const onSpare = killed(/^after .*unfinished-copy":null/).interruption;
+    return passes(runStatic(1, { gets: 'any volume', onSpare }), /That data was kept/);
   });
 });

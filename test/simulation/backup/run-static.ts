@@ -24,6 +24,8 @@ export interface StaticStory {
   /** What the new PVC gets. A provisioner that reuses folders gives it one that has files. */
   readonly gets: (typeof KINDS)[number];
   readonly interruption?: Interruption | undefined;
+  /** Only in scripts: interrupts the restore onto the volume that the user has reserved. */
+  readonly onSpare?: Interruption;
 }
 
 export async function runStatic(seed: number, script?: StaticStory): Promise<BackupRun> {
@@ -128,6 +130,7 @@ class Run {
         storageClassName: gets === 'any volume' ? 'manual' : 'local',
         claimRef: CLAIM,
       });
+      if (this.#story.onSpare) await this.#restore(this.#story.onSpare);
       await this.#restore();
     }
     await time.pass(5000);
