@@ -11,7 +11,7 @@ import { podSummariesOf, type PodSummary } from '../cache/pod-facts.ts';
 import type { FoundMembers } from '../find-members.ts';
 import { ordinalOf } from '../identity.ts';
 import type { Member } from '../member.ts';
-import { desiredOrdinals } from '../ordinals.ts';
+import { desiredOrdinals, spareBesideOffline } from '../ordinals.ts';
 import { brokenFromMs } from '../rollout/pod-health.ts';
 import type { Action, Plan, Snapshot, PlanContribution, MemberTask, Wait } from '../snapshot.ts';
 import { podWaitKey, targetOf } from '../waits/waits.ts';
@@ -19,19 +19,6 @@ import { deletionOrHookAction, hasLeft, isLeaving } from './hooks.ts';
 import { allowsEviction, otherBudgets, countNotBeingEvicted } from './other-budgets.ts';
 import { removalWait } from './removal-order.ts';
 import { pendingLeaves } from './restart-to-leave.ts';
-
-/**
- * OS-323: how many members an update may take down beside the offline ones, in a set without
- * `minAvailable`. With `hooks.leave`, an offline member has not left, so it is still a voter.
- */
-export function spareBesideOffline(set: AnySet): number {
-  const { minAvailable, hooks, replicas = 1 } = set.spec ?? {};
-  if (minAvailable !== undefined || !hooks?.leave) return Infinity;
-  const { count } = desiredOrdinals(set);
-  const spare = count - (Math.floor(replicas / 2) + 1);
-  // Members that are ready without a majority do not need one.
-  return count < replicas && spare >= 0 ? spare : Infinity;
-}
 
 /**
  * OS-323: if the quorum needs every running member, returns a message that no member can ever be

@@ -10,7 +10,7 @@ import { internedNameOf } from '../cache/pod-facts.ts';
 import { needsMigration } from '../claims.ts';
 import { revisionOf } from '../identity.ts';
 import type { Member } from '../member.ts';
-import { spareBesideOffline } from '../membership/quorum.ts';
+import { spareBesideOffline } from '../ordinals.ts';
 import type { Snapshot, Wait } from '../snapshot.ts';
 import { memberBlocker, waitsOfBlockedRanges } from '../waits/waits.ts';
 import { isGroupAwaitingUpdate } from './group.ts';
