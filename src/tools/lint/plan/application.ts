@@ -94,7 +94,7 @@ function decode(object: KubernetesObject): KubernetesObject {
   const { object: fields } = decodeObject(object as unknown as Json, { type, unknown });
   UNKNOWN_FIELDS.set(object, unknown);
   const known = { ...(fields as unknown as AnySet), apiVersion: object.apiVersion };
-  return isSet ? withQuorumOf(object, known) : known;
+  return isSet ? withOwnFieldsOf(object, known) : known;
 }
 
 /** Throws DecodeError for the patches of templates, whose types the API server cannot check. */
@@ -119,11 +119,16 @@ function checkPatches(object: KubernetesObject): void {
   }
 }
 
-/** Keeps `minAvailable`, the only OrdinalSet-specific field that the rules read. */
-function withQuorumOf({ spec }: AnySet, set: AnySet): AnySet {
-  const minAvailable = spec?.minAvailable;
-  const isValid = typeof minAvailable === 'number' || typeof minAvailable === 'string';
-  return isValid && set.spec ? { ...set, spec: { ...set.spec, minAvailable } } : set;
+/** Keeps the OrdinalSet-specific fields that the rules read, if they have the right type. */
+function withOwnFieldsOf({ spec }: AnySet, set: AnySet): AnySet {
+  const [minAvailable, removed] = [spec?.minAvailable, spec?.ordinals?.removed];
+  const isScalar = (value: unknown) => typeof value === 'number' || typeof value === 'string';
+  const hasHoles = Array.isArray(removed) && removed.every(isScalar);
+  const own = {
+    ...(isScalar(minAvailable) && { minAvailable }),
+    ...(hasHoles && { ordinals: { ...set.spec?.ordinals, removed } }),
+  };
+  return set.spec ? { ...set, spec: { ...set.spec, ...own } } : set;
 }
 
 /**

@@ -8,6 +8,7 @@ import type {
 } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { ORDINAL_GROUP, type AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { parseRanges } from '../../../core/api/ordinal/ordinal-ranges.ts';
 import { isBuiltIn } from './object-names.ts';
 
 /** A volume of the pods that is a PVC. */
@@ -54,8 +55,7 @@ export function podWorkloadOf(object: KubernetesObject): Workload {
   // exists.
   const isSet = object.kind === 'OrdinalSet' || object.kind === 'StatefulSet';
   const length = isSet ? Math.min(Math.max(replicas, 1), MEMBERS_MAX) : 0;
-  const start = spec?.ordinals?.start ?? 0;
-  const members = Array.from({ length }, (_, index) => `${nameOf(object)}-${start + index}`);
+  const members = ordinalsOf(object, length).map((ordinal) => `${nameOf(object)}-${ordinal}`);
   const ofTemplates = (spec?.volumeClaimTemplates ?? []).map((claim) => ({
     volume: nameOf(claim),
     claims: members.map((member) => `${nameOf(claim)}-${member}`),
@@ -77,6 +77,20 @@ export function podWorkloadOf(object: KubernetesObject): Workload {
     disks: [...ofTemplates, ...ofVolumes],
     deletesClaims: spec?.persistentVolumeClaimRetentionPolicy?.whenDeleted === 'Delete',
   };
+}
+
+/** An OrdinalSet skips its removed ordinals (OS-201). */
+function ordinalsOf({ kind, spec }: AnySet, length: number): number[] {
+  const { start, removed } = spec?.ordinals ?? {};
+  const holes = parseRanges(kind === 'OrdinalSet' && Array.isArray(removed) ? removed : []);
+  const ordinals: number[] = [];
+  let next = start ?? 0;
+  for (const { first, last } of holes.toSorted((a, b) => a.first - b.first)) {
+    while (next < first && ordinals.length < length) ordinals.push(next++);
+    next = Math.max(next, last + 1);
+  }
+  while (ordinals.length < length) ordinals.push(next++);
+  return ordinals;
 }
 
 /** The PVCs that the controller of a set creates. Empty for other kinds. */

@@ -48,6 +48,22 @@ test('removing or scaling down a set is an error if its retention policy deletes
   expect(found({ previous: [set('db')], current: [] })).toBe('');
 });
 
+test('the PVC that an OrdinalSet deletes is named correctly if it has removed ordinals', () => {
+  const persistentVolumeClaimRetentionPolicy = { whenScaled: 'Delete' };
+  const of = (replicas: number, removed: unknown[]) => {
+    const spec = { replicas, ordinals: { removed }, persistentVolumeClaimRetentionPolicy };
+    return [
+      { ...set('db', { spec }), apiVersion: 'apps.ordinal.dev/v1alpha1', kind: 'OrdinalSet' },
+    ];
+  };
+  for (const current of [of(2, [1]), of(3, [1])])
+    expect(found({ previous: of(3, []), current })).toMatch(/^error: .*deletes data-db-1 with/);
+  const holes = [4, '1-2'];
+  expect(found({ previous: of(3, holes), current: of(2, holes) })).toMatch(
+    /deletes data-db-5 with/,
+  );
+});
+
 test('a removed custom resource with storage is a warning', () => {
   const previous = [object('example.com/v1 Cluster', 'db', { spec: { storage: { size: '1Gi' } } })];
   expect(found({ previous, current: [] })).toMatch(/^warning: .*annotate cluster.example.com\/db/);

@@ -206,7 +206,7 @@ export class ClusterModel {
 
 /** The fields from which the names of a set's PVCs follow. */
 const claimNamingOf = ({ spec }: AnySet) =>
-  `${spec?.replicas} ${spec?.ordinals?.start} ${spec?.volumeClaimTemplates?.map(nameOf).join()}`;
+  `${spec?.replicas} ${JSON.stringify(spec?.ordinals)} ${spec?.volumeClaimTemplates?.map(nameOf).join()}`;
 
 const ownerKey = (owner: KubernetesObject) => `${owner.kind}/${nameOf(owner)}`;
 

@@ -3,6 +3,7 @@ import type { PersistentVolumeClaim } from '../../../../core/api/generated/types
 import { hookEventsOf } from '../../../../core/api/helm-hooks.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { compareQuantities, parseQuantity } from '../../../../core/api/meta/quantity.ts';
+import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { objectInNamespaceOf } from '../application.ts';
 import { isDeleted, type Change, type Rule } from '../change.ts';
 import { volumePathOf } from '../data-paths.ts';
@@ -96,7 +97,9 @@ function movedOnDisk(found: Case, kept: PvcVolume): Problem | undefined {
  * Reports a change of `ordinals.start`, after which a set keeps some of its PVCs and uses other
  * PVCs in place of the rest.
  */
-function renumbered({ next, disk, change }: Case, kept: PvcVolume): Problem | undefined {
+function renumbered({ old, next, disk, change }: Case, kept: PvcVolume): Problem | undefined {
+  const startOf = ({ spec }: AnySet) => spec?.ordinals?.start ?? 0;
+  if (startOf(old.object) === startOf(next.object)) return undefined;
   const without = ({ claims }: PvcVolume, other: PvcVolume) => {
     const others = new Set(other.claims);
     return claims.filter((claim) => !others.has(claim));

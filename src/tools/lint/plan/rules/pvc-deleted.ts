@@ -1,5 +1,7 @@
 // Reports the PVCs that an upgrade deletes, whatever the cause.
+import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { append } from '../../../../core/base/pure/lists.ts';
 import { objectsOfKind } from '../application.ts';
 import { isDeleted, type Change, type Rule } from '../change.ts';
@@ -96,9 +98,11 @@ function deletedByPolicy(
   const cause = outcomes[0]?.cause;
   const retention = retentionText(outcomes);
   if (cause?.is === 'scaled' || !ofSet) {
-    const how = `Keep ${old.replicas} replicas, or set persistentVolumeClaimRetentionPolicy.whenScaled to Retain.`;
-    const message = `The upgrade removes members, and the retention policy (whenScaled: Delete) deletes ${claims} with them.${retention}`;
     const object = change.after.objects.get(identityOf(old.object)) ?? old.object;
+    const [before, after] = [old.object, object].map(({ spec }: AnySet) => spec?.ordinals ?? {});
+    const ordinals = jsonEqual(before, after) ? '' : ' and the present spec.ordinals';
+    const how = `Keep ${old.replicas} replicas${ordinals}, or set persistentVolumeClaimRetentionPolicy.whenScaled to Retain.`;
+    const message = `The upgrade removes members, and the retention policy (whenScaled: Delete) deletes ${claims} with them.${retention}`;
     return { severity: retention ? 'warning' : 'error', object, message, steps: [{ how }] };
   }
   const message = `${deletionText(ofSet, change)}. Its retention policy (whenDeleted: Delete) deletes ${claims} with it.${retention}`;
