@@ -31,6 +31,8 @@ const policies = fc.constantFrom<RetentionPolicy>(
 test("other namespaces in the same backups do not affect a namespace's restore points or reported status", async () => {
   const property = fc.asyncProperty(story, story, story, policies, async (own, a, z, policy) => {
     const [alone, together] = [new NightlyLocation(), new NightlyLocation()];
+    const withSameNights = new NightlyLocation();
+    const everTaken: NightlyLocation['backups'] = [];
     let lastComplete: string | undefined;
     for (const [night, shop] of own.entries()) {
       const name = await alone.night({ shop }, policy);
@@ -39,10 +41,16 @@ test("other namespaces in the same backups do not affect a namespace's restore p
       if (lastComplete) expect(together.names).toContain(lastComplete);
       expect(together.names).toEqual(expect.arrayContaining(alone.withDataOf('shop')));
       const expected = alone.answersFor('shop');
-      // A backup that another namespace has kept may be usable when none of its own is.
-      const isHopeless = expected.restored === 'refused' && ['failing', 'excluded'].includes(shop);
-      const { restored, ...rest } = together.answersFor('shop');
-      expect({ ...rest, restored: isHopeless ? 'refused' : restored }).toEqual(expected);
+      // A backup that only another namespace has kept counts as if this one had kept it too.
+      everTaken.push(alone.backups.at(-1)!);
+      withSameNights.nowMs = alone.nowMs;
+      withSameNights.backups = everTaken.filter((one) => together.names.includes(one.name));
+      const { restored } = withSameNights.answersFor('shop');
+      expect(together.answersFor('shop')).toEqual({ ...expected, restored });
+      if (restored === expected.restored) continue;
+      expect(shop).toMatch(/failing|excluded/);
+      expect(together.names.filter((one) => !alone.names.includes(one))).toContain(restored);
+      expect(expected.restored === 'refused' || expected.restored < restored).toBe(true);
     }
   });
   await fc.assert(property, { numRuns: process.env['FULL_RUN'] === 'true' ? 150 : 6 });
