@@ -47,6 +47,32 @@ describe.skipIf(!hasGnuTar)('a restore of a lost PVC', () => {
   );
 
   test(
+    'does not choose between two reserved volumes',
+    afterLoss(async (app) => {
+      const reserved = { storageClassName: 'local', claimRef: CLAIM.metadata };
+      await app.site.addVolume('empty', reserved);
+      writeFileSync(join(await app.site.addVolume('newer', reserved), 'table'), 'newer');
+      expect(await app.restore()).toMatch(refusalWith('empty, newer are all reserved'));
+      const empty = { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: 'empty' } };
+      await app.site.patch(empty, { spec: { claimRef: { name: 'later' } } });
+      expect(await app.restore()).toMatch(/^ok/);
+      expect(await app.read()).toBe('newer');
+    }),
+  );
+
+  test('keeps the class of a claim template that names a Released volume', () =>
+    play(async (app) => {
+      await app.site.addVolume('own', MANUAL);
+      await app.start({ claim: { ...MANUAL, volumeName: 'own' } });
+      await app.backUp({ withoutSnapshots: true });
+      await app.remove(app.set, CLAIM);
+      expect(await app.restore()).toMatch(/^ok/);
+      expect(await app.site.get(app.set)).toMatchObject({
+        spec: { volumeClaimTemplates: [{ spec: MANUAL }] },
+      });
+    }));
+
+  test(
     'keeps a PVC that was provisioned with files meanwhile',
     afterLoss(async (app) => {
       const { site } = app;

@@ -64,6 +64,7 @@ export async function bindingOf(
   const { spec = {} } = claim;
   const { storageClassName: name, selector: _selector, ...rest } = spec;
   const [named, volumes] = [namedVolumeOf(claim), await listVolumes(client)];
+  refuseTwoReservations(claim, volumes ?? []);
   const own = volumes && ownVolumeOf(claim, volumes);
   if (own && !(await isOutOfReach(client, own))) {
     return { own, spec: { ...spec, storageClassName: classOf(own), volumeName: nameOf(own) } };
@@ -92,6 +93,17 @@ export async function bindingOf(
   }
   warn(`PVC ${keyOf(claim)} gets the default storage class: ${lack}`);
   return { spec: rest };
+}
+
+/** One of them may have newer data, which the application would silently start without. */
+function refuseTwoReservations(claim: PersistentVolumeClaim, volumes: readonly PersistentVolume[]) {
+  const reserved = volumes.filter(
+    (one) => one.spec?.claimRef && !one.spec.claimRef.uid && ownVolumeOf(claim, [one]),
+  );
+  if (reserved.length < 2) return;
+  const message = `the PersistentVolumes ${reserved.map(nameOf).join(', ')} are all reserved for PVC ${keyOf(claim)}`;
+  const action = 'change spec.claimRef.name of those that the PVC must not get';
+  throw new OrdinalError('ORD_RESTORE', message, { action });
 }
 
 async function isOutOfReach(client: Client, volume: PersistentVolume): Promise<boolean> {
@@ -126,7 +138,7 @@ export async function withExistingClasses(
     let { object, earlier } = wanted;
     const names = !wanted.skipped && hasTemplates(object) ? classesIn(object) : [];
     for (const name of names.filter((one) => !restored.includes(one))) {
-      if (await isUsable(client, name)) continue;
+      if (await isUsable(client, name, object)) continue;
       const other = await defaultClassOf(client);
       object = withClass(object, name, other);
       earlier = earlier?.map((one) => withClass(one, name, other));
@@ -159,15 +171,18 @@ export function withClass<T extends KubernetesObject>(
 
 /**
  * Whether the storage class can be used. It needs no StorageClass object if statically provisioned
- * volumes name it.
+ * volumes name it. A Released volume counts only if the set's claim template names that volume.
  */
-async function isUsable(client: Client, name: string): Promise<boolean> {
+async function isUsable(client: Client, name: string, set?: KubernetesObject): Promise<boolean> {
   const reading = client.resource(storageClasses).get({ name });
   if (await reading.catch((error: unknown) => isForbidden(error) || ignoring(isNotFound)(error))) {
     return true;
   }
-  const isInUse = ({ spec, status }: PersistentVolume) =>
-    spec?.storageClassName === name && ['Available', 'Bound'].includes(status?.phase ?? '');
+  const templates = set ? specText(set) : '';
+  const isInUse = ({ metadata, spec, status }: PersistentVolume) =>
+    spec?.storageClassName === name &&
+    (['Available', 'Bound'].includes(status?.phase ?? '') ||
+      templates.includes(`"volumeName":"${metadata.name}"`));
   return (await listVolumes(client))?.some(isInUse) ?? false;
 }
 
