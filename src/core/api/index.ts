@@ -135,5 +135,6 @@ export {
   type AnySetSpec as OrdinalSetSpec,
   type AnySetStatus as OrdinalSetStatus,
 } from './ordinal/any-set.ts';
-export { ordinalsOf, withOrdinals } from './ordinal/chosen-ordinals.ts';
+export { withOrdinals } from './ordinal/chosen-ordinals.ts';
+export { ordinalsOf } from './ordinal/members.ts';
 export { volumeSnapshots } from './snapshot/snapshot-resources.ts';

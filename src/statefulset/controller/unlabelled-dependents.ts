@@ -25,8 +25,9 @@ import type { Informer } from '../../core/client/informer.ts';
 import { ownerOf } from '../../core/workload/dependents.ts';
 import { parsedSelector } from '../../core/workload/plan/selector.ts';
 import { REVISION_HASH_LABEL } from './cache-scope.ts';
-import { identityLabels, parsePodName, podNameOf, revisionOf } from './plan/identity.ts';
-import { desiredOrdinals, listedOrdinals } from './plan/ordinals.ts';
+import { identityLabels, parsePodName, revisionOf } from './plan/identity.ts';
+import { listedOrdinals } from './plan/ordinals.ts';
+import { desiredOrdinals, podNameOf } from '../../core/api/ordinal/members.ts';
 import type { SetCaches } from './set-caches.ts';
 
 /** The names under which a set may have objects that its caches lack. */

@@ -9,7 +9,7 @@ import type { Clock } from '../../core/base/clock.ts';
 import type { Client } from '../../core/client/client.ts';
 import { NO_LEADER } from '../../statefulset/controller/plan/leader/no-leader.ts';
 import { OTHER_BUDGET_CONDITION } from '../../statefulset/controller/plan/membership/other-budgets.ts';
-import { desiredOrdinals } from '../../statefulset/controller/plan/ordinals.ts';
+import { desiredOrdinals } from '../../core/api/ordinal/members.ts';
 import { whyCommand } from './plan/command.ts';
 import { needsUser } from './plan/reason.ts';
 import { why } from './why.ts';

@@ -13,12 +13,12 @@ import { obstaclesOf, moveWarningsOf, sharedClaims } from './plan/obstacles.ts';
 import type { PreMoveState, MoveSettings } from './plan/obstacles.ts';
 import {
   annotationOf,
-  requiredOrdinalsOf,
   overriddenFieldsOf,
   isOutdatedPlaceholder,
   isPlaceholderFor,
   membersOf,
 } from '../../core/api/ordinal/move-record.ts';
+import { runningOrdinalsOf } from '../../core/api/ordinal/members.ts';
 import {
   MOVE_ANNOTATION,
   MOVE_OWNER_ANNOTATION,
@@ -73,7 +73,7 @@ export async function beginMove(
   const there = survey.target.set;
   // A manifest that was applied in the target cluster since the last move may have changed the
   // template of the set there.
-  const isReapplied = there && requiredOrdinalsOf(there).length > 0;
+  const isReapplied = there && runningOrdinalsOf(there).length > 0;
   if (there && (isTerminating(there) || isOutdatedPlaceholder(there, set) || isReapplied)) {
     // The old set is recreated, because many StatefulSet fields are immutable.
     const preconditions = { uid: uidOf(there), resourceVersion: there.metadata.resourceVersion };

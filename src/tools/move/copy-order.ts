@@ -7,9 +7,9 @@ import type { SideView } from './plan/view.ts';
 import {
   claimNamesOf,
   isOfflineMember,
-  podNameOf,
   type MoveRecord,
 } from '../../core/api/ordinal/move-record.ts';
+import { podNameOf } from '../../core/api/ordinal/members.ts';
 import type { MoveCluster } from './site.ts';
 
 export interface CopyRoute {

@@ -28,14 +28,13 @@ import type { Transfer, MoveStep, MoveView } from './plan/view.ts';
 import type { MoveSettings } from './plan/obstacles.ts';
 import {
   annotationOf,
-  requiredOrdinalsOf,
   isOfflineMember,
   MOVE_ANNOTATION,
   MOVE_OWNER_ANNOTATION,
-  podNameOf,
   type MoveSide,
   membersOnSide,
 } from '../../core/api/ordinal/move-record.ts';
+import { runningOrdinalsOf, podNameOf } from '../../core/api/ordinal/members.ts';
 import { placeholderFor } from './plan/placeholders.ts';
 import { patchOfFields, overriddenFieldsPatch } from './plan/shape.ts';
 import {
@@ -208,7 +207,7 @@ class Mover {
     } else if (situation.type === 'not-begun') {
       const hasBegun = await beginMove(this.#request, set, this.#options);
       if (!hasBegun) await this.#waiter.pause(`the old ${nameOf(set)} is gone`);
-    } else if ((set.status?.availableReplicas ?? 0) >= requiredOrdinalsOf(set).length)
+    } else if ((set.status?.availableReplicas ?? 0) >= runningOrdinalsOf(set).length)
       return situation;
     else await this.#waiter.pause(`all members of ${nameOf(set)} are available`);
     return undefined;

@@ -17,7 +17,8 @@ import type { Client } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
 import { isPlaceholder } from './plan/placeholders.ts';
 import type { SideView } from './plan/view.ts';
-import { podNameOf, type MoveRecord } from '../../core/api/ordinal/move-record.ts';
+import { type MoveRecord } from '../../core/api/ordinal/move-record.ts';
+import { podNameOf } from '../../core/api/ordinal/members.ts';
 
 export interface MoveCluster {
   /** The cluster's kubeconfig context, for messages. */

@@ -17,7 +17,7 @@ import type { Client } from '../../core/client/client.ts';
 import { KindFinder } from '../../core/client/kind-finder.ts';
 import { listAll } from '../../core/client/list-all.ts';
 import { isDetached, operatorLinksOf } from '../catalog/plan/operated-volumes.ts';
-import { isClaimOfSet } from '../explain/plan/volumes/deleted-claims.ts';
+import { isClaimOfSet } from '../../core/api/ordinal/members.ts';
 import { definedKindOf, groupKindOf, isBuiltIn } from '../lint/plan/object-names.ts';
 import type { FindObject, Reference } from '../owners/plan/deleters.ts';
 import type { KnownClaims } from './plan/claim-fates.ts';

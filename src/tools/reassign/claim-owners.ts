@@ -3,11 +3,12 @@
 // PVC.
 import { claimNames } from '../../core/api/core/volume/claims-of-pod.ts';
 import type { PersistentVolumeClaim, StatefulSet } from '../../core/api/generated/types.ts';
-import { nameOf, type KubernetesObject } from '../../core/api/meta/object.ts';
+import { type KubernetesObject } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFoundOrForbidden } from '../../core/api/meta/status-error.ts';
 import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { deployments, statefulSets } from '../../core/api/resources.ts';
+import { isClaimOfSet } from '../../core/api/ordinal/members.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
@@ -78,8 +79,7 @@ export async function suspendClaimOwners(
 }
 
 function uses(workload: KubernetesObject, claim: string): boolean {
-  const { template, volumeClaimTemplates = [] } = (workload as StatefulSet).spec ?? {};
-  const prefixes = volumeClaimTemplates.map((one) => `${nameOf(one)}-${nameOf(workload)}`);
+  const { template } = (workload as StatefulSet).spec ?? {};
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: {}, spec: template?.spec };
-  return claimNames(pod).includes(claim) || prefixes.includes(claim.replace(/-\d+$/, ''));
+  return claimNames(pod).includes(claim) || isClaimOfSet(workload, claim);
 }

@@ -3,6 +3,7 @@
 import { nameOf } from '../meta/object.ts';
 import { ORDINAL_GROUP, type AnySet } from './any-set.ts';
 import { memberClaims, memberTemplate } from './overrides.ts';
+import { claimName } from './members.ts';
 
 /**
  * On a set: the accepted changes as `OLD:NEW`, separated by commas. Each names the new volume too,
@@ -54,7 +55,7 @@ function storageOf(set: AnySet, ordinal: number) {
   };
   /** True if an ordinary volume names the member's PVC of a claim template. */
   const namesClaimOf = (name: string, template: string) =>
-    volumeOf(name)?.persistentVolumeClaim?.claimName === `${template}-${nameOf(set)}-${ordinal}`;
+    volumeOf(name)?.persistentVolumeClaim?.claimName === claimName(template, set, ordinal);
   return { mounts, templates, isClaim, hasSource, isConfiguration, namesClaimOf };
 }
 

@@ -1,11 +1,11 @@
 // The state of `ordinal move`, which is stored entirely on the source and target sets so that a
 // later command can resume the move.
+import { memoized } from '../../base/pure/memoize.ts';
 import type { ManagedFieldsEntry, PodSpec } from '../generated/types.ts';
 import type { AnySet, AnySetSpec } from './any-set.ts';
 import { fnv32 } from '../meta/fnv.ts';
-import { nameOf, uidOf } from '../meta/object.ts';
-import { ordinalsOf } from './chosen-ordinals.ts';
-import { parseRanges, rangeContaining } from './ordinal-ranges.ts';
+import { uidOf } from '../meta/object.ts';
+import { claimNames, ordinalsOf, ordinalState } from './members.ts';
 
 /** The annotation with the MoveRecord, on the source ("home") set. */
 export const MOVE_ANNOTATION = 'ordinal.dev/move';
@@ -114,13 +114,13 @@ export function overriddenFieldsOf({ spec }: AnySet): OverriddenFields {
 
 type WithOwn = Pick<MoveRecord, 'own'>;
 
-/** The ordinals of all members in ascending order, including offline ones. */
-export function membersOf({ own: { replicas, ordinals } }: WithOwn): number[] {
-  return ordinalsOf({ spec: { replicas, ordinals } } as AnySet);
-}
+const setOf = memoized(({ own }: WithOwn) => ({ spec: own }) as AnySet);
 
-export const isOfflineMember = ({ own }: WithOwn, ordinal: number) =>
-  rangeContaining(parseRanges(own.ordinals?.offline), ordinal) !== undefined;
+/** The ordinals of all members in ascending order, including offline ones. */
+export const membersOf = (record: WithOwn): number[] => ordinalsOf(setOf(record));
+
+export const isOfflineMember = (record: WithOwn, ordinal: number) =>
+  ordinalState(setOf(record), ordinal) === 'offline';
 
 /** The members whose data are on this side. */
 export function membersOnSide(record: MoveRecord, side: MoveSide): number[] {
@@ -136,24 +136,13 @@ export function runningOnSide(record: MoveRecord, side: MoveSide): number[] {
   );
 }
 
-/** The ordinals for which the set's spec requires a pod. */
-export function requiredOrdinalsOf(set: AnySet): number[] {
-  return ordinalsOf(set).filter(
-    (ordinal) => !isOfflineMember({ own: overriddenFieldsOf(set) }, ordinal),
-  );
-}
-
-export const podNameOf = (set: AnySet, ordinal: number) => `${nameOf(set)}-${ordinal}`;
-
 /** The PVCs that move with a member. */
 export function claimNamesOf(
   set: AnySet,
   ordinal: number,
   { shared }: Pick<MoveRecord, 'shared'>,
 ): string[] {
-  const templates = set.spec?.volumeClaimTemplates ?? [];
-  const own = templates.map((template) => `${nameOf(template)}-${podNameOf(set, ordinal)}`);
-  return [...new Set([...own, ...shared])];
+  return [...new Set([...claimNames(set, ordinal), ...shared])];
 }
 
 /** The value of the PLACEHOLDER_FOR_ANNOTATION annotation that refers to this set. */

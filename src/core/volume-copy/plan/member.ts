@@ -1,8 +1,8 @@
 // The pod whose volumes a helper pod works on. It is usually a member of a set.
 import type { Container, Pod, PodTemplateSpec } from '../../api/generated/types.ts';
-import { nameOf } from '../../api/meta/object.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { memberTemplate } from '../../api/ordinal/overrides.ts';
+import { podNameOf } from '../../api/ordinal/members.ts';
 
 export const POD_NAME_LABEL = 'statefulset.kubernetes.io/pod-name';
 export const POD_INDEX_LABEL = 'apps.kubernetes.io/pod-index';
@@ -22,7 +22,7 @@ export interface UserIds {
 
 /** The member of an ordinal, with its overrides and identity labels. */
 export function memberOf(set: AnySet, ordinal: number, pod?: Pod): Member {
-  const name = `${nameOf(set)}-${ordinal}`;
+  const name = podNameOf(set, ordinal);
   const { metadata, spec } = memberTemplate(set, ordinal, set.spec?.template ?? {});
   const labels = { ...metadata?.labels, [POD_NAME_LABEL]: name, [POD_INDEX_LABEL]: `${ordinal}` };
   return { name, template: { metadata: { ...metadata, labels }, ...(spec && { spec }) }, pod };

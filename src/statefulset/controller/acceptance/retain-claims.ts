@@ -6,8 +6,8 @@ import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { persistentVolumeClaims } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { WriteLog } from '../../../core/workload/write-log.ts';
-import { claimNames } from '../plan/claims.ts';
-import { parsePodName, podNameOf } from '../plan/identity.ts';
+import { parsePodName } from '../plan/identity.ts';
+import { claimNames, podNameOf } from '../../../core/api/ordinal/members.ts';
 import { retentionPolicy } from '../plan/retention.ts';
 import type { SetCaches, TrackedCache } from '../set-caches.ts';
 

@@ -38,7 +38,7 @@ import {
 } from '../plan/divided/report.ts';
 import { type DividedRole, roleOf } from '../plan/divided/role.ts';
 import { isGated, membersIn } from '../plan/divided/observation.ts';
-import { podNameOf } from '../plan/identity.ts';
+import { podNameOf } from '../../../core/api/ordinal/members.ts';
 import { deleteCopies, syncSetCopies, deleteStrayPods, setFinalizer } from './copies.ts';
 import { syncMemberNames } from './keep-names.ts';
 import { reconcileMembers, withoutPlacementGate } from './run-members.ts';

@@ -16,21 +16,11 @@ import {
   claimTemplateHash,
 } from './volumes/claim-marks.ts';
 import type { Snapshot } from './snapshot.ts';
-import { hasCanonicalName, podNameOf } from './identity.ts';
-
-/** SS-201: `data-web-0`. */
-export function claimName(template: string, set: AnySet, ordinal: number): string {
-  return `${template}-${nameOf(set)}-${ordinal}`;
-}
+import { hasCanonicalName } from './identity.ts';
+import { claimName, podNameOf } from '../../../core/api/ordinal/members.ts';
 
 function templatesOf(set: AnySet): readonly Embedded<PersistentVolumeClaim>[] {
   return set.spec?.volumeClaimTemplates ?? [];
-}
-
-/** Names of the claims that the pod of `ordinal` uses, in template order, without duplicates. */
-export function claimNames(set: AnySet, ordinal: number): string[] {
-  const names = templatesOf(set).map((template) => claimName(nameOf(template), set, ordinal));
-  return names.length > 1 ? [...new Set(names)] : names;
 }
 
 /**

@@ -2,6 +2,7 @@
 // rules).
 import type { OwnerReference, Pod } from '../../../core/api/generated/types.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { podNameOf } from '../../../core/api/ordinal/members.ts';
 import { controllerReference, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 
 /** SS-103: holds the name of the pod. */
@@ -60,11 +61,6 @@ function ordinalOfName(name: string): number {
 /** The set as controller of its pods, revisions and claims (SS-109). */
 export function ownerReferenceToSet(set: AnySet): OwnerReference {
   return controllerReference(set);
-}
-
-/** SS-101: `web-0`, without padding. */
-export function podNameOf(set: AnySet, ordinal: number): string {
-  return `${nameOf(set)}-${ordinal}`;
 }
 
 /**

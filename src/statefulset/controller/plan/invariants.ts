@@ -6,7 +6,7 @@ import { assert } from '../../../core/base/pure/assert.ts';
 import { fencedSecondsOf } from './fencing/guard-container.ts';
 import { isToBeReplaced } from './volumes/replacement.ts';
 import { ordinalOf, revisionOf } from './identity.ts';
-import { isRemoved } from './ordinals.ts';
+import { isBeyondReplicas } from '../../../core/api/ordinal/members.ts';
 import { historyOf, revisionNamed } from './rollout/history.ts';
 import { isBelowPartition } from './rollout/reach.ts';
 import { retentionPolicy } from './retention.ts';
@@ -53,7 +53,7 @@ export function assertKeepsData(snapshot: Snapshot, { stages }: Pick<Plan, 'stag
 function assertKeepsRevision(snapshot: Snapshot, pod: Pod): void {
   const { set, revisions } = snapshot;
   const ordinal = ordinalOf(pod);
-  if (set.kind !== 'OrdinalSet' || isRemoved(set, ordinal)) return;
+  if (set.kind !== 'OrdinalSet' || isBeyondReplicas(set, ordinal)) return;
   const last = revisionNamed(snapshot, historyOf(snapshot).revisions.get(ordinal));
   if (!last) return;
   const allowed = [

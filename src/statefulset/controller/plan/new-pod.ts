@@ -22,12 +22,11 @@ import {
   identityLabels,
   identityMatches,
   OVERRIDE_ANNOTATION,
-  podNameOf,
   RESIZING_ANNOTATION,
   REVISION_LABEL,
   ownerReferenceToSet,
 } from './identity.ts';
-import { ordinalStart } from './ordinals.ts';
+import { ordinalStart, podNameOf } from '../../../core/api/ordinal/members.ts';
 import { templateAtRevision } from './revisions.ts';
 import { firstOrdinalToUpdate } from './rollout/reach.ts';
 

@@ -5,7 +5,7 @@ import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import { deletedWith } from '../../../core/volume-guard/plan/reason.ts';
 import { ownerReferenceToSet } from './identity.ts';
-import { desiredOrdinals } from './ordinals.ts';
+import { desiredOrdinals } from '../../../core/api/ordinal/members.ts';
 
 /** The pod as an owner; a pod that is not created yet has the empty uid (SS-258). */
 export interface PodOwner {

@@ -7,7 +7,7 @@ import { ordinalSetStatusFields } from '../../../core/api/ordinal/ordinalset-fie
 import { availableInMs, isRunningReady } from '../../../core/workload/plan/pod-state.ts';
 import type { FoundMembers } from './find-members.ts';
 import { leaderlessTimeOf } from './leader/no-leader.ts';
-import { desiredOrdinals } from './ordinals.ts';
+import { desiredOrdinals } from '../../../core/api/ordinal/members.ts';
 import { withStoredMessage } from './rollout/awaited-pod.ts';
 import type { EngineOptions, Plan, Snapshot } from './snapshot.ts';
 

@@ -3,7 +3,8 @@
 import { internedNameOf } from './cache/pod-facts.ts';
 import { firstIndexFromOrdinal, type FoundMembers } from './find-members.ts';
 import type { Member } from './member.ts';
-import { isOrdered, ordinalStart } from './ordinals.ts';
+import { isOrdered } from './ordinals.ts';
+import { ordinalStart } from '../../../core/api/ordinal/members.ts';
 import { isUpdatedOutOfOrder, restrictUpdate, withLeaderLast } from './ordinalset-updates.ts';
 import type { ScaleDownStep } from './remove-condemned.ts';
 import { firstOrdinalToUpdate } from './rollout/reach.ts';

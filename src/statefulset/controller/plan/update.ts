@@ -5,7 +5,7 @@ import { staleClaim } from './claim-changes.ts';
 import { firstIndexFromOrdinal, type FoundMembers } from './find-members.ts';
 import type { Member } from './member.ts';
 import { deletionOrHookAction } from './membership/hooks.ts';
-import { desiredOrdinals } from './ordinals.ts';
+import { desiredOrdinals } from '../../../core/api/ordinal/members.ts';
 import { resizeMember } from './rollout/resize.ts';
 import type { Action, Snapshot, PlanContribution, MemberTask } from './snapshot.ts';
 import { planReservations } from './volumes/migration.ts';

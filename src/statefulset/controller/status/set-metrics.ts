@@ -10,7 +10,7 @@ import {
 } from '../../../core/api/resources.ts';
 import type { Metric, MetricLabels, MetricSink } from '../../../core/base/metric-registry.ts';
 import type { Lister } from '../../../core/client/informer.ts';
-import { desiredOrdinals } from '../plan/ordinals.ts';
+import { desiredOrdinals } from '../../../core/api/ordinal/members.ts';
 import type { TrackedCache } from '../set-caches.ts';
 import type { SetKind } from '../set-kind.ts';
 import type { Plan } from '../plan/snapshot.ts';

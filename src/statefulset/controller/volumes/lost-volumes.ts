@@ -8,7 +8,7 @@ import { isPinnedToMissingNode } from '../../../core/api/storage/lost-volume.ts'
 import { monotonicMs, type Clock } from '../../../core/base/clock.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { listAll } from '../../../core/client/list-all.ts';
-import { claimNames } from '../plan/claims.ts';
+import { claimNames } from '../../../core/api/ordinal/members.ts';
 import { ordinalOf } from '../plan/identity.ts';
 import type { Snapshot } from '../plan/snapshot.ts';
 

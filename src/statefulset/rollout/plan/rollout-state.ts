@@ -1,7 +1,7 @@
 // Whether the rollout of a set has finished, has failed, or is still running.
 import { findCondition } from '../../../core/api/meta/conditions.ts';
 import type { AnySet, AnySetStatus } from '../../../core/api/ordinal/any-set.ts';
-import { desiredOrdinals } from '../../controller/plan/ordinals.ts';
+import { desiredOrdinals } from '../../../core/api/ordinal/members.ts';
 import { isPaused, partitionOf } from './rollout-changes.ts';
 
 export interface RolloutState {

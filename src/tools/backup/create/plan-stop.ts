@@ -9,13 +9,12 @@ import type {
 import { matches } from '../../../core/api/meta/labels.ts';
 import { isControlledBy, keyOf, nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { ordinalsOf } from '../../../core/api/ordinal/chosen-ordinals.ts';
+import { runningOrdinalsOf, ordinalsOf } from '../../../core/api/ordinal/members.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Member } from '../../../core/volume-copy/plan/member.ts';
 import { parsedSelector } from '../../../core/workload/plan/selector.ts';
 import { quorumSize } from '../../../core/api/meta/share.ts';
 import { isUp, MIN_READY_MS } from '../../../core/workload/plan/working-pods.ts';
-import { activeOrdinalsOf } from '../objects/claim-users.ts';
 
 /** Without a readiness probe, a pod in a crash loop is ready for a moment after each restart. */
 export const isSteadilyReady = (pod: Pod, nowMs: number) =>
@@ -98,7 +97,7 @@ export interface StopVerdict {
 
 /** The other members that should run, and those of them that are not ready. */
 function othersOf({ set, pod, pods }: StopInput) {
-  const all = activeOrdinalsOf(set).map((ordinal) => `${nameOf(set)}-${ordinal}`);
+  const all = runningOrdinalsOf(set).map((ordinal) => `${nameOf(set)}-${ordinal}`);
   const others = all.filter((name) => name !== nameOf(pod));
   const ready = new Set(pods.filter(isUp).map(nameOf));
   const unready = others.filter((name) => !ready.has(name));

@@ -22,7 +22,7 @@ import { POD_NAME_LABEL, type Member } from '../../../core/volume-copy/plan/memb
 import { OUTGOING_LABEL } from '../../../core/volume-copy/plan/placement.ts';
 import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
-import { activeOrdinalsOf } from '../objects/claim-users.ts';
+import { runningOrdinalsOf } from '../../../core/api/ordinal/members.ts';
 import { listPods } from '../objects/list-pods.ts';
 import { LeaderChanged, type Leadership } from './leadership.ts';
 import {
@@ -160,7 +160,7 @@ export async function awaitOtherMembers(
   { set, member: { pod }, leadership }: Stopping,
   work: OperationContext,
 ): Promise<string[]> {
-  if (!pod || activeOrdinalsOf(set).length < 2) return [];
+  if (!pod || runningOrdinalsOf(set).length < 2) return [];
   const [namespace, isLeader] = [namespaceOf(set), leadership.leaders.includes(nameOf(pod))];
   let isReported = false;
   const look = async () => {

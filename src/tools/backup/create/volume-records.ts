@@ -9,13 +9,18 @@ import {
 } from '../../../core/api/meta/object.ts';
 import { isDividedSet, type AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { dataOriginOf } from '../../../core/api/ordinal/data-origin.ts';
+import {
+  runningOrdinalsOf,
+  claimName,
+  memberClaimParts,
+} from '../../../core/api/ordinal/members.ts';
 import { scopeName, sha256 } from '../format/backup-format.ts';
 import type { VolumeMeasure, VolumeRecord } from '../format/volume-record.ts';
-import { activeOrdinalsOf, namedClaims, namedPodTemplatesOf } from '../objects/claim-users.ts';
+import { namedClaims, namedPodTemplatesOf } from '../objects/claim-users.ts';
 import { releaseOf } from '../objects/helm-release.ts';
 import { coveredScopes } from '../objects/named-objects.ts';
 import { setKeyOf } from '../objects/set-name.ts';
-import { isSet, memberClaimParts } from '../objects/set-objects.ts';
+import { isSet } from '../objects/set-objects.ts';
 import { isClaim } from '../objects/stored-objects.ts';
 
 const NO_DATA: VolumeMeasure = { storedBytes: 0, compression: '', files: 0, fileBytes: 0 };
@@ -79,13 +84,13 @@ function idsOf(claim: PersistentVolumeClaim): string[] {
 function claimNamesOf(set: AnySet): string[] {
   if (set.kind === 'OrdinalSet' && isDividedSet(set)) return [];
   return (set.spec?.volumeClaimTemplates ?? []).flatMap((template) =>
-    activeOrdinalsOf(set).map((ordinal) => `${nameOf(template)}-${nameOf(set)}-${ordinal}`),
+    runningOrdinalsOf(set).map((ordinal) => claimName(nameOf(template), set, ordinal)),
   );
 }
 
 /** Returns a function that finds the group of a PVC, and the applications that it belongs to. */
 function placesIn(namespace: string, near: readonly KubernetesObject[]) {
-  const sets = near.filter(isSet).map((set) => ({ set, active: activeOrdinalsOf(set) }));
+  const sets = near.filter(isSet).map((set) => ({ set, active: runningOrdinalsOf(set) }));
   const workloads = near.flatMap((object) =>
     namedPodTemplatesOf(object).map(([, template]) => ({ object, names: namedClaims(template) })),
   );

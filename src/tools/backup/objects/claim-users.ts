@@ -14,13 +14,16 @@ import {
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { ordinalsOf } from '../../../core/api/ordinal/chosen-ordinals.ts';
-import { parseRanges, rangeContaining } from '../../../core/api/ordinal/ordinal-ranges.ts';
 import { isBlock } from '../../../core/api/storage/volume-disk.ts';
+import {
+  memberClaimParts,
+  podNameOf,
+  runningOrdinalsOf,
+} from '../../../core/api/ordinal/members.ts';
 import { memberOf, type Member } from '../../../core/volume-copy/plan/member.ts';
 import { isTerminal } from '../../../core/workload/plan/pod-state.ts';
 import { groupKindOf } from './stored-objects.ts';
-import { isSet, memberClaimParts } from './set-objects.ts';
+import { isSet } from './set-objects.ts';
 
 export interface ClaimUser {
   readonly member: Member;
@@ -45,7 +48,7 @@ export function claimUsers(
   };
   const users: ClaimUser[] = [];
   for (const set of near.filter(isSet)) {
-    const active = activeOrdinalsOf(set);
+    const active = runningOrdinalsOf(set);
     const ordinalOf = (claim: PersistentVolumeClaim) =>
       Number(memberClaimParts(nameOf(claim), set)?.ordinal ?? -1);
     const ordinals = new Set([...active.slice(0, 1), ...[...rest].map(ordinalOf)]);
@@ -70,13 +73,8 @@ export function claimUsers(
   return users.filter((user) => user.claims.length > 0);
 }
 
-export function activeOrdinalsOf(set: AnySet): number[] {
-  const offline = parseRanges(set.spec?.ordinals?.offline);
-  return ordinalsOf(set).filter((ordinal) => !rangeContaining(offline, ordinal));
-}
-
 const isPodOf = (set: AnySet, pod: Pod, ordinal: number) =>
-  nameOf(pod) === `${nameOf(set)}-${ordinal}` && controllerOf(pod)?.name === nameOf(set);
+  nameOf(pod) === podNameOf(set, ordinal) && controllerOf(pod)?.name === nameOf(set);
 
 export const namedClaims = ({ spec }: PodTemplateSpec) =>
   podReferences({ apiVersion: 'v1', kind: 'Pod', metadata: {}, spec }).claims;
@@ -119,7 +117,7 @@ export function byNamespace(claims: readonly PersistentVolumeClaim[]): Persisten
 export function isClaimOfActiveMember(claim: PersistentVolumeClaim, set: AnySet): boolean {
   const parts = memberClaimParts(nameOf(claim), set);
   if (!parts || namespaceOf(claim) !== namespaceOf(set)) return false;
-  return activeOrdinalsOf(set).includes(Number(parts.ordinal));
+  return runningOrdinalsOf(set).includes(Number(parts.ordinal));
 }
 
 /** Like `namedPodTemplatesOf`, but also for an OrdinalSet. */

@@ -13,7 +13,8 @@ import { isCustom } from '../../catalog/plan/judge-recovery.ts';
 import { groupKindOf, isClaim } from './stored-objects.ts';
 import { withCopySelector, selectsPods, withMetadata, withPodLabels } from './renamed-objects.ts';
 import type { SetName } from './set-name.ts';
-import { isSet, memberClaimParts, setObjects } from './set-objects.ts';
+import { isSet, setObjects } from './set-objects.ts';
+import { memberClaimParts } from '../../../core/api/ordinal/members.ts';
 
 /**
  * Returns the named object and all objects that belong to it, or an empty list if it is missing. An

@@ -15,7 +15,8 @@ import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { POD_NAME_LABEL } from '../../../core/volume-copy/plan/member.ts';
 import { NAMED_VOLUME_ANNOTATION } from '../restore/plan/own-volume.ts';
 import { groupKindOf } from './stored-objects.ts';
-import { isSet, memberClaimParts, ordinalInName } from './set-objects.ts';
+import { isSet, ordinalInName } from './set-objects.ts';
+import { memberClaimParts } from '../../../core/api/ordinal/members.ts';
 
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 const NAMESPACE_LABEL = 'kubernetes.io/metadata.name';

@@ -19,7 +19,7 @@ import {
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
 import { ORDINAL_GROUP, type AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { ordinalsOf } from '../../../core/api/ordinal/chosen-ordinals.ts';
+import { memberClaimParts, ordinalsOf } from '../../../core/api/ordinal/members.ts';
 import { mergeTemplate } from '../../../core/api/ordinal/overrides.ts';
 import { POD_INDEX_LABEL, POD_NAME_LABEL } from '../../../core/volume-copy/plan/member.ts';
 import { accountOfToken, groupKindOf } from './stored-objects.ts';
@@ -160,19 +160,4 @@ function binds(object: KubernetesObject, account: string): boolean {
  */
 export function isMemberClaim(claim: PersistentVolumeClaim, set: AnySet): boolean {
   return memberClaimParts(nameOf(claim), set) !== undefined;
-}
-
-/** The template and the ordinal in the name of a member's claim. */
-export function memberClaimParts(
-  claimName: string,
-  set: AnySet,
-): { template: string; ordinal: string } | undefined {
-  for (const template of set.spec?.volumeClaimTemplates ?? []) {
-    const prefix = `${nameOf(template)}-${nameOf(set)}-`;
-    const ordinal = claimName.slice(prefix.length);
-    if (claimName.startsWith(prefix) && /^\d+$/.test(ordinal)) {
-      return { template: nameOf(template), ordinal };
-    }
-  }
-  return undefined;
 }

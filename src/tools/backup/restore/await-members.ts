@@ -15,7 +15,7 @@ import type { OperationContext } from '../../../core/volume-copy/operation-conte
 import { isActive } from '../../../core/workload/plan/pod-state.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { isLeaderPod } from '../create/plan-stop.ts';
-import { activeOrdinalsOf } from '../objects/claim-users.ts';
+import { runningOrdinalsOf } from '../../../core/api/ordinal/members.ts';
 import type { SetName } from '../objects/set-name.ts';
 import { isSet } from '../objects/set-objects.ts';
 import { awaitWorkingPods, type ExpectedPod } from './await-working.ts';
@@ -56,7 +56,7 @@ export function belongsTo(workload: KubernetesObject, pod: Pod): boolean {
 }
 
 const memberNames = (set: AnySet) =>
-  activeOrdinalsOf(set).map((ordinal) => `${nameOf(set)}-${ordinal}`);
+  runningOrdinalsOf(set).map((ordinal) => `${nameOf(set)}-${ordinal}`);
 
 /**
  * Waits until the restored application works. Each poll reads the workloads again, because their

@@ -1,7 +1,7 @@
 // Warns when a set now has fewer members than its backup. The data may need all of them, as voters
 // or as shards, and a restore does not scale the set.
 import { controllerOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
-import { ordinalsOf } from '../../../core/api/ordinal/chosen-ordinals.ts';
+import { ordinalsOf } from '../../../core/api/ordinal/members.ts';
 import { dataRecordsOf } from '../../../core/api/ordinal/data-records.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';

@@ -10,7 +10,8 @@ import type { OperationContext } from '../../../core/volume-copy/operation-conte
 import { REFUSED } from '../../../core/volume-guard/return-volume.ts';
 import { isUnexamined } from '../../../core/volume-guard/plan/reason.ts';
 import { deleteRetainedVolumes, isProvisionedFor } from '../create/retained-copies.ts';
-import { activeOrdinalsOf, namedPodTemplatesOf } from '../objects/claim-users.ts';
+import { namedPodTemplatesOf } from '../objects/claim-users.ts';
+import { runningOrdinalsOf } from '../../../core/api/ordinal/members.ts';
 import { isSet } from '../objects/set-objects.ts';
 import { isClaim } from '../objects/stored-objects.ts';
 import { assertClaimsStillExist } from '../restore/claims/claim-identity.ts';
@@ -104,7 +105,7 @@ function disposer(cluster: OpenCluster, { backup, workloads }: Attempt, work: Op
 
 const membersOf = (workload: KubernetesObject): Member[] =>
   isSet(workload)
-    ? activeOrdinalsOf(workload).map((ordinal) => memberOf(workload, ordinal))
+    ? runningOrdinalsOf(workload).map((ordinal) => memberOf(workload, ordinal))
     : namedPodTemplatesOf(workload).map(([name, template]) => ({ name, template }));
 
 async function cutOff(

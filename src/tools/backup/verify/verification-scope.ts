@@ -3,7 +3,8 @@ import type { Deployment, LabelSelector } from '../../../core/api/generated/type
 import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
-import { activeOrdinalsOf, namedPodTemplatesOf } from '../objects/claim-users.ts';
+import { namedPodTemplatesOf } from '../objects/claim-users.ts';
+import { runningOrdinalsOf } from '../../../core/api/ordinal/members.ts';
 import { isSetName, type SetName } from '../objects/set-name.ts';
 import { isSet, overrideVariantsOf, workloadObjects } from '../objects/set-objects.ts';
 import { groupKindOf, groupOf } from '../objects/stored-objects.ts';
@@ -32,7 +33,9 @@ const isBinding = ({ object }: ObjectToRestore) => object.kind === 'RoleBinding'
 const isCustom = (object: KubernetesObject) =>
   groupOf(object).includes('.') && !groupOf(object).endsWith('.k8s.io');
 const hasPods = (object: KubernetesObject) =>
-  isSet(object) ? activeOrdinalsOf(object).length > 0 : (object as Deployment).spec?.replicas !== 0;
+  isSet(object)
+    ? runningOrdinalsOf(object).length > 0
+    : (object as Deployment).spec?.replicas !== 0;
 
 /** Throws OrdinalError `ORD_BACKUP_WHAT` if `runIn` names none of the workloads. */
 export function verificationScopeOf(

@@ -13,7 +13,7 @@ import {
 } from '../../../core/api/ordinal/breakage.ts';
 import type { VolumeSnapshot } from '../../../core/api/snapshot/snapshot-resources.ts';
 import { discarded } from '../../../core/volume-guard/plan/reason.ts';
-import { claimNames } from '../../../statefulset/controller/plan/claims.ts';
+import { claimNames } from '../../../core/api/ordinal/members.ts';
 import { ordinalOf } from '../../../statefulset/controller/plan/identity.ts';
 import {
   kubectl,

@@ -10,7 +10,7 @@ import { isConditionTrue } from '../../../core/api/meta/conditions.ts';
 import { isTerminating } from '../../../core/api/meta/object.ts';
 import { type AnySet, isDividedSet } from '../../../core/api/ordinal/any-set.ts';
 import { parseTime } from '../../../core/base/pure/time.ts';
-import { desiredOrdinals } from '../../../statefulset/controller/plan/ordinals.ts';
+import { desiredOrdinals } from '../../../core/api/ordinal/members.ts';
 import type { Command } from '../../explain/plan/command.ts';
 import { explainObject } from '../../explain/plan/explain-any.ts';
 import { explainLonePod } from '../../explain/plan/explain-object.ts';

@@ -4,11 +4,9 @@ import { nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { parseRanges } from '../../../core/api/ordinal/ordinal-ranges.ts';
 import { claimNames as claimsOfPod } from '../../../core/api/core/volume/claims-of-pod.ts';
-import { claimNames } from '../../../statefulset/controller/plan/claims.ts';
+import { claimNames, ordinalState, podNameOf } from '../../../core/api/ordinal/members.ts';
 import { clusterByOrdinal } from '../../../statefulset/controller/plan/divided/division.ts';
 import { ordinalOf, parsePodName } from '../../../statefulset/controller/plan/identity.ts';
-import { podNameOf } from '../../../statefulset/controller/plan/identity.ts';
-import { desiredOrdinals } from '../../../statefulset/controller/plan/ordinals.ts';
 import { explainPod, stateOf } from '../../explain/plan/pods/explain-pod.ts';
 import type { MemberReport, Reason } from '../../explain/plan/reason.ts';
 import type { Workload } from '../cluster/workloads.ts';
@@ -39,7 +37,6 @@ export function replicaCardsOf(
   workload: Workload,
   { reports }: Diagnosis,
 ): ReplicaCard[] {
-  const places = desiredOrdinals(set);
   const pods = new Map(workload.pods.map((pod) => [ordinalOf(pod), pod]));
   const claims = new Map(workload.claims.map((claim) => [nameOf(claim), claim]));
   const reasons = new Map<number, MemberReport>();
@@ -69,9 +66,11 @@ export function replicaCardsOf(
       // A local PVC of a member in another cluster is an old one.
       if (state && !pod && cluster !== undefined && cluster !== here)
         return { ...box, claims: [], ...lookOf(state, waits) };
-      if (places.indexOf(ordinal) >= 0) return { ...box, ...lookOf(stateOf(pod), waits) };
+      if (ordinalState(set, ordinal) === 'running')
+        return { ...box, ...lookOf(stateOf(pod), waits) };
       if (pod) return { ...box, tone: waits.some(needsUser) ? 'bad' : 'wait', state: 'leaving' };
-      if (places.isMember(ordinal)) return { ...box, tone: 'rest', state: 'offline' };
+      if (ordinalState(set, ordinal) === 'offline')
+        return { ...box, tone: 'rest', state: 'offline' };
       return { ...box, tone: 'rest', state: own.length > 0 ? 'scaled down' : 'removed' };
     });
 }

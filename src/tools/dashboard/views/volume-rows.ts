@@ -7,9 +7,9 @@ import type {
 } from '../../../core/api/generated/types.ts';
 import { keyOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { desiredOrdinals, podNameOf } from '../../../core/api/ordinal/members.ts';
 import { parseTime } from '../../../core/base/pure/time.ts';
 import { parsePodName } from '../../../statefulset/controller/plan/identity.ts';
-import { desiredOrdinals } from '../../../statefulset/controller/plan/ordinals.ts';
 import { amountOf, type Usage } from '../cluster/usage-history.ts';
 import { refOf } from '../cluster/workloads.ts';
 import type { VolumeRow } from '../protocol.ts';
@@ -62,7 +62,7 @@ function ownership(
   if (user !== undefined) return { isLeft: false, whose: `used by ${user}` };
   const { parent, ordinal } = parsePodName(nameOf(claim));
   if (set) {
-    const member = `${nameOf(set)}-${ordinal}`;
+    const member = podNameOf(set, ordinal);
     return desiredOrdinals(set).isMember(ordinal)
       ? { isLeft: false, whose: `kept for ${member}` }
       : {

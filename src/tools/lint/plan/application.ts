@@ -121,12 +121,15 @@ function checkPatches(object: KubernetesObject): void {
 
 /** Keeps the OrdinalSet-specific fields that the rules read, if they have the right type. */
 function withOwnFieldsOf({ spec }: AnySet, set: AnySet): AnySet {
-  const [minAvailable, removed] = [spec?.minAvailable, spec?.ordinals?.removed];
+  const { minAvailable, ordinals = {} } = spec ?? {};
   const isScalar = (value: unknown) => typeof value === 'number' || typeof value === 'string';
-  const hasHoles = Array.isArray(removed) && removed.every(isScalar);
+  const lists = (['removed', 'offline'] as const).flatMap((name) => {
+    const list = ordinals?.[name];
+    return Array.isArray(list) && list.every(isScalar) ? [[name, list] as const] : [];
+  });
   const own = {
     ...(isScalar(minAvailable) && { minAvailable }),
-    ...(hasHoles && { ordinals: { ...set.spec?.ordinals, removed } }),
+    ...(lists.length > 0 && { ordinals: { ...set.spec?.ordinals, ...Object.fromEntries(lists) } }),
   };
   return set.spec ? { ...set, spec: { ...set.spec, ...own } } : set;
 }

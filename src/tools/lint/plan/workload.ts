@@ -8,7 +8,7 @@ import type {
 } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { ORDINAL_GROUP, type AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { parseRanges } from '../../../core/api/ordinal/ordinal-ranges.ts';
+import { claimName, ordinalsOf, podNameOf } from '../../../core/api/ordinal/members.ts';
 import { isBuiltIn } from './object-names.ts';
 
 /** A volume of the pods that is a PVC. */
@@ -55,10 +55,10 @@ export function podWorkloadOf(object: KubernetesObject): Workload {
   // exists.
   const isSet = object.kind === 'OrdinalSet' || object.kind === 'StatefulSet';
   const length = isSet ? Math.min(Math.max(replicas, 1), MEMBERS_MAX) : 0;
-  const members = ordinalsOf(object, length).map((ordinal) => `${nameOf(object)}-${ordinal}`);
+  const ordinals = ordinalsOf({ ...object, spec: { ...spec, replicas: length } } as AnySet);
   const ofTemplates = (spec?.volumeClaimTemplates ?? []).map((claim) => ({
     volume: nameOf(claim),
-    claims: members.map((member) => `${nameOf(claim)}-${member}`),
+    claims: ordinals.map((ordinal) => claimName(nameOf(claim), object, ordinal)),
     template: claim,
   }));
   const ofVolumes = (pod.volumes ?? []).flatMap(({ name, persistentVolumeClaim: source }) =>
@@ -70,27 +70,13 @@ export function podWorkloadOf(object: KubernetesObject): Workload {
     object,
     namespace: namespaceOf(object),
     replicas,
-    members,
+    members: ordinals.map((ordinal) => podNameOf(object, ordinal)),
     selector: spec?.selector,
     labels: template?.metadata?.labels ?? {},
     pod,
     disks: [...ofTemplates, ...ofVolumes],
     deletesClaims: spec?.persistentVolumeClaimRetentionPolicy?.whenDeleted === 'Delete',
   };
-}
-
-/** An OrdinalSet skips its removed ordinals (OS-201). */
-function ordinalsOf({ kind, spec }: AnySet, length: number): number[] {
-  const { start, removed } = spec?.ordinals ?? {};
-  const holes = parseRanges(kind === 'OrdinalSet' && Array.isArray(removed) ? removed : []);
-  const ordinals: number[] = [];
-  let next = start ?? 0;
-  for (const { first, last } of holes.toSorted((a, b) => a.first - b.first)) {
-    while (next < first && ordinals.length < length) ordinals.push(next++);
-    next = Math.max(next, last + 1);
-  }
-  while (ordinals.length < length) ordinals.push(next++);
-  return ordinals;
 }
 
 /** The PVCs that the controller of a set creates. Empty for other kinds. */

@@ -10,9 +10,9 @@ import { quorumSize } from '../../../core/api/meta/share.ts';
 import {
   isOfflineMember,
   membersOf,
-  podNameOf,
   type MoveRecord,
 } from '../../../core/api/ordinal/move-record.ts';
+import { podNameOf } from '../../../core/api/ordinal/members.ts';
 
 /** The name of the PodDisruptionBudget with which a move blocks drains in both clusters. */
 export const drainBudgetNameOf = (set: AnySet) => `${nameOf(set)}-ordinal-move`;

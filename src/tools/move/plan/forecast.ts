@@ -12,9 +12,9 @@ import type { SideView } from './view.ts';
 import {
   claimNamesOf,
   isOfflineMember,
-  podNameOf,
   type MoveRecord,
 } from '../../../core/api/ordinal/move-record.ts';
+import { podNameOf } from '../../../core/api/ordinal/members.ts';
 
 export interface MemberForecast {
   readonly pod: string;

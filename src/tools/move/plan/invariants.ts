@@ -2,7 +2,8 @@
 // bug, and is not taken.
 import { nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { requiredOrdinalsOf, otherSide, podNameOf } from '../../../core/api/ordinal/move-record.ts';
+import { otherSide } from '../../../core/api/ordinal/move-record.ts';
+import { runningOrdinalsOf, podNameOf } from '../../../core/api/ordinal/members.ts';
 import { assert } from '../../../core/base/pure/assert.ts';
 import type { SideView, MoveStep, MoveView } from './view.ts';
 
@@ -15,10 +16,10 @@ export function assertKeepsData(view: MoveView, step: MoveStep): void {
     assert(whenDeleted === 'Retain' && whenScaled === 'Retain', 'PVCs are retained during a move');
     const other = view[otherSide(step.side)];
     const [before, elsewhere] = [
-      requiredOrdinalsOf(view[step.side].set),
-      requiredOrdinalsOf(other.set),
+      runningOrdinalsOf(view[step.side].set),
+      runningOrdinalsOf(other.set),
     ];
-    for (const ordinal of requiredOrdinalsOf({ spec: step.shape } as AnySet)) {
+    for (const ordinal of runningOrdinalsOf({ spec: step.shape } as AnySet)) {
       const isFree = !elsewhere.includes(ordinal) && !hasPod(other, ordinal);
       assert(before.includes(ordinal) || isFree, `member ${ordinal} runs in one cluster only`);
     }

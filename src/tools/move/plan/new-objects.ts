@@ -17,11 +17,11 @@ import {
   COPY_OF_ANNOTATION,
   OVERRIDDEN_FIELDS,
   overriddenFieldsOf,
-  podNameOf,
   PLACEHOLDER_FOR_ANNOTATION,
   placeholderReferenceTo,
   annotationOf,
 } from '../../../core/api/ordinal/move-record.ts';
+import { podNameOf } from '../../../core/api/ordinal/members.ts';
 import { specForRunning } from './shape.ts';
 
 type ClaimShape = Pick<PersistentVolumeClaim, 'spec'>;

@@ -13,14 +13,13 @@ import { parsedSelector } from '../../../core/workload/plan/selector.ts';
 import { budgetsFor, budgetCountsFor, drainBudgetNameOf, isPodWorking } from './budgets.ts';
 import { otherUserOf } from './claim-users.ts';
 import {
-  requiredOrdinalsOf,
   claimNamesOf,
   isOfflineMember,
   membersOnSide,
   membersOf,
   otherSide,
-  podNameOf,
 } from '../../../core/api/ordinal/move-record.ts';
+import { runningOrdinalsOf, podNameOf } from '../../../core/api/ordinal/members.ts';
 import { runningOnSide, type MoveSide } from '../../../core/api/ordinal/move-record.ts';
 import { assertKeepsData } from './invariants.ts';
 import { claimsToKeep } from './kept-claims.ts';
@@ -125,7 +124,7 @@ function followRecord(view: MoveView): MoveStep | undefined {
       running,
       side === 'home' && holdsAllNames(view),
     );
-    const asked = new Set(requiredOrdinalsOf(set));
+    const asked = new Set(runningOrdinalsOf(set));
     const more = running.filter((ordinal) => !asked.has(ordinal));
     return hasOverriddenFields(set, shape) ? [] : [{ side, shape, more }];
   });
@@ -134,12 +133,12 @@ function followRecord(view: MoveView): MoveStep | undefined {
   const { side, shape, more } = change;
   const other = view[otherSide(side)];
   const twin = more.map((ordinal) => podOf(other, ordinal)).find((pod) => pod !== undefined);
-  const isContested = more.some((ordinal) => requiredOrdinalsOf(other.set).includes(ordinal));
+  const isContested = more.some((ordinal) => runningOrdinalsOf(other.set).includes(ordinal));
   if (isContested) {
     // Both sets were changed externally. The other set first drops the members that are not
     // assigned to it.
     const own = runningOnSide(record, otherSide(side)).filter((one) =>
-      requiredOrdinalsOf(other.set).includes(one),
+      runningOrdinalsOf(other.set).includes(one),
     );
     return {
       type: 'shape',
@@ -150,7 +149,7 @@ function followRecord(view: MoveView): MoveStep | undefined {
   if (twin) return untilGone(view, otherSide(side), twin);
   const joined = side === 'away' && more.length > 0 ? tellJoined(view, more) : undefined;
   const { set } = view[side];
-  const isScaled = requiredOrdinalsOf(set).some(
+  const isScaled = runningOrdinalsOf(set).some(
     (ordinal) => !membersOnSide(record, side).includes(ordinal),
   );
   const undone = `the replicas of ${nameOf(set)} were changed during the move; that change is undone`;

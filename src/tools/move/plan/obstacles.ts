@@ -12,16 +12,15 @@ import { otherUserOf } from './claim-users.ts';
 import type { SideView } from './view.ts';
 import {
   annotationOf,
-  requiredOrdinalsOf,
   claimNamesOf,
   COPY_OF_ANNOTATION,
   overriddenFieldsOf,
   hasMovedGate,
 } from '../../../core/api/ordinal/move-record.ts';
+import { runningOrdinalsOf, podNameOf } from '../../../core/api/ordinal/members.ts';
 import {
   isOutdatedPlaceholder,
   membersOf,
-  podNameOf,
   PLACEHOLDER_FOR_ANNOTATION,
 } from '../../../core/api/ordinal/move-record.ts';
 import { quotedCommand } from '../../../core/base/pure/command.ts';
@@ -103,7 +102,7 @@ function ofSource(survey: PreMoveState): Found[] {
   const owner = controllerOf(set);
   const members = membersOf({ own: overriddenFieldsOf(set) });
   const own = pods.filter((pod) => controllerOf(pod)?.uid === uidOf(set));
-  const wanted = new Set(requiredOrdinalsOf(set).map((ordinal) => podNameOf(set, ordinal)));
+  const wanted = new Set(runningOrdinalsOf(set).map((ordinal) => podNameOf(set, ordinal)));
   const isOld = ({ metadata }: Pod) =>
     metadata.labels?.['controller-revision-hash'] !== set.status?.updateRevision;
   const [old, going] = [own.find(isOld), own.find((pod) => !wanted.has(nameOf(pod)))];
@@ -156,7 +155,7 @@ function ofTarget(survey: PreMoveState, { storageClass }: MoveSettings): Found[]
     there?.spec?.replicas === 0 ||
     (there &&
       annotationOf(there, PLACEHOLDER_FOR_ANNOTATION) !== undefined &&
-      requiredOrdinalsOf(there).length === 0) ||
+      runningOrdinalsOf(there).length === 0) ||
     hasMovedGate(there?.spec?.template.spec);
   const templatesOf = (one: AnySet) => claimNamesOf(one, 0, { shared: [] }).toSorted().join();
   const isUnknown = storageClass !== undefined && target.classes?.includes(storageClass) === false;
@@ -218,7 +217,7 @@ function ofPace({ source, objects }: PreMoveState, { isAtOnce }: MoveSettings): 
     ],
     role &&
       isAtOnce === undefined &&
-      requiredOrdinalsOf(set).length > 1 && [
+      runningOrdinalsOf(set).length > 1 && [
         `its members may elect their leader through the API (Role ${nameOf(role)}), as Patroni ` +
           'does, and then each cluster would get its own leader',
         'use --at-once, or --one-by-one if they do not elect that way',
@@ -245,7 +244,7 @@ export function moveWarningsOf(survey: PreMoveState, { isAtOnce }: MoveSettings)
   );
   const keys = Object.keys({ ...set.metadata.labels, ...set.metadata.annotations });
   const keeper = keys.find((key) => /^(argocd\.argoproj|\w+\.toolkit\.fluxcd)\.io\//.test(key));
-  const isApart = !survey.isLinked && isAtOnce !== true && requiredOrdinalsOf(set).length > 1;
+  const isApart = !survey.isLinked && isAtOnce !== true && runningOrdinalsOf(set).length > 1;
   const release = releaseNameOf(set);
   const hasPaths = set.spec?.template.spec?.volumes?.some(({ hostPath }) => hostPath);
   return [

@@ -2,7 +2,8 @@ import { expect, test } from 'vitest';
 import type { Json } from '../../../core/api/meta/object.ts';
 import { applyMergePatch } from '../../../core/api/meta/patch/merge-patch.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { requiredOrdinalsOf, overriddenFieldsOf } from '../../../core/api/ordinal/move-record.ts';
+import { overriddenFieldsOf } from '../../../core/api/ordinal/move-record.ts';
+import { runningOrdinalsOf } from '../../../core/api/ordinal/members.ts';
 import { hasOverriddenFields, overriddenFieldsPatch, specForRunning } from './shape.ts';
 import { setWith } from './views.fixture.ts';
 
@@ -19,7 +20,7 @@ test.each(['StatefulSet', 'OrdinalSet'])(
   'the spec that a move gives to a %s runs exactly the wanted ordinals',
   (kind) => {
     for (const running of [[], [5], [6, 7], [5, 6, 7]]) {
-      expect(requiredOrdinalsOf(setWith(specForRunning(kind, own, running)))).toEqual(running);
+      expect(runningOrdinalsOf(setWith(specForRunning(kind, own, running)))).toEqual(running);
     }
   },
 );

@@ -9,7 +9,7 @@ import {
 } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { parsePodName } from '../../../statefulset/controller/plan/identity.ts';
-import { isRemoved } from '../../../statefulset/controller/plan/ordinals.ts';
+import { isBeyondReplicas } from '../../../core/api/ordinal/members.ts';
 import {
   definedKindOf,
   groupKindOf,
@@ -108,7 +108,10 @@ export function fatesAfterScaling(
     withOwners(one, find).some((owner) => uidOf(owner) === uidOf(object));
   /** For a PVC or a pod of the set, whose names end in the ordinal. */
   const isRemovedAt = (replicas: number, set: AnySet, named: KubernetesObject) =>
-    isRemoved({ ...set, spec: { ...set.spec!, replicas } }, parsePodName(nameOf(named)).ordinal);
+    isBeyondReplicas(
+      { ...set, spec: { ...set.spec!, replicas } },
+      parsePodName(nameOf(named)).ordinal,
+    );
   const isSet = /^(Stateful|Ordinal)Set$/.test(object.kind);
   const stops = (pod: Pod) => isBelow(pod) && (!isSet || isRemovedAt(to, object, pod));
   return claims.flatMap((known): ClaimFate[] => {

@@ -9,11 +9,15 @@ import {
   type EmptiedVolume,
 } from '../../../../core/api/ordinal/emptied-volumes.ts';
 import { overrideMark } from '../../../../core/api/ordinal/overrides.ts';
-import { claimName } from '../claims.ts';
 import { withGuard } from '../fencing/fence.ts';
 import { ordinalOf } from '../identity.ts';
 import { buildPod } from '../new-pod.ts';
-import { desiredOrdinals, ordinalStart, ordinalsWithOffline } from '../ordinals.ts';
+import {
+  claimName,
+  desiredOrdinals,
+  ordinalStart,
+  ordinalsWithOffline,
+} from '../../../../core/api/ordinal/members.ts';
 import { buildRevision } from '../revisions.ts';
 import type { Snapshot } from '../snapshot.ts';
 import type { SpecAcceptanceContext } from './last-accepted.ts';

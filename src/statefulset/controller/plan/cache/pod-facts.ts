@@ -16,7 +16,7 @@ import { parsedSelector } from '../../../../core/workload/plan/selector.ts';
 import { specVersionOf } from '../acceptance/stalled-set.ts';
 import { ordinalOf, revisionOf } from '../identity.ts';
 import { hasIdentityAndStorage } from '../new-pod.ts';
-import { memoized } from './memoize.ts';
+import { memoized } from '../../../../core/base/pure/memoize.ts';
 
 export interface PodSummary extends Readiness {
   readonly pod: Pod;

@@ -9,7 +9,7 @@ import {
 } from '../../../../core/base/pure/list-memory.ts';
 import { isAvailableSince } from '../../../../core/workload/plan/pod-state.ts';
 import { memberOf, effectiveRevisionOf, type Member } from '../member.ts';
-import { desiredOrdinals } from '../ordinals.ts';
+import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { podSummaryOf, specKeyOf, type PodSummary } from './pod-facts.ts';
 

@@ -7,14 +7,14 @@ import type {
   ClusterShare,
   ClusterAssignment,
 } from '../../../../core/api/ordinal/any-set.ts';
-import { ordinalsOf } from '../../../../core/api/ordinal/chosen-ordinals.ts';
+import { ordinalsOf } from '../../../../core/api/ordinal/members.ts';
 import {
   formatOrdinals,
   ordinalsIn,
   parseOrdinals,
   rangeContaining,
 } from '../../../../core/api/ordinal/ordinal-ranges.ts';
-import { memoized } from '../cache/memoize.ts';
+import { memoized } from '../../../../core/base/pure/memoize.ts';
 import { ordinalOf, parsePodName } from '../identity.ts';
 import { startedMembersOf } from '../membership/started-members.ts';
 import { isMarkedFenced } from './fence-marks.ts';

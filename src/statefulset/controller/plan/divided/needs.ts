@@ -10,7 +10,7 @@ import {
   uidOf,
 } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { ordinalsOf } from '../../../../core/api/ordinal/chosen-ordinals.ts';
+import { ordinalsOf } from '../../../../core/api/ordinal/members.ts';
 import type { ResourceDefinition } from '../../../../core/api/resource-definition.ts';
 import { configMaps, secrets, serviceAccounts, services } from '../../../../core/api/resources.ts';
 import { buildPod } from '../new-pod.ts';

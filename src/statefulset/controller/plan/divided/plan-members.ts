@@ -8,7 +8,7 @@ import { withAcceptance } from '../acceptance/stalled-set.ts';
 import { ordinalOf, OVERRIDE_ANNOTATION, parsePodName } from '../identity.ts';
 import { buildPod } from '../new-pod.ts';
 import { allowsEviction } from '../membership/other-budgets.ts';
-import { desiredOrdinals } from '../ordinals.ts';
+import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import { plan } from '../plan.ts';
 import type { Action, Plan, Snapshot, MemberTask } from '../snapshot.ts';
 import { awaitedOrdinals } from './awaited-members.ts';

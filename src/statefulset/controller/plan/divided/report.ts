@@ -15,7 +15,7 @@ import {
 } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
-import { claimNames } from '../claims.ts';
+import { claimNames } from '../../../../core/api/ordinal/members.ts';
 import { ordinalOf, revisionOf } from '../identity.ts';
 import { awaitedMembersInCluster } from './awaited-members.ts';
 import { clusterByOrdinal } from './division.ts';

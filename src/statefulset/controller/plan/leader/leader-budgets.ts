@@ -13,9 +13,9 @@ import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { isReady } from '../../../../core/workload/plan/pod-state.ts';
 import { selectorMatchesAll } from '../cache/pod-facts.ts';
-import { POD_NAME_LABEL, podNameOf } from '../identity.ts';
+import { POD_NAME_LABEL } from '../identity.ts';
 import { isBudgetOf } from '../membership/other-budgets.ts';
-import { desiredOrdinals } from '../ordinals.ts';
+import { desiredOrdinals, podNameOf } from '../../../../core/api/ordinal/members.ts';
 import type { Plan } from '../snapshot.ts';
 
 /** On the pod that the leader's PDB selects. The value is the name of the set. */

@@ -6,10 +6,9 @@ import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { claimsOf } from '../claim-changes.ts';
-import { claimNames } from '../claims.ts';
 import { ordinalOf, parsePodName } from '../identity.ts';
 import { hasLeft, hasYetToLeave, isLeaving } from '../membership/hooks.ts';
-import { desiredOrdinals } from '../ordinals.ts';
+import { claimNames, desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import {
   blocksCreation,
   claimMatchesPolicy,

@@ -9,10 +9,10 @@ import {
   parseRanges,
   rangeContaining,
 } from '../../../../core/api/ordinal/ordinal-ranges.ts';
-import { memoized } from '../cache/memoize.ts';
+import { memoized } from '../../../../core/base/pure/memoize.ts';
 import { ordinalOf } from '../identity.ts';
 import type { Member, MemberDecision } from '../member.ts';
-import { desiredOrdinals } from '../ordinals.ts';
+import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import type { HookCall, Snapshot } from '../snapshot.ts';
 import { volumeReplacementStepOf } from '../volumes/replacement.ts';
 import { waitForSelf, podWaitKey } from '../waits/waits.ts';

@@ -10,7 +10,6 @@ import {
   ordinalsIn,
   parseOrdinals,
 } from '../../../../core/api/ordinal/ordinal-ranges.ts';
-import { claimNames } from '../claims.ts';
 import {
   isLeaveCancelled,
   CANCEL_LEAVE,
@@ -21,7 +20,7 @@ import {
 } from './hooks.ts';
 import { ordinalOf } from '../identity.ts';
 import { migrationClaimName } from '../volumes/migration.ts';
-import { desiredOrdinals } from '../ordinals.ts';
+import { claimNames, desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import { retentionPolicy } from '../retention.ts';
 import type { Snapshot, PlanStage } from '../snapshot.ts';
 

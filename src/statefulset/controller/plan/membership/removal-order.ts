@@ -9,7 +9,7 @@ import { ordinalOf } from '../identity.ts';
 import { isLeaderPod } from '../leader/leader-record.ts';
 import { electionLeftMs, takeOverWait } from '../leader/take-over.ts';
 import type { Member } from '../member.ts';
-import { desiredOrdinals } from '../ordinals.ts';
+import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import type { Snapshot, Wait } from '../snapshot.ts';
 import { isLeaving } from './hooks.ts';
 import { leaveWait, mustStartToLeave } from './restart-to-leave.ts';

@@ -5,14 +5,18 @@ import type { ControllerRevision, Pod } from '../../../../core/api/generated/typ
 import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { isPending, isRunningReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
-import { memoized } from '../cache/memoize.ts';
+import { memoized } from '../../../../core/base/pure/memoize.ts';
 import { claimChanges, claimsOf } from '../claim-changes.ts';
-import { claimNames } from '../claims.ts';
 import { withGuard } from '../fencing/fence.ts';
-import { ordinalOf, podNameOf, revisionOf } from '../identity.ts';
+import { ordinalOf, revisionOf } from '../identity.ts';
 import type { Member } from '../member.ts';
 import { buildPod, matchesOverridesAndVolumes } from '../new-pod.ts';
-import { desiredOrdinals, isRemoved } from '../ordinals.ts';
+import {
+  claimNames,
+  desiredOrdinals,
+  isBeyondReplicas,
+  podNameOf,
+} from '../../../../core/api/ordinal/members.ts';
 import { failsToStart } from '../rollout/failed-revision.ts';
 import { historyOf, revisionNamed } from '../rollout/history.ts';
 import { isBroken, isFlapping, problemOf, cannotRun } from '../rollout/pod-health.ts';
@@ -42,7 +46,9 @@ export interface PendingLeave {
  */
 export const pendingLeaves = memoized((snapshot: Snapshot): readonly PendingLeave[] => {
   const { set, pods } = snapshot;
-  const removed = currentStartedMembers(snapshot).filter((ordinal) => isRemoved(set, ordinal));
+  const removed = currentStartedMembers(snapshot).filter((ordinal) =>
+    isBeyondReplicas(set, ordinal),
+  );
   if (removed.length === 0) return [];
   const podsByOrdinal = new Map(pods.map((pod) => [ordinalOf(pod), pod]));
   return removed

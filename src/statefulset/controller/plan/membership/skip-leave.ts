@@ -5,7 +5,7 @@ import {
   parseOrdinals,
   rangeContaining,
 } from '../../../../core/api/ordinal/ordinal-ranges.ts';
-import { isRemoved } from '../ordinals.ts';
+import { isBeyondReplicas } from '../../../../core/api/ordinal/members.ts';
 
 /**
  * An annotation that the user puts on a set. The value `3-4@7` removes members 3 and 4 without the
@@ -23,5 +23,8 @@ export const skipLeaveAnnotation = ({ metadata }: AnySet, ordinals: readonly num
 export function skipsLeave(set: AnySet, ordinal: number): boolean {
   const [ordinals, generation] = set.metadata.annotations?.[SKIP_LEAVE]?.split('@') ?? [];
   if (Number(generation) !== set.metadata.generation) return false;
-  return rangeContaining(parseOrdinals(ordinals), ordinal) !== undefined && isRemoved(set, ordinal);
+  return (
+    rangeContaining(parseOrdinals(ordinals), ordinal) !== undefined &&
+    isBeyondReplicas(set, ordinal)
+  );
 }

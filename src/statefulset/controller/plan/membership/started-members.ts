@@ -5,10 +5,10 @@ import type { AnySet, AnySetStatus } from '../../../../core/api/ordinal/any-set.
 import { MOVE_ANNOTATION } from '../../../../core/api/ordinal/move-record.ts';
 import { formatOrdinals } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { readyLongEnoughAtMs } from '../../../../core/workload/plan/working-pods.ts';
-import { memoized } from '../cache/memoize.ts';
-import { claimNames } from '../claims.ts';
+import { memoized } from '../../../../core/base/pure/memoize.ts';
 import { ordinalOf } from '../identity.ts';
-import { desiredOrdinals, listedOrdinals } from '../ordinals.ts';
+import { listedOrdinals } from '../ordinals.ts';
+import { claimNames, desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import { hasStarted } from '../rollout/pod-health.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { hasLeft, isLeaving } from './hooks.ts';

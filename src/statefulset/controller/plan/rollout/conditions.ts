@@ -18,10 +18,14 @@ import { unknownOverrideFields } from '../../../../core/api/ordinal/overrides.ts
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import { CHANGED_OUTSIDE_HOME } from '../divided/outside-changes.ts';
 import { rivalLeadersDueMs } from '../leader/leader-record.ts';
-import { podNameOf } from '../identity.ts';
 import { NO_LEADER, noLeaderDueMs, noLeaderMessage } from '../leader/no-leader.ts';
 import { OTHER_BUDGET_CONDITION, type BudgetReport } from '../membership/other-budgets.ts';
-import { desiredOrdinals, isRemoved, listedOrdinals } from '../ordinals.ts';
+import { listedOrdinals } from '../ordinals.ts';
+import {
+  desiredOrdinals,
+  isBeyondReplicas,
+  podNameOf,
+} from '../../../../core/api/ordinal/members.ts';
 
 export const SYNC_FAILED = 'SyncFailed';
 
@@ -151,7 +155,7 @@ function obstacleOf(set: AnySet, status: AnySetStatus, { nowMs, failure }: Circu
     return { reason: 'ScalingDown', message: 'some members are still to be removed' };
   }
   const owing = [...listedOrdinals(status.startedMembers)].find((ordinal) =>
-    isRemoved(set, ordinal),
+    isBeyondReplicas(set, ordinal),
   );
   if (owing === undefined) return undefined;
   return { reason: 'ScalingDown', message: `${podNameOf(set, owing)} has yet to run hooks.leave` };

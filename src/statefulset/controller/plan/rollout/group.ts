@@ -4,7 +4,7 @@ import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { isTerminating, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { isStallReason } from '../../../../core/api/ordinal/accepted-spec.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { desiredOrdinals } from '../ordinals.ts';
+import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import type { Snapshot, Wait } from '../snapshot.ts';
 
 const groupOf = ({ spec }: AnySet) => spec?.updateStrategy?.rollingUpdate?.group;

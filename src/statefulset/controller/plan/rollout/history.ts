@@ -3,8 +3,9 @@
 import type { ControllerRevision } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { memoizedPair } from '../cache/memoize.ts';
-import { desiredOrdinals, listedOrdinals } from '../ordinals.ts';
+import { memoizedPair } from '../../../../core/base/pure/memoize.ts';
+import { listedOrdinals } from '../ordinals.ts';
+import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { recordedRollout } from '../../../../core/api/ordinal/restored-revisions.ts';
 

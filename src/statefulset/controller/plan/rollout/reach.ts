@@ -1,6 +1,6 @@
 // How far an update reaches: which members are to have the update revision.
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { ordinalStart } from '../ordinals.ts';
+import { ordinalStart } from '../../../../core/api/ordinal/members.ts';
 
 /** Members below this ordinal keep their revision (SS-441). In a paused set, all do (OS-301). */
 export function firstOrdinalToUpdate({ spec }: AnySet, start: number): number {

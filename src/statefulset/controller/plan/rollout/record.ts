@@ -7,7 +7,7 @@ import { claimsOf } from '../claim-changes.ts';
 import type { FoundMembers } from '../find-members.ts';
 import { ordinalOf, revisionOf } from '../identity.ts';
 import { startedMembersOf } from '../membership/started-members.ts';
-import { desiredOrdinals } from '../ordinals.ts';
+import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import type { Snapshot, PlanStage, MemberTask } from '../snapshot.ts';
 import { startingMembers, failsToStart } from './failed-revision.ts';
 import { historyOf, lastRevisionOf } from './history.ts';

@@ -9,7 +9,7 @@ import type { AnySet, AnySetStatus } from '../../../../core/api/ordinal/any-set.
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import type { FoundMembers } from '../find-members.ts';
 import { ordinalOf, revisionOf } from '../identity.ts';
-import { desiredOrdinals } from '../ordinals.ts';
+import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import type { Plan, Snapshot, MemberTask, Wait } from '../snapshot.ts';
 import { countStatus } from '../status.ts';
 import {

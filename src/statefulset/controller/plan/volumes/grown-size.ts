@@ -3,10 +3,9 @@
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { memberClaims } from '../../../../core/api/ordinal/overrides.ts';
-import { memoized } from '../cache/memoize.ts';
-import { claimName } from '../claims.ts';
+import { memoized } from '../../../../core/base/pure/memoize.ts';
 import { ordinalOf } from '../identity.ts';
-import { ordinalsWithOffline } from '../ordinals.ts';
+import { claimName, ordinalsWithOffline } from '../../../../core/api/ordinal/members.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { isSmallerSize, withRequestedSize, sizeOf } from './claim-size.ts';
 

@@ -3,7 +3,7 @@ import type { PersistentVolumeClaim } from '../../../../core/api/generated/types
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { memberClaims } from '../../../../core/api/ordinal/overrides.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
-import { claimName } from '../claims.ts';
+import { claimName } from '../../../../core/api/ordinal/members.ts';
 import type { Member } from '../member.ts';
 import { isInUpdateRange } from '../rollout/reach.ts';
 import type { Action, Snapshot, MemberTask, Wait } from '../snapshot.ts';

@@ -8,16 +8,15 @@ import { classOf } from '../../../../core/api/storage/match-volume.ts';
 import { DEFAULT_HELPER_IMAGE } from '../../../../core/volume-copy/plan/helper-pod.ts';
 import { memberOf } from '../../../../core/volume-copy/plan/member.ts';
 import { deletedWith, UNEXAMINED } from '../../../../core/volume-guard/plan/reason.ts';
+import { buildClaims, needsStorageClassChange, OLD_VOLUME_ANNOTATION } from '../claims.ts';
+import { parsePodName, ownerReferenceToSet } from '../identity.ts';
+import type { Member, MemberDecision } from '../member.ts';
 import {
-  buildClaims,
   claimName,
   claimNames,
-  needsStorageClassChange,
-  OLD_VOLUME_ANNOTATION,
-} from '../claims.ts';
-import { parsePodName, podNameOf, ownerReferenceToSet } from '../identity.ts';
-import type { Member, MemberDecision } from '../member.ts';
-import { desiredOrdinals } from '../ordinals.ts';
+  desiredOrdinals,
+  podNameOf,
+} from '../../../../core/api/ordinal/members.ts';
 import type { ClaimMigration, Snapshot, PlanStage, MemberTask, Wait } from '../snapshot.ts';
 import { podWaitKey, targetOf } from '../waits/waits.ts';
 import { isSmallerSize, sizeOf, withAtLeastSizeOf } from './claim-size.ts';

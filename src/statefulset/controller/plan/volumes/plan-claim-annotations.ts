@@ -7,7 +7,8 @@ import { CLAIM_TEMPLATE_ANNOTATION, pruningProtection, claimTemplateHash } from 
 import { selectorMatchesAll } from '../cache/pod-facts.ts';
 import { withRestoredLabels } from '../membership/lost-labels.ts';
 import { buildClaims } from '../claims.ts';
-import { ordinalOf, OVERRIDE_ANNOTATION, parsePodName, podNameOf } from '../identity.ts';
+import { ordinalOf, OVERRIDE_ANNOTATION, parsePodName } from '../identity.ts';
+import { podNameOf } from '../../../../core/api/ordinal/members.ts';
 import type { ClaimChanges, Snapshot, PlanStage, MemberTask } from '../snapshot.ts';
 import { mayBeFromTemplate } from './unbound-claims.ts';
 

@@ -3,7 +3,7 @@ import type { AnySet, AnySetStatus } from '../../../../core/api/ordinal/any-set.
 import { internedNameOf } from '../cache/pod-facts.ts';
 import { firstIndexFromOrdinal, type FoundMembers } from '../find-members.ts';
 import type { Member } from '../member.ts';
-import { desiredOrdinals, ordinalStart } from '../ordinals.ts';
+import { desiredOrdinals, ordinalStart } from '../../../../core/api/ordinal/members.ts';
 import { firstOrdinalToUpdate } from '../rollout/reach.ts';
 import type { DownMembers } from '../rollout/down-members.ts';
 import type { Snapshot, Wait, WaitTarget } from '../snapshot.ts';

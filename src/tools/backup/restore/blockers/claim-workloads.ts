@@ -15,7 +15,8 @@ import { withAcceptedSpecs } from '../../../../core/workload/accepted-set.ts';
 import { POD_NAME_LABEL } from '../../../../core/volume-copy/plan/member.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { namedClaims, namedPodTemplatesOf } from '../../objects/claim-users.ts';
-import { isSet, memberClaimParts, overrideVariantsOf } from '../../objects/set-objects.ts';
+import { isSet, overrideVariantsOf } from '../../objects/set-objects.ts';
+import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
 import { isTemporaryObject, isUserCreated } from '../../objects/stored-objects.ts';
 
 export interface ClaimWorkload {

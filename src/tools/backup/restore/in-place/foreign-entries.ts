@@ -10,7 +10,8 @@ import {
   findExcludeNames,
   STORAGE_ENTRIES,
 } from '../../../../core/volume-guard/plan/storage-entries.ts';
-import { isSet, memberClaimParts } from '../../objects/set-objects.ts';
+import { isSet } from '../../objects/set-objects.ts';
+import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
 import { containersOf, podSpecsOf } from '../../objects/shared-volumes.ts';
 
 /** Enough to show whose files they are. */

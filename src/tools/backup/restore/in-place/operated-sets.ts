@@ -14,7 +14,6 @@ import {
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../../../core/api/meta/status-error.ts';
 import { ordinalSets, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { ordinalsOf } from '../../../../core/api/ordinal/chosen-ordinals.ts';
 import { dataRecordsOf, LAST_RESTORE } from '../../../../core/api/ordinal/data-records.ts';
 import type { DataRecords } from '../../../../core/api/ordinal/data-records.ts';
 import {
@@ -26,10 +25,14 @@ import {
 import type { Client } from '../../../../core/client/client.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
 import { memberOf } from '../../../../core/volume-copy/plan/member.ts';
-import { activeOrdinalsOf } from '../../objects/claim-users.ts';
 import { operatedObjects } from '../../objects/operated-objects.ts';
 import type { SetName } from '../../objects/set-name.ts';
-import { isMemberClaim, isSet, memberClaimParts } from '../../objects/set-objects.ts';
+import { isMemberClaim, isSet } from '../../objects/set-objects.ts';
+import {
+  runningOrdinalsOf,
+  memberClaimParts,
+  ordinalsOf,
+} from '../../../../core/api/ordinal/members.ts';
 import { isClaim } from '../../objects/stored-objects.ts';
 import { REPLACED_DATA } from '../../plan/restore-record.ts';
 import type { NamespaceView } from '../claims/claim-facts.ts';
@@ -83,7 +86,7 @@ export function surplusMembers(
   { view, members }: { view: NamespaceView; members: readonly RestoredMember[] },
 ): RestoredMember[] {
   if (!set) return [];
-  const added = activeOrdinalsOf(set).filter((ordinal) => !ordinalsOf(stored).includes(ordinal));
+  const added = runningOrdinalsOf(set).filter((ordinal) => !ordinalsOf(stored).includes(ordinal));
   return added.flatMap((ordinal) => {
     const name = `${nameOf(set)}-${ordinal}`;
     if (members.some(({ member }) => member.name === name)) return [];

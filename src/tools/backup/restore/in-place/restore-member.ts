@@ -16,7 +16,8 @@ import { replaceData } from './replace-data.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
 import { liveSet, restoredMembers, type RestoredMember, absentClaims } from './restored-members.ts';
 import type { SetName } from '../../objects/set-name.ts';
-import { isSet, memberClaimParts } from '../../objects/set-objects.ts';
+import { isSet } from '../../objects/set-objects.ts';
+import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
 import { refuseStuckRollouts } from './stuck-rollout.ts';
 
 export interface MemberName {

@@ -10,7 +10,7 @@ import type { OperationContext } from '../../../../core/volume-copy/operation-co
 import { listVolumes } from '../../../../core/volume-guard/guard.ts';
 import { identityOf, originOf } from '../../format/cluster-id.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
-import { memberClaimParts } from '../../objects/set-objects.ts';
+import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
 import type { SetName } from '../../objects/set-name.ts';
 import { isClaim, titleOf } from '../../objects/stored-objects.ts';
 import { planIsolation } from '../isolated/isolate-copy.ts';

@@ -7,7 +7,7 @@ import {
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
 import type { Pod } from '../../../../core/api/generated/types.ts';
-import { parsePodName } from '../../../../statefulset/controller/plan/identity.ts';
+import { isClaimOfSet } from '../../../../core/api/ordinal/members.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { workloadKeyOf } from '../pods/owned-pods.ts';
 
@@ -44,12 +44,9 @@ export function ownersOf(
   { sets = [], jobs = [] }: ClusterFacts,
 ): string[] {
   if (object.kind === 'PersistentVolumeClaim') {
-    const { parent } = parsePodName(nameOf(object));
     return sets
       .filter((set) => namespaceOf(set) === namespaceOf(object))
-      .filter((set) =>
-        set.spec?.volumeClaimTemplates?.some((one) => `${nameOf(one)}-${nameOf(set)}` === parent),
-      )
+      .filter((set) => isClaimOfSet(set, nameOf(object)))
       .map((set) => `${set.kind}/${nameOf(set)}`);
   }
   const owner = controllerOf(object);

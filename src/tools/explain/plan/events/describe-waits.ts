@@ -5,11 +5,8 @@ import { type AnySet, isDividedSet } from '../../../../core/api/ordinal/any-set.
 import { reportedStall } from '../../../../core/api/ordinal/accepted-spec.ts';
 import { validationErrorsOf } from '../../../../core/api/ordinal/ordinalset-validation.ts';
 import type { GateName } from '../../../../statefulset/controller/plan/waits/gates.ts';
-import {
-  ordinalOf,
-  parsePodName,
-  podNameOf,
-} from '../../../../statefulset/controller/plan/identity.ts';
+import { ordinalOf, parsePodName } from '../../../../statefulset/controller/plan/identity.ts';
+import { podNameOf } from '../../../../core/api/ordinal/members.ts';
 import { plan } from '../../../../statefulset/controller/plan/plan.ts';
 import { snapshotOf } from '../sets/engine-view.ts';
 import type { ClusterFacts } from '../facts.ts';

@@ -9,11 +9,7 @@ import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { unknownOverrideFields } from '../../../../core/api/ordinal/overrides.ts';
 import { limitFaults } from '../../../../core/api/ordinal/set-limits.ts';
 import { mountedClaim } from '../../../../statefulset/controller/plan/claims.ts';
-import {
-  parsePodName,
-  podNameOf,
-  revisionOf,
-} from '../../../../statefulset/controller/plan/identity.ts';
+import { parsePodName, revisionOf } from '../../../../statefulset/controller/plan/identity.ts';
 import {
   isLeaderless,
   noLeaderMessage,
@@ -48,7 +44,7 @@ import {
   workaroundFor,
 } from './workarounds.ts';
 import { ordinalOf } from '../../../../statefulset/controller/plan/identity.ts';
-import { desiredOrdinals } from '../../../../statefulset/controller/plan/ordinals.ts';
+import { desiredOrdinals, podNameOf } from '../../../../core/api/ordinal/members.ts';
 
 /** What would become of the pods. */
 export interface Rollout<C = Command> {

@@ -8,7 +8,6 @@ import type {
 import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import { ordinalOf, REVISION_LABEL } from '../../../../statefulset/controller/plan/identity.ts';
-import { claimNames } from '../../../../statefulset/controller/plan/claims.ts';
 import { HOOK_DONE } from '../../../../statefulset/controller/plan/membership/hooks.ts';
 import { leaveFailure } from '../../../../statefulset/controller/plan/membership/leave.ts';
 import { podSummariesOf } from '../../../../statefulset/controller/plan/cache/pod-facts.ts';
@@ -35,7 +34,7 @@ import { podsLackingVolumes } from '../sets/outdated-pods.ts';
 import type { PodTimings } from './pod-timings.ts';
 import type { Reason } from '../reason.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
-import { desiredOrdinals } from '../../../../statefulset/controller/plan/ordinals.ts';
+import { claimNames, desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 
 /** The creation, restart, resize or deletion of one pod. */
 export interface ForecastStep {

@@ -3,14 +3,13 @@ import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { classOf } from '../../../../core/api/storage/match-volume.ts';
-import { claimName } from '../../../../statefulset/controller/plan/claims.ts';
 import { changedFields, type FieldChange } from '../../../../core/api/meta/changed-fields.ts';
 import { recreationSteps, resizeObstacle } from '../../../owners/plan/recreation.ts';
 import { membersOf } from '../sets/engine-view.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { applyCommand, kubectl, plainKubectl, patchCommand } from '../command.ts';
 import type { Step } from '../reason.ts';
-import { desiredOrdinals } from '../../../../statefulset/controller/plan/ordinals.ts';
+import { claimName, desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import {
   ordinalOf,
   parsePodName,

@@ -15,8 +15,8 @@ import {
 } from '../../../../statefulset/controller/plan/divided/outside-changes.ts';
 import { HOME_LACKS_SET } from '../../../../statefulset/controller/plan/divided/report.ts';
 import { isGated } from '../../../../statefulset/controller/plan/divided/observation.ts';
-import { ordinalOf, podNameOf } from '../../../../statefulset/controller/plan/identity.ts';
-import { desiredOrdinals } from '../../../../statefulset/controller/plan/ordinals.ts';
+import { ordinalOf } from '../../../../statefulset/controller/plan/identity.ts';
+import { desiredOrdinals, podNameOf } from '../../../../core/api/ordinal/members.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import { kubectl, applyCommand, whyCommand, type Command } from '../command.ts';
 import { membersOf } from '../sets/engine-view.ts';

@@ -3,7 +3,7 @@ import type { Pod, Service } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
-import { desiredOrdinals } from '../../../../statefulset/controller/plan/ordinals.ts';
+import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { applyCommand, kubectl, patchCommand } from '../command.ts';
 import type { ClusterFacts } from '../facts.ts';

@@ -18,7 +18,7 @@ import {
 } from '../../../../statefulset/controller/plan/identity.ts';
 import { isLeaderPod } from '../../../../statefulset/controller/plan/leader/leader-record.ts';
 import { noSpareMemberMessage } from '../../../../statefulset/controller/plan/membership/quorum.ts';
-import { desiredOrdinals } from '../../../../statefulset/controller/plan/ordinals.ts';
+import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import { verifyFailureOf } from '../../../../statefulset/controller/plan/rollout/verify.ts';
 import type { Snapshot, Wait } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { GATES, type GateName } from '../../../../statefulset/controller/plan/waits/gates.ts';

@@ -4,8 +4,7 @@ import type { Pod } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { claimsOf } from '../../../../statefulset/controller/plan/claim-changes.ts';
-import { claimNames } from '../../../../statefulset/controller/plan/claims.ts';
-import { ordinalOf, podNameOf } from '../../../../statefulset/controller/plan/identity.ts';
+import { ordinalOf } from '../../../../statefulset/controller/plan/identity.ts';
 import {
   isLeaveCancelled,
   CANCEL_LEAVE,
@@ -23,7 +22,7 @@ import {
 } from '../../../../statefulset/controller/plan/membership/restart-to-leave.ts';
 import { skipLeaveAnnotation } from '../../../../statefulset/controller/plan/membership/skip-leave.ts';
 import { leftMembersWithClaims } from '../../../../statefulset/controller/plan/membership/started-members.ts';
-import { desiredOrdinals } from '../../../../statefulset/controller/plan/ordinals.ts';
+import { claimNames, desiredOrdinals, podNameOf } from '../../../../core/api/ordinal/members.ts';
 import { retentionPolicy } from '../../../../statefulset/controller/plan/retention.ts';
 import {
   hasStarted,

@@ -3,13 +3,12 @@
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import {
   annotationOf,
-  requiredOrdinalsOf,
   membersOnSide,
   MOVE_ANNOTATION,
   MOVE_OWNER_ANNOTATION,
 } from '../../../../core/api/ordinal/move-record.ts';
+import { runningOrdinalsOf, podNameOf } from '../../../../core/api/ordinal/members.ts';
 import {
-  podNameOf,
   moveRecordOf,
   PLACEHOLDER_FOR_ANNOTATION,
   type MoveRecord,
@@ -34,7 +33,7 @@ export function explainMove(set: AnySet): Reason | undefined {
       opens: 'if `ordinal move` is no longer running, run it again in the source cluster',
     });
   }
-  const isApplied = requiredOrdinalsOf(set).length > 0;
+  const isApplied = runningOrdinalsOf(set).length > 0;
   return makeReason('Moved', {
     message:
       'a move has taken its members to another cluster, and its PVCs here have old data' +

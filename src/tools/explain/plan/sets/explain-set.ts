@@ -10,10 +10,9 @@ import { validationErrorsOf } from '../../../../core/api/ordinal/ordinalset-vali
 import {
   ordinalOf,
   parsePodName,
-  podNameOf,
   revisionOf,
 } from '../../../../statefulset/controller/plan/identity.ts';
-import { desiredOrdinals } from '../../../../statefulset/controller/plan/ordinals.ts';
+import { desiredOrdinals, isClaimOfSet, podNameOf } from '../../../../core/api/ordinal/members.ts';
 import { plan } from '../../../../statefulset/controller/plan/plan.ts';
 import type { Plan, Snapshot, Wait } from '../../../../statefulset/controller/plan/snapshot.ts';
 import {
@@ -23,7 +22,7 @@ import {
 import { podWaitKey } from '../../../../statefulset/controller/plan/waits/waits.ts';
 import { quoted } from '../../../../core/base/pure/command.ts';
 import { kubectl } from '../command.ts';
-import { isClaimOfSet, notesOnReleasedVolumes } from '../volumes/deleted-claims.ts';
+import { notesOnReleasedVolumes } from '../volumes/deleted-claims.ts';
 import { membersOf, setWithRunningSpec, snapshotOf } from './engine-view.ts';
 import { notesOnBudgets } from './explain-budgets.ts';
 import { explainCreation } from './explain-creation.ts';

@@ -3,7 +3,7 @@ import { DEFAULT_VERSION } from '../../../../core/api/emulated-version.ts';
 import { changedFields, type FieldChange } from '../../../../core/api/meta/changed-fields.ts';
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
 import { withDefaults, decodeErrorOf } from '../../../../core/api/ordinal/ordinalset-defaults.ts';
-import { desiredOrdinals } from '../../../../statefulset/controller/plan/ordinals.ts';
+import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import { retentionPolicy } from '../../../../statefulset/controller/plan/retention.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { setWithRunningSpec } from './engine-view.ts';

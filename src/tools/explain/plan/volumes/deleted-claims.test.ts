@@ -4,7 +4,8 @@ import type {
   PersistentVolumeClaim,
 } from '../../../../core/api/generated/types.ts';
 import { buildSetWithClaims } from '../../../../statefulset/controller/plan/testing/rules-test-kit.ts';
-import { isClaimOfSet, terminatingClaimWarnings } from './deleted-claims.ts';
+import { terminatingClaimWarnings } from './deleted-claims.ts';
+import { isClaimOfSet } from '../../../../core/api/ordinal/members.ts';
 import { build, secondsAgo, textAbout } from '../objects.fixture.ts';
 
 const claimOf = (phase: string, metadata = {}) =>

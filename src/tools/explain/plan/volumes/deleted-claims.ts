@@ -2,8 +2,6 @@
 // retained.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
-import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { parsePodName } from '../../../../statefulset/controller/plan/identity.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import type { ClusterFacts } from '../facts.ts';
 
@@ -39,12 +37,6 @@ const isRetained = (
 ) =>
   volumes.find((one) => nameOf(one) === spec?.volumeName)?.spec?.persistentVolumeReclaimPolicy ===
   'Retain';
-
-export function isClaimOfSet(set: AnySet, claim: string): boolean {
-  const { parent, ordinal } = parsePodName(claim);
-  const prefixes = set.spec?.volumeClaimTemplates?.map((one) => `${nameOf(one)}-${nameOf(set)}`);
-  return ordinal >= 0 && (prefixes ?? []).includes(parent);
-}
 
 /**
  * Names the retained volumes whose deleted PVC matches `isMeant`, and says how to get each back.

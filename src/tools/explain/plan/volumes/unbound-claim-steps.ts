@@ -19,7 +19,7 @@ import { MIGRATION_SET_ANNOTATION } from '../../../../statefulset/controller/pla
 import { applyCommand, kubectl, type Command } from '../command.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { makeReason, type Reason } from '../reason.ts';
-import { isClaimOfSet } from './deleted-claims.ts';
+import { isClaimOfSet } from '../../../../core/api/ordinal/members.ts';
 
 const OF_RESTORE_OR_MIGRATION = [
   RESTORING_ANNOTATION,
