@@ -28,6 +28,10 @@ export const scaleDown: Fault = async (run, { groups: [group], step, begin }) =>
   ) {
     throw notScaled('its retention policy would delete the PVC of its only member');
   }
+  // With one member down already, the smaller set might lack a quorum for another reason.
+  if (controller && replicas !== (controller.spec?.replicas ?? 1)) {
+    throw notScaled('it has an offline member');
+  }
   const resize = await resizerOf(run, group);
   if (!resize) throw notScaled('its owner has no known field for the number of members');
   await resize(replicas - 1).catch((error: unknown) => {

@@ -6,6 +6,7 @@ import {
   whatIsNotReady,
   type ApplicationState,
 } from './application-state.ts';
+import { checkedApplicationOf } from './subject.ts';
 
 const owned = { ownerReferences: [{ kind: 'MongoDB', name: 'db', controller: true }] };
 
@@ -47,4 +48,27 @@ test("an unschedulable pod is stuck, except on a user's own cluster, which may g
   const state = { pods } as unknown as ApplicationState;
   expect(isStuck(state)).toBe(true);
   expect(isStuck(state, { isOwnCluster: true })).toBe(false);
+});
+
+test('a set is ready without its offline member', () => {
+  const controller = {
+    apiVersion: 'apps.ordinal.dev/v1alpha1',
+    kind: 'OrdinalSet',
+    metadata: { name: 'db' },
+    spec: { replicas: 2, ordinals: { offline: [1] }, template: { spec: { containers: [] } } },
+    status: { updatedReplicas: 1, availableReplicas: 1 },
+  };
+  const pod = {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: {
+      name: 'db-0',
+      ownerReferences: [{ kind: 'OrdinalSet', name: 'db', controller: true }],
+    },
+    status: { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] },
+  };
+  const waitsOf = (objects: object[]) =>
+    whatIsNotReady({ ...checkedApplicationOf(objects as never), owners: [], jobs: [] } as never);
+  expect(waitsOf([controller, pod])).toEqual([]);
+  expect(waitsOf([controller])).toEqual(['ordinalset/db has 0 of 1 members ready']);
 });

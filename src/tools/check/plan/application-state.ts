@@ -78,7 +78,7 @@ const MIN_READY_SECONDS_MAX = 30;
 function groupWaits({ object, members, replicas, controller }: PodGroup): string[] {
   const ready = members.filter(({ pod }) => isUp(pod)).length;
   if (ready < replicas) return [`${object} has ${ready} of ${replicas} members ready`];
-  const isDone = members.length === replicas && (!controller || isRolledOut(controller));
+  const isDone = members.length === replicas && (!controller || isRolledOut(controller, replicas));
   if (!isDone) return [`${object} has not finished its rollout`];
   const seconds = controller?.spec?.minReadySeconds ?? 0;
   const isWaitedFor = seconds > 0 && seconds <= MIN_READY_SECONDS_MAX;
@@ -88,12 +88,12 @@ function groupWaits({ object, members, replicas, controller }: PodGroup): string
     : [];
 }
 
-function isRolledOut(controller: AnySet | Deployment): boolean {
-  const { metadata, spec, status } = controller;
+function isRolledOut(controller: AnySet | Deployment, replicas: number): boolean {
+  const { metadata, status } = controller;
   const strategy = isSet(controller) ? (controller as AnySet).spec?.updateStrategy : undefined;
   const kept = strategy?.type === 'OnDelete' ? Infinity : (strategy?.rollingUpdate?.partition ?? 0);
   const isObserved = (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0);
-  return isObserved && (status?.updatedReplicas ?? 0) >= (spec?.replicas ?? 1) - kept;
+  return isObserved && (status?.updatedReplicas ?? 0) >= replicas - kept;
 }
 
 function ownerWaits(owner: Owner): string[] {

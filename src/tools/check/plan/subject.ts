@@ -8,6 +8,7 @@ import {
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { desiredOrdinals } from '../../../core/api/ordinal/members.ts';
 import { isTerminal } from '../../../core/workload/plan/pod-state.ts';
 
 /** The label of the objects that the check itself creates. */
@@ -27,6 +28,7 @@ export interface PodGroup {
   readonly kind: string;
   readonly name: string;
   readonly namespace: string;
+  /** How many pods it should have. Offline members do not count. */
   readonly replicas: number;
   readonly labels: Readonly<Record<string, string>>;
   /** The volumes include the claim templates. */
@@ -113,7 +115,9 @@ function controlledGroup(controller: AnySet | Deployment, pods: readonly Pod[]):
     kind: controller.kind,
     name,
     namespace: namespaceOf(controller),
-    replicas: controller.spec?.replicas ?? 1,
+    replicas: isSet(controller)
+      ? desiredOrdinals(controller as AnySet).count
+      : (controller.spec?.replicas ?? 1),
     labels: metadata?.labels ?? {},
     podSpec,
     isStore: podSpec.volumes.some((volume) => volume.persistentVolumeClaim),
