@@ -11,6 +11,7 @@ import { leaveFailure, withLeavingMark } from './membership/leave.ts';
 import { planLeaving } from './membership/wanted-again.ts';
 import { buildPod, revisionForNewPod } from './new-pod.ts';
 import { mayPassBlocker } from './rollout/down-members.ts';
+import { cannotRun } from './rollout/pod-health.ts';
 import type { Action, Snapshot, Wait } from './snapshot.ts';
 import { restartsForExpansion } from './volumes/growth.ts';
 import { keepsOldVolume, migrationOf, planMigration } from './volumes/migration.ts';
@@ -38,9 +39,9 @@ export function planOrdinalSetMember(
   }
 
   const isUpdatedNow = downMembers?.toUpdate.has(ordinal) === true;
-  // A rollout may replace a leaving pod only after its `leave` hook has failed, because the hook
-  // may run for hours while the member is unready.
-  const mayInterrupt = pod && isUpdatedNow && leaveFailure(pod) !== undefined;
+  // A rollout may replace a leaving pod only after its `leave` hook has failed or cannot run,
+  // because the hook may run for hours while the member is unready.
+  const mayInterrupt = pod && isUpdatedNow && (leaveFailure(pod) !== undefined || cannotRun(pod));
   const leaving =
     pod && isLeaving(snapshot.set, pod) && !mayInterrupt && planLeaving(snapshot, pod, members);
   if (leaving) return leaving;

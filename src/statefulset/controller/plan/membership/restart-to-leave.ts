@@ -19,7 +19,13 @@ import {
 } from '../../../../core/api/ordinal/members.ts';
 import { failsToStart } from '../rollout/failed-revision.ts';
 import { historyOf, revisionNamed } from '../rollout/history.ts';
-import { isBroken, isFlapping, problemOf, cannotRun } from '../rollout/pod-health.ts';
+import {
+  isBroken,
+  isFlapping,
+  problemOf,
+  cannotRun,
+  runningSteadilyFromMs,
+} from '../rollout/pod-health.ts';
 import type {
   Action,
   Snapshot,
@@ -123,9 +129,13 @@ export function planRestartsToLeave(
 
 /**
  * Returns the update revision, unless no member is known to work with it and some member works with
- * another revision. In that case it returns the other revision.
+ * another revision. In that case it returns the other revision. During an outage no member works,
+ * so the result is undefined until one of them at least keeps running with the update revision.
  */
-function workingRevision(snapshot: Snapshot, members: readonly Member[]): ControllerRevision {
+function workingRevision(
+  snapshot: Snapshot,
+  members: readonly Member[],
+): ControllerRevision | undefined {
   const {
     revisions: { update },
     nowMs,
@@ -135,10 +145,17 @@ function workingRevision(snapshot: Snapshot, members: readonly Member[]): Contro
     if (pod && isRunningReady(pod) && !isFlapping(pod, nowMs)) return revisionOf(pod);
     return working.has(ordinal) ? revisions.get(ordinal) : [];
   });
-  return names.includes(nameOf(update)) ? update : (revisionNamed(snapshot, names[0]) ?? update);
+  if (names.includes(nameOf(update)) || members.length === 0) return update;
+  const runsUpdate = ({ pod }: Member) =>
+    pod && revisionOf(pod) === nameOf(update) && runningSteadilyFromMs(pod) <= nowMs;
+  return revisionNamed(snapshot, names[0]) ?? (members.some(runsUpdate) ? update : undefined);
 }
 
-function creationOf(snapshot: Snapshot, ordinal: number, working: ControllerRevision): Action {
+function creationOf(
+  snapshot: Snapshot,
+  ordinal: number,
+  working = snapshot.revisions.current,
+): Action {
   const revision = revisionNamed(snapshot, historyOf(snapshot).revisions.get(ordinal)) ?? working;
   const pod = withGuard(
     snapshot,
@@ -158,11 +175,12 @@ function creationOf(snapshot: Snapshot, ordinal: number, working: ControllerRevi
 function restartOf(
   { set, nowMs }: Snapshot,
   pod: Pod,
-  working: ControllerRevision,
+  working: ControllerRevision | undefined,
 ): Action | undefined {
   const mayBeLeaving = isLeaving(set, pod) && !isPending(pod) && leaveFailure(pod) === undefined;
   const isOutdated =
-    revisionOf(pod) !== nameOf(working) || !matchesOverridesAndVolumes(set, pod, ordinalOf(pod));
+    (working && revisionOf(pod) !== nameOf(working)) ||
+    !matchesOverridesAndVolumes(set, pod, ordinalOf(pod));
   const needsRestart = isTerminal(pod) || (isOutdated && failsToStart(pod, nowMs) && !mayBeLeaving);
   if (!needsRestart || isTerminating(pod)) return undefined;
   return { type: 'delete-pod', name: nameOf(pod), uid: uidOf(pod), why: 'condemned' };

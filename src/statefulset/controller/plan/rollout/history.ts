@@ -5,7 +5,7 @@ import { nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { memoizedPair } from '../../../../core/base/pure/memoize.ts';
 import { listedOrdinals } from '../ordinals.ts';
-import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
+import { claimNames, desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { recordedRollout } from '../../../../core/api/ordinal/restored-revisions.ts';
 
@@ -47,8 +47,11 @@ export function lastRevisionOf(
   const name = historyOf(snapshot).revisions.get(ordinal);
   if (name !== undefined) return revisionNamed(snapshot, name) ?? revisions.current;
   // In the first sync of a rollout there is no record yet, so infer from the previous replica count
-  // whether the member had a pod.
+  // and from the PVCs whether the member had a pod. A restored set has PVCs, but no replicas yet.
+  const { rollout, replicas = 0 } = set.status ?? {};
+  if (rollout || replicas === 0) return undefined;
   const hadPod =
-    !set.status?.rollout && desiredOrdinals(set).indexOf(ordinal) < (set.status?.replicas ?? 0);
+    desiredOrdinals(set).indexOf(ordinal) < replicas ||
+    claimNames(set, ordinal).some(snapshot.claim);
   return hadPod ? revisions.current : undefined;
 }
