@@ -60,6 +60,8 @@ export interface Scenario {
   readonly hasPolicy?: boolean;
   /** After a rotation, the user keeps the old Secret instead of pruning it. */
   readonly keepsSecrets?: boolean;
+  /** The set is a twin without the member at this position, which is offline in the original. */
+  readonly lacks?: number;
   readonly steps: readonly Step[];
 }
 

@@ -1,8 +1,10 @@
 // How a story of a database with a quorum ends: first nobody helps, and then the spec is corrected.
 import { findCondition } from '../../../src/core/api/meta/conditions.ts';
 import { nameOf } from '../../../src/core/api/meta/object.ts';
+import type { AnySet } from '../../../src/core/api/ordinal/any-set.ts';
 import { pods } from '../../../src/core/api/resources.ts';
 import type { Cluster } from '../cluster.ts';
+import { memberOrdinals, runningOrdinals } from '../random-database.ts';
 import { IMAGES, NAMESPACE } from '../random-set.ts';
 import type { Scenario } from '../scenario.ts';
 import { isReadyAndComplete } from './outcomes.ts';
@@ -13,10 +15,17 @@ import { isMajority } from './voters.ts';
 const UNAIDED_MS = 240_000;
 const CORRECTED_MS = 900_000;
 
-/** The same story with a StatefulSet, whose API drops the fields that it does not have. */
+/**
+ * The same story with a StatefulSet, whose API drops the fields that it does not have. It lacks a
+ * member that is offline from the start, which would otherwise give it one more voter.
+ */
 export function withStatefulSet(scenario: Scenario): Scenario {
-  const sets = scenario.sets.map((set) => ({ ...set, apiVersion: 'apps/v1', kind: 'StatefulSet' }));
-  return { ...scenario, kind: 'StatefulSet', sets };
+  const set: AnySet = scenario.sets[0]!;
+  const running = runningOrdinals(set);
+  const lacks = memberOrdinals(set).findIndex((ordinal) => !running.includes(ordinal));
+  const spec = { ...scenario.sets[0]!.spec!, replicas: running.length };
+  const sets = [{ ...set, apiVersion: 'apps/v1', kind: 'StatefulSet', spec }];
+  return { ...scenario, kind: 'StatefulSet', sets, ...(lacks >= 0 && { lacks }) };
 }
 
 /** Waits for the consequences of the faults first, because the last of them may cost the quorum. */

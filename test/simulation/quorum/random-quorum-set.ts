@@ -38,6 +38,8 @@ export const overrideOf = (ordinal: number, note: string) => ({
   volumeClaimTemplates: [{ metadata: { name: 'data', labels: { note } } }],
 });
 
+export const OFFLINE_AT_FIRST = 1;
+
 export function randomQuorumSet(random: Random): AnySet {
   const oneIn = <T extends object>(bound: number, fields: T) =>
     random.integer(bound) === 0 && fields;
@@ -68,7 +70,7 @@ export function randomQuorumSet(random: Random): AnySet {
     ordinals: {
       ...oneIn(8, { start: 1 }),
       ...oneIn(6, { removed: [2] }),
-      ...oneIn(12, { offline: [1] }),
+      ...oneIn(12, { offline: [OFFLINE_AT_FIRST] }),
     },
     hooks: {
       leave: hook('leave'),

@@ -10,7 +10,7 @@ import { IMAGES, NAMESPACE } from '../random-set.ts';
 import { OTHER_CLASS } from '../reverts/edits.ts';
 import { setResource, type Step } from '../scenario.ts';
 import type { Defect } from './containers.ts';
-import { overrideOf, spreadTemplate } from './random-quorum-set.ts';
+import { OFFLINE_AT_FIRST, overrideOf, spreadTemplate } from './random-quorum-set.ts';
 
 type Workload = (cluster: Cluster, step: Step) => Promise<unknown> | undefined;
 
@@ -21,8 +21,26 @@ export async function changeSpec(cluster: Cluster, spec: object): Promise<void> 
   await cluster.users.patch<AnySet>(setResource(set), set, { spec });
 }
 
+/** The twins whose story has brought the offline member back. */
+const completed = new WeakSet<Cluster>();
+
+const lackedBy = (cluster: Cluster) =>
+  completed.has(cluster) ? undefined : cluster.scenario.lacks;
+
+const scale = (cluster: Cluster, replicas: number) =>
+  changeSpec(cluster, { replicas: lackedBy(cluster) === undefined ? replicas : replicas - 1 });
+
+async function takeOffline(cluster: Cluster, offline: readonly number[]): Promise<void> {
+  const returns = lackedBy(cluster) !== undefined && !offline.includes(OFFLINE_AT_FIRST);
+  if (!returns) return changeSpec(cluster, { ordinals: { offline } });
+  completed.add(cluster);
+  await scale(cluster, databaseOf(cluster).set.spec!.replicas! + 1);
+}
+
 function pickedPod(cluster: Cluster, { pick }: Step): Pod | undefined {
-  const ordinals = memberOrdinals(databaseOf(cluster).set);
+  const lacked = lackedBy(cluster);
+  const members = memberOrdinals(databaseOf(cluster).set);
+  const ordinals = lacked === undefined ? members : members.toSpliced(lacked, 0, -1);
   return cluster.history.objects(pods).get(`${NAMESPACE}/db-${ordinals[pick % ordinals.length]}`);
 }
 
@@ -55,14 +73,14 @@ export const quorumEdits: Readonly<Record<string, Workload>> = {
         },
       },
     }),
-  'change-replicas': (cluster, { pick }) => changeSpec(cluster, { replicas: 3 + (pick % 3) }),
-  'scale-to-three': (cluster) => changeSpec(cluster, { replicas: 3 }),
+  'change-replicas': (cluster, { pick }) => scale(cluster, 3 + (pick % 3)),
+  'scale-to-three': (cluster) => scale(cluster, 3),
   'remove-ordinal': (cluster, { pick }) =>
     changeSpec(cluster, { ordinals: { removed: [2 + (pick % 3)] } }),
   'take-offline': async (cluster, { pick, durationMs }) => {
-    await changeSpec(cluster, { ordinals: { offline: [pick % 5] } });
+    await takeOffline(cluster, [pick % 5]);
     await cluster.users.pause(durationMs);
-    await changeSpec(cluster, { ordinals: { offline: [] } });
+    await takeOffline(cluster, []);
   },
   'change-override': (cluster, { pick, index }) =>
     changeSpec(cluster, { overrides: [overrideOf(pick % 4, `step-${index}`)] }),

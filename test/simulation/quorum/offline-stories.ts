@@ -1,0 +1,180 @@
+// Stories in which a set with an offline member lost its quorum. They are written out, because a seed
+// changes its meaning whenever the simulation gets a new step or field.
+import type { AnySetSpec } from '../../../src/core/api/ordinal/any-set.ts';
+import type { Scenario } from '../scenario.ts';
+import { overrideOf } from './random-quorum-set.ts';
+
+export interface RecordedStory {
+  readonly machines: Partial<Scenario>;
+  readonly spec: Partial<AnySetSpec>;
+  readonly steps: [
+    atMs: number,
+    name: string,
+    pick: number,
+    strength: number,
+    durationMs: number,
+  ][];
+}
+
+export const OFFLINE_STORIES: Record<string, RecordedStory> = {
+  'OS-335: a member of an ordered set loses its pod before a broken rollout': {
+    machines: {
+      seed: 7001290,
+      emulatedVersion: '1.36',
+      leaderElection: false,
+      historyLimit: 60,
+      latencyMs: 30,
+      paceMs: 20,
+    },
+    spec: {
+      replicas: 4,
+      persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete', whenScaled: 'Delete' },
+      updateStrategy: {
+        type: 'RollingUpdate',
+        rollingUpdate: { onFailure: 'Undo', group: { name: 'all', order: 1 } },
+      },
+      minReadySeconds: 2,
+      progressDeadlineSeconds: 112,
+      ordinals: { offline: [1] },
+      hooks: { leave: { command: ['leave'] }, handOver: { command: ['hand-over'] } },
+      volumeGrowth: { threshold: '70%', increase: '50%', limit: '64Gi' },
+      overrides: [overrideOf(1, 'first')],
+    },
+    steps: [
+      [8919, 'scale-to-three', 1151832464, 7, 582],
+      [10155, 'probe-fails', 2137623336, 9, 1001],
+      [11004, 'pod-fails', 1975778945, 0, 29797],
+      [17932, 'pod-is-deleted', 1554815565, 8, 879],
+      [26168, 'node-is-destroyed', 1046997477, 1, 1210],
+      [36252, 'pod-is-deleted', 441406634, 4, 19802],
+      [71176, 'container-restarts', 1529847694, 9, 10763],
+      [78218, 'container-restarts', 448825155, 1, 22220],
+      [84403, 'pod-is-deleted', 326668313, 9, 11604],
+      [91056, 'pod-fails', 502027983, 5, 8910],
+      [93028, 'broken-update', 1052511115, 3, 1674],
+      [94451, 'broken-update', 1492270406, 7, 1869],
+      [117279, 'remove-ordinal', 623646341, 7, 682],
+      [119841, 'watch-delay', 72169921, 4, 597],
+    ],
+  },
+  'OS-335: the same happens while a probe fails': {
+    machines: {
+      seed: 7005160,
+      emulatedVersion: '1.37',
+      leaderElection: true,
+      historyLimit: 10000,
+      latencyMs: 5,
+      paceMs: 300,
+    },
+    spec: {
+      replicas: 5,
+      persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain', whenScaled: 'Retain' },
+      updateStrategy: {
+        type: 'RollingUpdate',
+        rollingUpdate: { onFailure: 'Undo', group: { name: 'all', order: 1 } },
+      },
+      minReadySeconds: 2,
+      progressDeadlineSeconds: 634,
+      ordinals: { offline: [1] },
+      hooks: {
+        leave: { command: ['leave'], container: 'main' },
+        handOver: { command: ['hand-over'], container: 'main' },
+      },
+      leader: { selector: { matchLabels: { role: 'primary' } }, evictionPolicy: 'Allow' },
+      volumeMigration: { image: 'copy' },
+    },
+    steps: [
+      [3266, 'data-grows', 724144733, 6, 17152],
+      [11403, 'pod-fails', 1517762989, 0, 18572],
+      [12430, 'container-restarts', 1104272423, 4, 6459],
+      [25820, 'scale-to-three', 1286382169, 1, 1358],
+      [27159, 'pod-is-deleted', 1842280419, 4, 10852],
+      [38610, 'engine-crash', 1527716793, 1, 2201],
+      [49867, 'pod-is-evicted', 779125245, 2, 21354],
+      [81956, 'probe-fails', 1412832906, 1, 22307],
+      [90056, 'probe-fails', 656031257, 2, 19182],
+      [103190, 'store-crash', 513956518, 5, 1024],
+      [103920, 'pod-is-deleted', 1787951846, 1, 2380],
+      [113665, 'broken-update', 911777572, 3, 2191],
+    ],
+  },
+  'OS-307: a broken update arrives during an outage, while a voter is leaving': {
+    machines: {
+      seed: 7002766,
+      emulatedVersion: '1.36',
+      leaderElection: false,
+      historyLimit: 10000,
+      latencyMs: 1,
+      paceMs: 20,
+    },
+    spec: {
+      replicas: 3,
+      persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain', whenScaled: 'Delete' },
+      updateStrategy: { type: 'RollingUpdate', rollingUpdate: { onFailure: 'Undo' } },
+      minReadySeconds: 0,
+      progressDeadlineSeconds: 396,
+      ordinals: { offline: [1] },
+      hooks: { leave: { command: ['leave'] } },
+      podManagementPolicy: 'Parallel',
+      leader: { selector: { matchLabels: { role: 'primary' } } },
+      volumeGrowth: { threshold: '70%', increase: '50%', limit: '64Gi' },
+      overrides: [overrideOf(2, 'first')],
+    },
+    steps: [
+      [18876, 'node-is-cut-off', 997606083, 7, 28271],
+      [23662, 'remove-ordinal', 33542013, 1, 15854],
+      [34979, 'node-is-cut-off', 1882014262, 7, 2951],
+      [47473, 'pod-is-deleted', 1147615643, 8, 15170],
+      [67249, 'api-lost-answer', 1377803193, 3, 12941],
+      [71402, 'container-restarts', 2121866723, 2, 1760],
+      [72089, 'remove-ordinal', 2090553779, 9, 1130],
+      [73747, 'pod-is-deleted', 14467832, 0, 29257],
+      [74019, 'broken-update', 1645309650, 8, 3227],
+      [95070, 'change-replicas', 1119395873, 2, 1891],
+      [104163, 'change-cpu', 1496452943, 8, 1106],
+    ],
+  },
+  'OS-323: two broken updates meet an outage': {
+    machines: {
+      seed: 7003694,
+      emulatedVersion: '1.36',
+      leaderElection: false,
+      historyLimit: 10000,
+      latencyMs: 30,
+      paceMs: 3000,
+    },
+    spec: {
+      replicas: 5,
+      persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete', whenScaled: 'Retain' },
+      updateStrategy: { type: 'RollingUpdate', rollingUpdate: {} },
+      minReadySeconds: 0,
+      progressDeadlineSeconds: 95,
+      ordinals: { offline: [1] },
+      hooks: {
+        leave: { command: ['leave'], container: 'main' },
+        handOver: { command: ['hand-over'] },
+      },
+      podManagementPolicy: 'Parallel',
+      leader: { selector: { matchLabels: { role: 'primary' } } },
+      revisionHistoryLimit: 0,
+      memberReplacement: { afterSeconds: 20 },
+      volumeMigration: { image: 'copy' },
+      overrides: [overrideOf(0, 'first')],
+    },
+    steps: [
+      [3874, 'manager-crash', 245056652, 4, 930],
+      [3999, 'watch-delay', 1497132706, 4, 1216],
+      [17527, 'pod-is-evicted', 2119088780, 3, 1621],
+      [49369, 'broken-update', 1107298145, 1, 9976],
+      [56589, 'pod-is-evicted', 95996419, 6, 1370],
+      [64075, 'container-restarts', 210037617, 7, 12324],
+      [67305, 'pod-fails', 737050840, 4, 9231],
+      [71523, 'watch-delay', 1148870114, 8, 5113],
+      [72734, 'change-replicas', 1625741452, 0, 6341],
+      [76743, 'change-cpu', 1606396999, 4, 29713],
+      [93142, 'broken-update', 38459257, 6, 9051],
+      [114892, 'manager-crash', 1466105706, 1, 5627],
+      [117362, 'data-grows', 232078567, 1, 856],
+    ],
+  },
+};
