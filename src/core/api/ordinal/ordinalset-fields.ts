@@ -328,6 +328,14 @@ export const ordinalSetStatusFields = {
         'and prepared ones. The admission policy reads them.',
     ),
   ),
+  claimEdits: array(
+    object({
+      template: required(text('The name of the claim template.')),
+      members: required(text('The ordinals of the PVCs, such as 0-2,4.')),
+      fields: array(text(), { description: 'The edited fields, such as metadata.labels.team.' }),
+    }),
+    describedOptional('The edits of claim templates that existing PVCs do not have.'),
+  ),
   failedRevision: text('The revision of an update that was rolled back.'),
   selector: text('The selector of the pods as text, for autoscalers.'),
   leader: object(
