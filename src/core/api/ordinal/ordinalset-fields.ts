@@ -299,6 +299,21 @@ export const ordinalSetStatusFields = {
     },
     describedOptional('How far an unfinished rolling update has spread.'),
   ),
+  stop: object(
+    {
+      members: required(text('The members that ran before the stop, such as 0-2,4.')),
+      wereReady: flag('True if all of them were ready.'),
+      left: array(
+        object({
+          name: required(text('The name of the pod.')),
+          uid: required(text('The UID of the pod.')),
+        }),
+        describedOptional('Members that had left. whenScaled applies to them after the start.'),
+      ),
+      startTime: text('When the members began to start again.'),
+    },
+    describedOptional('Present from a stop until the earlier members are back.'),
+  ),
   accepted: object(
     {
       generation: required(count('The metadata.generation that had this spec, or 0 if unknown.')),
