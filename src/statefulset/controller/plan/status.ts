@@ -53,6 +53,7 @@ export function finishStatus(
   const complete =
     rolls &&
     extra === 0 &&
+    counted.stop === undefined &&
     !keepsOldRevisions(set, counted) &&
     counted.updatedReplicas === replicas &&
     counted.readyReplicas === replicas &&
@@ -117,6 +118,7 @@ const RECORDS = [
   'leavingMembers',
   'startedMembers',
   'leftMembers',
+  'stop',
   'rollout',
 ] as const;
 
