@@ -20,6 +20,8 @@ import type { WriteLog } from '../../core/workload/write-log.ts';
 import { isToBeReplaced } from './plan/volumes/replacement.ts';
 import type { TrackedCache } from './set-caches.ts';
 import { withAdmissibleGuard } from './fencing/admit-guard.ts';
+import type { ClaimWrite } from './plan/volumes/claim-writes.ts';
+import { ClaimEditor } from './volumes/claim-editor.ts';
 import { migrateClaim } from './volumes/migrate-claim.ts';
 import { finishResize, resizePod } from './rollout/resize-pod.ts';
 import { repairPod } from './plan/repair-pod.ts';
@@ -49,6 +51,8 @@ export interface ApplyContext {
   readonly lostPods: Pick<LostPods, 'release'>;
   /** Reads a pod of the set's namespace from the cache again, after a conflict. */
   readonly cachedPod: (name: string) => Pod | undefined;
+  /** The edits of claim templates to pass on, whatever becomes of the plan (OS-416). */
+  readonly claimWrites?: readonly ClaimWrite[];
 }
 
 export interface ApplyResult {
@@ -56,6 +60,8 @@ export interface ApplyResult {
   readonly updateDeletions: number;
   /** The error that stopped the plan early, if any. */
   readonly error: unknown;
+  /** The PVCs that were expanded or edited, by name. */
+  readonly editedClaims: ReadonlyMap<string, PersistentVolumeClaim>;
 }
 
 /**
@@ -67,8 +73,9 @@ const AFTER_REFUSED_PODS: readonly PlanStage['step'][] = ['condemned-claims', 'c
 /** Runs the stages in order up to the first one with an error (SS-302). Never throws. */
 export async function applyPlan(plan: Plan, context: ApplyContext): Promise<ApplyResult> {
   let updateDeletions = 0;
+  const editor = new ClaimEditor(context.claimWrites ?? [], context);
   const run = async (stage: PlanStage, task: MemberTask) => {
-    for (const action of task.actions) await applyAction(action, context);
+    for (const action of task.actions) await applyAction(action, context, editor);
     if (stage.step === 'update') {
       updateDeletions += task.actions.filter(({ type }) => type === 'delete-pod').length;
     }
@@ -85,10 +92,11 @@ export async function applyPlan(plan: Plan, context: ApplyContext): Promise<Appl
       if (!isParallel || stage.step !== 'replicas') break;
     }
   }
-  return { updateDeletions, error };
+  const editError = await editor.finish();
+  return { updateDeletions, error: error ?? editError, editedClaims: editor.written };
 }
 
-function applyAction(action: Action, context: ApplyContext): Promise<void> {
+function applyAction(action: Action, context: ApplyContext, editor: ClaimEditor): Promise<void> {
   switch (action.type) {
     case 'create-pod':
       return createPod(action.pod, action.claims, context);
@@ -103,7 +111,7 @@ function applyAction(action: Action, context: ApplyContext): Promise<void> {
     case 'update-claims':
       return updateClaims(action.claims, context);
     case 'grow-claims':
-      return growClaims(action.claims, context);
+      return growClaims(action.claims, editor);
     case 'delete-claim':
       return removeClaim(action.claim, context);
     case 'migrate-claim':
@@ -224,16 +232,8 @@ async function updateClaims(claims: ClaimChanges, context: ApplyContext): Promis
 }
 
 /** OS-401: fails if the StorageClass cannot expand volumes, and then skips the remaining PVCs. */
-async function growClaims({ update }: ClaimChanges, context: ApplyContext): Promise<void> {
-  const api = context.client.resource(persistentVolumeClaims);
-  for (const claim of update) {
-    try {
-      record(context, 'claims', await api.update(claim));
-    } catch (error) {
-      if (!isConflict(error)) context.events.growthFailed(nameOf(claim), error);
-      throw error;
-    }
-  }
+async function growClaims({ update }: ClaimChanges, editor: ClaimEditor): Promise<void> {
+  for (const claim of update) await editor.grow(claim);
 }
 
 /**

@@ -62,6 +62,14 @@ import {
   onlyMessageDiffers,
   statusToWriteFirst,
 } from './plan/status.ts';
+import {
+  claimEditRecord,
+  dueClaimEdits,
+  editsAfter,
+  withClaimEdits,
+  type ClaimEdit,
+} from './plan/volumes/claim-edits.ts';
+import { claimWritesOf } from './plan/volumes/claim-writes.ts';
 import { patchableRevisions } from './rollout/rewrite-revisions.ts';
 import { ensureUpdateRevision, recordFailure } from './rollout/update-revision.ts';
 import type { SetCaches, TrackedCache } from './set-caches.ts';
@@ -111,6 +119,9 @@ export interface SyncContext {
 
 /** How soon a stalled set is judged again, because no event announces that its cause has passed. */
 const STALLED_MS = { InvalidSpec: 30_000, UpdateRefused: 10_000, UpdateDelayed: 2000 };
+
+/** How soon a refused edit of a PVC is sent again, because a quota may have been raised. */
+const CLAIM_EDIT_RETRY_MS = 30_000;
 
 /** Reconciles the set of `key`. Throws to be called again with back-off. */
 export async function syncSet(key: string, context: SyncContext): Promise<ReconcileResult | void> {
@@ -190,7 +201,9 @@ async function syncAccepted(set: AnySet, context: SyncContext): Promise<number> 
   // annotated its pod since then, which makes this snapshot stale.
   requireOwnWrites(keyOf(set), { ...caches.versions(), pods: podsVersion }, context);
   const { pods, budget } = snapshot;
-  const planned = withAcceptance(snapshot, withAwaitedPod(snapshot, plan(snapshot)));
+  const accepted = withAcceptance(snapshot, withAwaitedPod(snapshot, plan(snapshot)));
+  const edits = dueClaimEdits(snapshot, accepted);
+  const planned = withClaimEdits(accepted, edits);
   const decided = context.definition ? await context.definition.restrict(set, planned) : planned;
   context.onPlan(snapshot, decided);
   const budgetError = await keepBudgets(set, decided, {
@@ -207,7 +220,7 @@ async function syncAccepted(set: AnySet, context: SyncContext): Promise<number> 
   });
   const { status, error, statusDueMs } = await carryOut(
     await withRecord(set, decided, context),
-    { decided, budgetError, report: reportOnBudgets(snapshot) },
+    { decided, edits, budgetError, report: reportOnBudgets(snapshot) },
     context,
   );
   await recordFailure(history.wanted, status, context);
@@ -215,7 +228,8 @@ async function syncAccepted(set: AnySet, context: SyncContext): Promise<number> 
   if (error !== undefined) throw namespaceIsGoing(error) ? transient(error) : error;
   const checkMs = nextAvailabilityCheckMs(set, { status, pods, nowMs: clock.now() });
   const deadlineMs = (decided.dueAtMs ?? Infinity) - clock.now();
-  return Math.min(checkMs ?? Infinity, statusDueMs ?? Infinity, deadlineMs);
+  const retryMs = claimWritesOf(set, edits).length > 0 ? CLAIM_EDIT_RETRY_MS : Infinity;
+  return Math.min(checkMs ?? Infinity, statusDueMs ?? Infinity, deadlineMs, retryMs);
 }
 
 /** Adopts or releases the set's pods and revisions, and reads everything else that a plan needs. */
@@ -343,9 +357,15 @@ async function carryOut(
   set: AnySet,
   {
     decided,
+    edits,
     budgetError,
     report,
-  }: { decided: Plan; budgetError: unknown; report: BudgetReport | undefined },
+  }: {
+    decided: Plan;
+    edits: readonly ClaimEdit[];
+    budgetError: unknown;
+    report: BudgetReport | undefined;
+  },
   context: SyncContext,
 ) {
   const { client, writes, recorder, options, clock, caches, statusPace } = context;
@@ -355,13 +375,15 @@ async function carryOut(
   const cachedPod = (name: string) => caches.pods.get({ namespace, name });
   const { hooks, lostPods } = context;
   const apply = { client, set, writes, events, clock, cachedPod, hooks, lostPods };
-  const applied = await applyPlan(decided, apply);
+  const applied = await applyPlan(decided, { ...apply, claimWrites: claimWritesOf(set, edits) });
   const { updateDeletions } = applied;
   const ofActions = applied.error ?? budgetError;
   const error = decided.refusal === undefined ? ofActions : new Error(decided.refusal);
   // A StatefulSet reports failed actions by their events alone, as upstream does.
   const lasting = context.failures.note(set, set.kind === 'OrdinalSet' ? ofActions : undefined);
-  const finished = finishStatus(set, decided.status, { ...decided, updateDeletions, options });
+  const claimEdits = claimEditRecord(editsAfter(edits, applied.editedClaims));
+  const edited = edits.length > 0 ? { ...decided.status, claimEdits } : decided.status;
+  const finished = finishStatus(set, edited, { ...decided, updateDeletions, options });
   const status = withReadiness(set, finished, {
     nowMs: clock.now(),
     failure: lasting,

@@ -162,6 +162,7 @@ async function carryOut(
       client,
       set,
       hooks,
+      claimWrites: decided.claimWrites,
       clock: engine.clock,
       events: createSetEvents(engine.recorder, set),
       // These are stubs. Every sync reads directly from the API, so no cache needs tracking, and

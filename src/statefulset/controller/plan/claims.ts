@@ -158,6 +158,10 @@ function hasOtherClass(
   return volumeMode !== 'Block' && classOf(found) !== storageClassName;
 }
 
+/** True if the update is going to give the member another volume in place of this one. */
+export const isLeftByMigration = (set: AnySet, found: PersistentVolumeClaim, wanted: ClaimShape) =>
+  set.spec?.updateStrategy?.type !== 'OnDelete' && hasOtherClass(set, found, wanted);
+
 /** Whether the member has to be taken down for a storage class migration. */
 export const needsMigration = (snapshot: Snapshot, ordinal: number) =>
   hasClaimThat(needsStorageClassChange, snapshot, ordinal);

@@ -120,6 +120,7 @@ const RECORDS = [
   'leftMembers',
   'stop',
   'rollout',
+  'claimEdits',
 ] as const;
 
 /**
@@ -130,7 +131,7 @@ export function statusToWriteFirst(
   { status: stored }: AnySet,
   plan: Plan,
 ): AnySetStatus | undefined {
-  if (plan.stages.length === 0) return undefined;
+  if (plan.stages.length === 0 && !plan.status.claimEdits) return undefined;
   const isSameEdit = jsonEqual(
     plan.status.accepted?.lastEdit ?? '',
     stored?.accepted?.lastEdit ?? '',

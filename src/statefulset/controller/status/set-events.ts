@@ -5,12 +5,15 @@ import { nameOf } from '../../../core/api/meta/object.ts';
 import { isAlreadyExists } from '../../../core/api/meta/status-error.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { EventRecorder } from '../../../core/client/controller-context.ts';
+import { CLAIM_EDIT_REFUSED } from '../plan/volumes/claim-writes.ts';
 
 export interface SetEvents {
   pod(verb: 'Create' | 'Update' | 'Delete', podName: string, error?: unknown): void;
   claim(podName: string, claim: PersistentVolumeClaim, error?: unknown): void;
   conflictingController(claimName: string): void;
   growthFailed(claimName: string, error: unknown): void;
+  /** OS-418: the API server refused to give a PVC an edit of its template. */
+  claimEditRefused(claimName: string, error: unknown): void;
   /** OS-412: an unbound PVC was deleted so that it is recreated from the corrected template. */
   claimReplaced(claimName: string): void;
   /** OS-403: the members lose the volume of a claim template. */
@@ -66,6 +69,11 @@ export function createSetEvents(recorder: EventRecorder, set: AnySet): SetEvents
     failed: ({ reason = '', message = '' }) => record(reason, message),
     growthFailed: (claimName, error) =>
       record('FailedResize', `PVC ${claimName} cannot be expanded: ${errorMessage(error)}`),
+    claimEditRefused: (claimName, error) =>
+      record(
+        CLAIM_EDIT_REFUSED,
+        `PVC ${claimName} cannot get the edit of its claim template: ${errorMessage(error)}`,
+      ),
     claimReplaced: (claimName) =>
       record(
         'SuccessfulDelete',

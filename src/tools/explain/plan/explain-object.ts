@@ -4,6 +4,7 @@ import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
 import { nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import { parsePodName } from '../../../statefulset/controller/plan/identity.ts';
+import { notesOnAttributesClasses } from './volumes/claim-edit-notes.ts';
 import { notesOnReleasedVolumes } from './volumes/deleted-claims.ts';
 import { explainClaim } from './volumes/explain-claim.ts';
 import { explainFullClaim } from './volumes/explain-full-volume.ts';
@@ -72,7 +73,10 @@ export function explainClaimObject(
       ...(own ? [own] : ofUsers),
     ],
     works: isBound,
-    notes: notesOnReleasedVolumes(namespaceOf(claim), (name) => name === nameOf(claim), facts),
+    notes: [
+      ...notesOnReleasedVolumes(namespaceOf(claim), (name) => name === nameOf(claim), facts),
+      ...notesOnAttributesClasses([claim], facts),
+    ],
   });
 }
 

@@ -12,6 +12,8 @@ import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import { plan } from '../plan.ts';
 import type { Action, Plan, Snapshot, MemberTask } from '../snapshot.ts';
 import { awaitedOrdinals } from './awaited-members.ts';
+import { dueClaimEdits, withClaimEdits } from '../volumes/claim-edits.ts';
+import { claimWritesOf, type ClaimWrite } from '../volumes/claim-writes.ts';
 import {
   compareHomes,
   destinationOf,
@@ -42,6 +44,7 @@ export interface MemberPlacementInput {
 export interface MembersPlan {
   readonly snapshot: Snapshot;
   readonly plan: Plan;
+  readonly claimWrites: readonly ClaimWrite[];
   /** New pods that may start now. */
   readonly admitted: readonly Pod[];
   /** The `minAvailable` to write to each cluster's PDB. Undefined means no PDB. */
@@ -76,7 +79,9 @@ export function planMembers(
   );
   const namedClaims = [...placement.observation.seen.values()].flatMap(({ claims }) => claims);
   const accepted = withAcceptance({ ...snapshot, namedClaims }, { ...decided, stages });
-  return { snapshot, plan: accepted, admitted, floors };
+  const edits = dueClaimEdits({ ...snapshot, namedClaims }, accepted);
+  const claimWrites = claimWritesOf(snapshot.set, edits);
+  return { snapshot, plan: withClaimEdits(accepted, edits), claimWrites, admitted, floors };
 }
 
 function answeringHolder(

@@ -4,7 +4,9 @@ import { nameOf } from '../../../../core/api/meta/object.ts';
 import { memberClaims } from '../../../../core/api/ordinal/overrides.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { claimName } from '../../../../core/api/ordinal/members.ts';
+import { isLeftByMigration } from '../claims.ts';
 import type { Member } from '../member.ts';
+import { isBroken } from '../rollout/pod-health.ts';
 import { isInUpdateRange } from '../rollout/reach.ts';
 import type { Action, Snapshot, MemberTask, Wait } from '../snapshot.ts';
 import { claimWaitKey, targetOf } from '../waits/waits.ts';
@@ -38,7 +40,7 @@ export function planGrowth(
   let [isUnderWay, isHeldUp, dueAtMs] = [false, false, Infinity];
   for (const member of members) {
     const { ordinal, podName, pod } = member;
-    const claims = boundClaims(snapshot, ordinal);
+    const claims = claimsToExpand(snapshot, member);
     const small = claims.filter(({ found, wanted }) => isSmallerSize(sizeOf(found), wanted));
     const growing = claims.filter(({ found }) => isSmallerSize(capacityOf(found), sizeOf(found)));
     const awaited = new Map(growing.map(({ found }) => [nameOf(found), found]));
@@ -61,10 +63,17 @@ export function planGrowth(
   return { ...growth, isUnderWay, ...(dueAtMs === Infinity ? {} : { dueAtMs }) };
 }
 
-function boundClaims({ set, claim }: Snapshot, ordinal: number) {
+/**
+ * The member's bound PVCs, without those that a migration leaves (OS-404). A broken member does not
+ * migrate, and may need the space to recover.
+ */
+function claimsToExpand({ set, claim, nowMs }: Snapshot, { ordinal, pod, isDeleting }: Member) {
+  const mayMigrate = !pod || isDeleting || !isBroken(pod, nowMs);
   return memberClaims(set, ordinal).flatMap((template) => {
     const found = claim(claimName(nameOf(template), set, ordinal));
-    return found?.status?.phase === 'Bound' ? [{ found, wanted: sizeOf(template) }] : [];
+    if (found?.status?.phase !== 'Bound') return [];
+    if (mayMigrate && isLeftByMigration(set, found, template)) return [];
+    return [{ found, wanted: sizeOf(template) }];
   });
 }
 
