@@ -71,6 +71,14 @@ export interface AnySet extends Omit<StatefulSet, 'spec' | 'status'> {
 export const isDividedSet = ({ spec, status }: AnySet): boolean =>
   spec?.clusters !== undefined || status?.division !== undefined;
 
+/** OS-208. A set that already runs in several clusters ignores the field, which is invalid there. */
+export const isStopped = ({ spec, status }: AnySet): boolean =>
+  spec?.stopped === true && status?.division === undefined;
+
+/** True from a stop until the earlier members are back. Changes wait during that time (OS-209). */
+export const isStoppedOrStarting = (set: AnySet): boolean =>
+  isStopped(set) || set.status?.stop !== undefined;
+
 export const ORDINAL_GROUP = 'apps.ordinal.dev';
 
 /**

@@ -13,14 +13,14 @@ export function clusterFaults(set: AnySet): string[] {
   const { spec } = set;
   if (!spec || !isDividedSet(set)) return [];
   const { clusters } = spec;
-  if (!clusters) return localFields(spec);
+  if (!clusters) return localFields(set);
   const wrong = clusters.flatMap((_, at) => entryFaults(clusters, at));
   if (clusters.every(({ fenced }) => fenced)) wrong.push('spec.clusters: all of them are fenced');
   const homeless = wrong.length === 0 ? firstWithoutCluster(spec, clusters) : undefined;
   if (homeless !== undefined) {
     wrong.push(`spec.clusters: no cluster has the ordinal ${homeless}, which replicas asks for`);
   }
-  return [...wrong, ...localFields(spec)];
+  return [...wrong, ...localFields(set)];
 }
 
 function entryFaults(clusters: readonly SetCluster[], at: number): string[] {
@@ -70,9 +70,11 @@ function firstWithoutCluster(spec: AnySetSpec, clusters: readonly SetCluster[]) 
 }
 
 /** Reports the fields that work only in a single cluster. */
-function localFields({ fencing, volumeMigration, updateStrategy }: AnySetSpec): string[] {
+function localFields({ spec, status }: AnySet): string[] {
+  const { fencing, volumeMigration, updateStrategy, stopped } = spec ?? {};
   const surge = updateStrategy?.rollingUpdate?.maxSurge ?? 0;
   const used = {
+    stopped: (stopped || status?.stop) && 'a set is stopped and started in one cluster only',
     fencing: fencing && 'its Leases cannot fence a lost cluster; use hooks.fence',
     volumeMigration: volumeMigration && 'volumes are copied in one cluster only',
     'updateStrategy.rollingUpdate.maxSurge':

@@ -3,7 +3,7 @@
 // (OS-202).
 import { memoized } from '../../base/pure/memoize.ts';
 import { nameOf } from '../meta/object.ts';
-import type { AnySet } from './any-set.ts';
+import { isStopped, type AnySet } from './any-set.ts';
 import { assertMemberLimit, MEMBERS_MAX, parseRanges, rangeContaining } from './ordinal-ranges.ts';
 import { RANGES_MAX } from './set-limits.ts';
 
@@ -33,7 +33,14 @@ export function ordinalStart(set: AnySet): number {
  */
 const withHoles = memoized((set: AnySet) => (isOversized(set) ? range(set) : someOf(set)));
 
+/** All members of a stopped set are offline (OS-208). */
 export function desiredOrdinals(set: AnySet): DesiredOrdinals {
+  const started = ordinalsOfStarted(set);
+  if (!isStopped(set)) return started;
+  return { count: 0, ordinalAt: () => -1, indexOf: () => -1, isMember: started.isMember };
+}
+
+function ordinalsOfStarted(set: AnySet): DesiredOrdinals {
   const { removed = [], offline = [] } = set.spec?.ordinals ?? {};
   return removed.length === 0 && offline.length === 0 ? range(set) : withHoles(set);
 }
@@ -86,7 +93,7 @@ function someOf(set: AnySet): DesiredOrdinals {
 }
 
 export const ordinalsWithOffline = memoized(({ spec, ...set }: AnySet) =>
-  desiredOrdinals({
+  ordinalsOfStarted({
     ...set,
     spec: spec && { ...spec, ordinals: { ...spec.ordinals, offline: [] } },
   }),
@@ -123,6 +130,9 @@ export const ordinalsOf = (set: AnySet): number[] => listOf(set, ordinalsWithOff
 
 /** Those of `ordinalsOf` whose state is `running`. */
 export const runningOrdinalsOf = (set: AnySet): number[] => listOf(set, desiredOrdinals);
+
+/** The members that run unless the set is stopped. Their volumes have the application's data. */
+export const activeOrdinalsOf = (set: AnySet): number[] => listOf(set, ordinalsOfStarted);
 
 /** SS-101: `web-0`, without padding. */
 export function podNameOf(set: AnySet, ordinal: number): string {

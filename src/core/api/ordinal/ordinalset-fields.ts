@@ -230,6 +230,10 @@ export const ordinalSetSpecFields = {
   ),
   hooks: object(hooks, describedOptional('Commands that the controller runs in members.')),
   paused: flag('Pauses the rollout. A lost pod is recreated with the revision that it had.'),
+  stopped: flag(
+    'Stops all pods and keeps all PVCs. Changes of the members and templates wait until the set ' +
+      'is started again.',
+  ),
   progressDeadlineSeconds: atLeast(1)(
     'An update that has made no progress for this long has failed. Defaults to 600.',
   ),

@@ -3,7 +3,7 @@
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { controllerOf, uidOf } from '../../../core/api/meta/object.ts';
 import { isAccepted, type Stall } from '../../../core/api/ordinal/accepted-spec.ts';
-import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { isStoppedOrStarting, type AnySet } from '../../../core/api/ordinal/any-set.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { EventRecorder } from '../../../core/client/controller-context.ts';
 import { sortRevisions } from '../../../core/workload/plan/revision-data.ts';
@@ -72,6 +72,8 @@ export async function acceptSpec(
   }
 
   const cause = fault ?? emptiedVolumeFault(before.set, set, claim);
+  // OS-209: the new pods are checked after the start, when there are pods for them to replace.
+  if (cause === undefined && isStoppedOrStarting(set)) return { set };
   const stall =
     cause === undefined
       ? await refusalOf(before.set, { set, pods, options }, members)

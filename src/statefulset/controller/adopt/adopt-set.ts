@@ -18,7 +18,12 @@ import {
   isForbidden,
   isNotFound,
 } from '../../../core/api/meta/status-error.ts';
-import { type AnySet, isDividedSet, ordinalSets } from '../../../core/api/ordinal/any-set.ts';
+import {
+  type AnySet,
+  isDividedSet,
+  isStoppedOrStarting,
+  ordinalSets,
+} from '../../../core/api/ordinal/any-set.ts';
 import { ordinalSetFieldsInUse } from '../../../core/api/ordinal/ordinalset-fields.ts';
 import { groupVersion, type ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import { statefulSets } from '../../../core/api/resources.ts';
@@ -208,6 +213,15 @@ function appliedAs(type: object, applied = ''): Record<string, string> {
 
 /** OS-503: refuses to convert a set that uses fields which a StatefulSet lacks. */
 function refuseWhatIsLost(set: AnySet, isStalled: boolean): void {
+  if (isStoppedOrStarting(set)) {
+    throw new OrdinalError(
+      'ORD_ADOPT',
+      `${nameOf(set)} is stopped, which a StatefulSet cannot be`,
+      {
+        action: 'remove spec.stopped, and wait until its members have started',
+      },
+    );
+  }
   // Even after `spec.clusters` was removed, members may still be running in other clusters.
   const divided = isDividedSet(set) ? ['spec.clusters'] : [];
   const fields = [...new Set([...ordinalSetFieldsInUse(set.spec), ...divided])];

@@ -9,6 +9,7 @@ import { removeCondemned } from './remove-condemned.ts';
 import { planRecreate, recreateProgress } from './rollout/recreate.ts';
 import type { Plan, Snapshot } from './snapshot.ts';
 import { countStatus } from './status.ts';
+import { planStopOrStart } from './stop/stop-or-start.ts';
 import { updateOutdated } from './update-outdated.ts';
 import { hasUpdateBudget, maxUnavailableOf } from './update.ts';
 import { completionWait } from './waits/update-waits.ts';
@@ -36,10 +37,11 @@ function planSet(snapshot: Snapshot): Plan {
   return report(snapshot, found, decided);
 }
 
+const planRunningSet = (snapshot: Snapshot) => withOrdinalSetRecords(snapshot, planSet(snapshot));
+
 /** The plan of one sync: ordered actions, the status, and a reason for everything that waits. */
 export function plan(observed: Snapshot): Plan {
-  const snapshot = withExtraMembers(observed);
-  const decided = withOrdinalSetRecords(snapshot, planSet(snapshot));
+  const decided = planStopOrStart(observed) ?? planRunningSet(withExtraMembers(observed));
   assertKeepsData(observed, decided);
   return decided;
 }

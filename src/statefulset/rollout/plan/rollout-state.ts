@@ -1,6 +1,10 @@
 // Whether the rollout of a set has finished, has failed, or is still running.
 import { findCondition } from '../../../core/api/meta/conditions.ts';
-import type { AnySet, AnySetStatus } from '../../../core/api/ordinal/any-set.ts';
+import {
+  isStoppedOrStarting,
+  type AnySet,
+  type AnySetStatus,
+} from '../../../core/api/ordinal/any-set.ts';
 import { desiredOrdinals } from '../../../core/api/ordinal/members.ts';
 import { isPaused, partitionOf } from './rollout-changes.ts';
 
@@ -20,6 +24,11 @@ export function rolloutState(set: AnySet): RolloutState {
   }
   const failure = failureOf(status);
   if (failure) return failed(`${failure.reason}: ${failure.message}`);
+  if (isStoppedOrStarting(set)) {
+    const { reason, message = '' } = findCondition(status.conditions, 'Progressing') ?? {};
+    if (reason === 'Stopped') return { phase: 'Complete', message };
+    return running(status.stop ? message : 'the controller ignores spec.stopped; upgrade it');
+  }
 
   const { count } = desiredOrdinals(set);
   const { updatedReplicas: updated = 0, availableReplicas: available = 0 } = status;

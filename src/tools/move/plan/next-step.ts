@@ -2,6 +2,7 @@
 // and `away` the target. The record says which side has each member's data, and both sets follow
 // it. A member is stopped, its pod disappears, its last changes are copied, and then one write of
 // the record assigns it to the other side. Until that write, it can restart where it was.
+import { isStoppedOrStarting } from '../../../core/api/ordinal/any-set.ts';
 import type { Node, PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { isConditionTrue } from '../../../core/api/meta/conditions.ts';
 import { matches } from '../../../core/api/meta/labels.ts';
@@ -45,6 +46,9 @@ export function nextStep(
 function chooseStep(view: MoveView, goal: MoveSide | undefined, progress: CopyProgress): MoveStep {
   const { record } = view;
   if (record.isEnding) return { type: goal ? 'end' : 'rest' };
+  // A start brings back the earlier members, also those that would have moved meanwhile (OS-212).
+  const halted = SIDES.map((side) => view[side].set).find(isStoppedOrStarting);
+  if (halted) return wait(`${nameOf(halted)} has been started again (remove spec.stopped)`);
   const { stopped } = record;
   const from =
     stopped && membersOnSide(record, 'home').includes(stopped.ordinals[0]!) ? 'home' : 'away';

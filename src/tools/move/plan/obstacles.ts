@@ -5,7 +5,11 @@ import { isReleaseRecordOf, releaseNameOf } from '../../../core/api/meta/helm-re
 import { controllerOf, isTerminating, nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { reportedStall } from '../../../core/api/ordinal/accepted-spec.ts';
-import { isDividedSet, type AnySet } from '../../../core/api/ordinal/any-set.ts';
+import {
+  isDividedSet,
+  isStoppedOrStarting,
+  type AnySet,
+} from '../../../core/api/ordinal/any-set.ts';
 import { budgetCountsFor } from './budgets.ts';
 import { isReadWriteOncePod } from '../../../core/volume-copy/plan/helper-pod.ts';
 import { otherUserOf } from './claim-users.ts';
@@ -118,6 +122,10 @@ function ofSource(survey: PreMoveState): Found[] {
     owner && [
       `${name} belongs to ${owner.kind} ${owner.name}, whose operator would undo each step`,
       `copy the ${owner.kind} with \`ordinal backup\` and \`ordinal restore\``,
+    ],
+    isStoppedOrStarting(set) && [
+      `${name} is stopped, or its members are still starting`,
+      'remove spec.stopped, and wait until the set is ready',
     ],
     stall && [
       `the last edit of ${name} is stalled, so its members do not have its spec: ${stall.message}`,

@@ -8,7 +8,12 @@ import {
   type AcceptedSpecRecord,
   type Stall,
 } from '../../../../core/api/ordinal/accepted-spec.ts';
-import type { AnySet, AnySetCondition, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
+import {
+  isDividedSet,
+  type AnySet,
+  type AnySetCondition,
+  type AnySetSpec,
+} from '../../../../core/api/ordinal/any-set.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import type { Plan, Snapshot } from '../snapshot.ts';
 import { templatesWithClaims } from './existing-claims.ts';
@@ -44,7 +49,9 @@ export function stalledSet(
   const { spec: present } = edited;
   if (!set.spec || !present) return undefined;
   const retention = saferRetention(present, set.spec);
-  const retained = { ...set.spec, persistentVolumeClaimRetentionPolicy: retention };
+  // A stalled set can be stopped and started, unless it is divided (OS-212).
+  const stopped = isDividedSet(set) ? undefined : present.stopped;
+  const retained = { ...set.spec, stopped, persistentVolumeClaimRetentionPolicy: retention };
   const fenced = { ...retained, ...fencesOf(present, set.spec) };
   const scaling = laterScaling(edited, { spec: set.spec, record }, faultsOf(edited));
   const spec = [{ ...fenced, ...scaling.fields }, fenced, retained].find(
@@ -88,6 +95,8 @@ export function withAcceptance(snapshot: Snapshot, plan: Plan): Plan {
   const status = { ...plan.status, claimTemplatesWithPVCs: templatesWithClaims(snapshot) };
   const stall = stallOf(set);
   if (!stall) {
+    // OS-209: a stop keeps the record, so that the edits since are judged after the start.
+    if (status.accepted) return { ...plan, status };
     const { generation, spec } = (isAccepted(set) && set.status?.accepted) || {
       generation: set.metadata.generation ?? 0,
       spec: withoutTemplate(set.spec),

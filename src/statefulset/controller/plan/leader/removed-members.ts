@@ -73,7 +73,7 @@ export function ordinalsNeededForLeader(snapshot: Snapshot): number[] {
  * the member's PVCs, so that the garbage collector deletes them and no new pod uses them in the
  * meantime (SS-258).
  */
-function releaseOf(snapshot: Snapshot, member: RemovedMember): MemberTask | undefined {
+export function releaseOf(snapshot: Snapshot, member: RemovedMember): MemberTask | undefined {
   const { set } = snapshot;
   const { name, uid, deleteClaims } = member;
   if (!deleteClaims || uid === undefined || retentionPolicy(set).whenScaled !== 'Delete') {

@@ -45,7 +45,9 @@ export function removalOrder(snapshot: Snapshot, condemned: readonly Pod[]): Rem
   const { set } = snapshot;
   const staying = condemned.filter((pod) => !isTerminating(pod));
   if (!isDatabase(set)) return { now: staying, later: [], first: undefined };
-  const onTheWay = condemned.find((pod) => isLeaving(set, pod) || leftMs(snapshot, pod) > 0);
+  const onTheWay = condemned.find(
+    (pod) => isLeaving(set, pod) || terminationLeftMs(snapshot, pod) > 0,
+  );
   // Unready pods may be removed without waiting for their turn. An unready leader does wait,
   // because another member may be taking over from it.
   const isCounted = (pod: Pod) => isRunningReady(pod) || isLeaderPod(set, pod);
@@ -59,7 +61,7 @@ export function removalOrder(snapshot: Snapshot, condemned: readonly Pod[]): Rem
 }
 
 /** How much longer to wait for the pod. 0 if its node is lost or it is not terminating. */
-function leftMs({ endingForMs }: Snapshot, pod: Pod): number {
+export function terminationLeftMs({ endingForMs }: Snapshot, pod: Pod): number {
   if (!isTerminating(pod)) return 0;
   const graceMs = secondsToMs(pod.metadata.deletionGracePeriodSeconds ?? 0);
   return Math.max(graceMs + LOST_MS - (endingForMs?.get(uidOf(pod)) ?? 0), 0);
@@ -68,7 +70,8 @@ function leftMs({ endingForMs }: Snapshot, pod: Pod): number {
 /** When to recheck removals that wait for a terminating pod or an election, if there are any. */
 export function removalDueMs(snapshot: Snapshot, condemned: readonly Pod[]): number | undefined {
   if (!isDatabase(snapshot.set)) return undefined;
-  const ending = condemned.length < 2 ? [] : condemned.map((pod) => leftMs(snapshot, pod));
+  const ending =
+    condemned.length < 2 ? [] : condemned.map((pod) => terminationLeftMs(snapshot, pod));
   const left = [...ending, electionLeftMs(snapshot)].filter((ms) => ms > 0);
   return left.length > 0 ? snapshot.nowMs + Math.min(...left) : undefined;
 }

@@ -78,7 +78,7 @@ export function withReadiness(
   let summary: readonly AnySetCondition[] = stored.filter(({ type }) => SUMMARY.includes(type));
   if (isOurs) {
     const obstacle = obstacleOf(set, status, { nowMs, failure });
-    const ready = obstacle ? { status: 'False', ...obstacle } : READY;
+    const ready = obstacle ? { status: 'False', ...obstacle } : (stoppedReadiness(status) ?? READY);
     const isStalled = STALLED.includes(ready.reason);
     summary = withKstatus(setCondition(summary, { type: 'Ready', ...ready }, now), {
       isStalled,
@@ -119,6 +119,12 @@ const SEE_WHY = '`ordinal why` names the pod that the set is waiting for';
 
 const READY = { status: 'True', reason: 'Ready', message: 'all members are available' };
 
+/** OS-211: a stopped set is `Ready`, because Helm and Flux wait for that condition. */
+function stoppedReadiness({ conditions }: AnySetStatus) {
+  const { reason, message } = findCondition(conditions, 'Progressing') ?? {};
+  return reason === 'Stopped' ? { status: 'True', reason, message } : undefined;
+}
+
 /**
  * Why the set is not ready. The messages contain no counts, because every change of a message
  * causes an immediate status write.
@@ -128,6 +134,7 @@ function obstacleOf(set: AnySet, status: AnySetStatus, { nowMs, failure }: Circu
   if (isTerminating(set)) return { reason: 'Terminating', message: 'the set is being deleted' };
   if (STALLED.includes(reason)) return { reason, message };
   if (failure !== undefined) return { reason: SYNC_FAILED, message: failure };
+  if (stoppedReadiness(status)) return undefined;
   const rivals = multipleLeadersProblem(status, nowMs);
   if (rivals) return rivals;
   // `Held` has no message when the set has reached what its partition, pause or strategy asks for.

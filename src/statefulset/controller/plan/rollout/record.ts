@@ -61,9 +61,21 @@ export function rolloutRecord(
       revisions.delete(ordinal);
   }
   const starting = startingMembers(snapshot, members);
+  return rolloutOf(snapshot, { updated: [...updated], working, starting, revisions });
+}
+
+interface RolloutMembers extends Record<'updated' | 'working' | 'starting', number[]> {
+  /** The revisions of the members that are not `updated`. */
+  readonly revisions: ReadonlyMap<number, string>;
+}
+
+export function rolloutOf(
+  snapshot: Snapshot,
+  { updated, working, starting, revisions }: RolloutMembers,
+): AnySetStatus['rollout'] {
   return {
     revision: nameOf(snapshot.revisions.update),
-    ...(updated.size > 0 && { updated: formatOrdinals([...updated]) }),
+    ...(updated.length > 0 && { updated: formatOrdinals(updated) }),
     ...(working.length > 0 && { working: formatOrdinals(working) }),
     ...(starting.length > 0 && { starting: formatOrdinals(starting) }),
     previous: [...new Set(revisions.values())].toSorted().map((revision) => ({

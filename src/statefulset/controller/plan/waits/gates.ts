@@ -32,6 +32,11 @@ export const GATES = {
     wanted: 'True',
     why: 'No member is removed until the stalled set is corrected or scaled again.',
   },
+  StopOrder: {
+    rule: 'OS-208',
+    ...GONE,
+    why: 'The pods of a stopped set stop in order, with the leader last.',
+  },
   RecreateGateOff: {
     rule: 'SS-500',
     field: STRATEGY,

@@ -8,6 +8,7 @@ import {
   namespaceOf,
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
+import { isDividedSet } from '../../../../core/api/ordinal/any-set.ts';
 import { countWithNoun } from '../../../../core/base/pure/text.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
@@ -108,6 +109,11 @@ function tell(snapshot: Snapshot, wait: Wait, name: string): Explanation {
       return {
         message: `it keeps its old template, also in a new pod, until the new one works in ${name}`,
         opens: `see ${name}`,
+      };
+    case 'StopOrder':
+      return {
+        message: `the set is stopped, and it stops after ${name}`,
+        opens: `wait for ${name}`,
       };
     case 'SlotsFirst':
     case 'HigherCondemned':
@@ -291,6 +297,14 @@ function tellOrdinal(
       };
     case 'QuorumOfAll': {
       const wake = { ordinals: { ...set.spec?.ordinals, offline: null } };
+      if (desiredOrdinals(set).count === 0 && !isDividedSet(set)) {
+        return {
+          message: 'all members are offline, but the quorum keeps this one running',
+          opens: 'to stop the whole set, use spec.stopped instead of ordinals.offline:',
+          byItself: false,
+          commands: [patchCommand(set, { spec: { ...wake, stopped: true } })],
+        };
+      }
       const lower = { minAvailable: desiredOrdinals(set).count - 1 };
       const rests = (set.spec?.ordinals?.offline ?? []).length > 0;
       return {

@@ -3,9 +3,13 @@
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { helmReleaseOf, helmRollbackText } from '../../../../core/api/meta/helm-release.ts';
-import { controllerOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { reportedStall, type Stall } from '../../../../core/api/ordinal/accepted-spec.ts';
-import { isDividedSet, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import {
+  isDividedSet,
+  isStoppedOrStarting,
+  type AnySet,
+} from '../../../../core/api/ordinal/any-set.ts';
 import { validationErrorsOf } from '../../../../core/api/ordinal/ordinalset-validation.ts';
 import {
   ordinalOf,
@@ -24,6 +28,8 @@ import { quoted } from '../../../../core/base/pure/command.ts';
 import { kubectl } from '../command.ts';
 import { notesOnReleasedVolumes } from '../volumes/deleted-claims.ts';
 import { membersOf, setWithRunningSpec, snapshotOf } from './engine-view.ts';
+import { editedObjectOf } from './edited-object.ts';
+import { explainStop, notesOnStop, stoppedSummary } from './explain-stop.ts';
 import { notesOnBudgets } from './explain-budgets.ts';
 import { explainCreation } from './explain-creation.ts';
 import { explainWait, blocksOnlyOwnPod } from './explain-gate.ts';
@@ -87,6 +93,7 @@ function explainMembers(set: AnySet, facts: ClusterFacts): ExplainedSet {
   if (isDividedSet(set)) return withHeldFields(set, facts, explainDividedSet(set, facts));
   const snapshot = snapshotOf(set, facts);
   const decided = plan(snapshot);
+  if (isStoppedOrStarting(set)) return explainStopped(snapshot, decided, facts);
   const pods = new Map(snapshot.pods.map((pod) => [ordinalOf(pod), pod]));
   const gates = gatesByOrdinal(snapshot, decided, facts);
   const creations = creationsOf(snapshot, decided, facts);
@@ -135,6 +142,37 @@ function explainMembers(set: AnySet, facts: ClusterFacts): ExplainedSet {
     members,
     ...(notes.length > 0 && { notes }),
     isSettled: waits.length === 0 && members.every((member) => member.waits.length === 0),
+  };
+}
+
+/** No member is updated or removed meanwhile, so only the state of each pod matters. */
+function explainStopped(snapshot: Snapshot, decided: Plan, facts: ClusterFacts): ExplainedSet {
+  const { set } = snapshot;
+  const pods = new Map(snapshot.pods.map((pod) => [ordinalOf(pod), pod]));
+  const gates = gatesByOrdinal(snapshot, decided, facts);
+  const creations = creationsOf(snapshot, decided, facts);
+  const ordinals = [...pods.keys(), ...creations.keys()].toSorted((a, b) => a - b);
+  const reports = ordinals.map((ordinal): MemberReport => {
+    const pod = pods.get(ordinal);
+    const own = pod ? explainPod(pod, facts) : (creations.get(ordinal) ?? []);
+    return {
+      object: podWaitKey(podNameOf(set, ordinal)),
+      ordinals: { first: ordinal, last: ordinal },
+      state: stateOf(pod),
+      waits: [...own, ...(gates.get(ordinal) ?? [])],
+    };
+  });
+  const waits = [...explainSetWaits(snapshot, decided), ...explainStop(snapshot)];
+  const notes = notesOnStop(snapshot);
+  return {
+    object: `${set.kind}/${nameOf(set)}`,
+    namespace: namespaceOf(set),
+    severity: severityOfSet(waits, reports),
+    summary: stoppedSummary(set, snapshot.pods) ?? `starting, ${summaryOf(snapshot, reports)}`,
+    waits,
+    members: mergeMembers(reports),
+    ...(notes.length > 0 && { notes }),
+    isSettled: waits.length === 0 && reports.length === 0,
   };
 }
 
@@ -188,7 +226,9 @@ function explainStalled(set: AnySet, stall: Stall, facts: ClusterFacts) {
     object: `${set.kind}/${nameOf(set)}`,
     namespace: namespaceOf(set),
     severity: severityOfSet([reason], reports),
-    summary: `${ready} of ${desiredOrdinals(setWithRunningSpec(set, facts)).count} ready`,
+    summary:
+      stoppedSummary(set, reports) ??
+      `${ready} of ${desiredOrdinals(setWithRunningSpec(set, facts)).count} ready`,
     waits: [reason],
     members: mergeMembers(reports.toSorted((a, b) => a.ordinals.first - b.ordinals.first)),
     isSettled: false,
@@ -204,12 +244,6 @@ function removalWaitsOfStalled(set: AnySet, facts: ClusterFacts): Map<number, Re
   const snapshot = snapshotOf({ ...running, spec }, facts);
   const gates = [...gatesByOrdinal(snapshot, plan(snapshot), facts)];
   return new Map(gates.filter(([ordinal]) => desiredOrdinals(running).indexOf(ordinal) < 0));
-}
-
-/** An operator would revert an edit of its set, after that has restarted a member. */
-function editedObjectOf(set: AnySet) {
-  const { apiVersion = '', kind, name } = controllerOf(set) ?? {};
-  return kind ? { apiVersion, kind, metadata: { namespace: namespaceOf(set), name } } : set;
 }
 
 const invalidText = ({ status }: AnySet) =>

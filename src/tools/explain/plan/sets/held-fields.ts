@@ -15,7 +15,7 @@ const SCALING = ['spec.replicas', 'spec.ordinals.offline'];
 export function notesOnHeldFields(set: AnySet, facts: ClusterFacts): string[] {
   const running = setWithRunningSpec(set, facts);
   if (running === set) return [];
-  const held = heldFields(set, read(running));
+  const held = heldFields(set, running);
   const others = held.map(({ field }) => field).filter((field) => !SCALING.includes(field));
   const notes = held.filter(({ field }) => SCALING.includes(field)).map(scalingNote);
   if (others.length > 0)
@@ -37,7 +37,8 @@ export function notesOnHeldFields(set: AnySet, facts: ClusterFacts): string[] {
 }
 
 /** One field at a time, because a spec gets no defaults at all if any part cannot be decoded. */
-function heldFields(set: AnySet, running: AnySet): FieldChange[] {
+export function heldFields(set: AnySet, earlier: AnySet): FieldChange[] {
+  const running = read(earlier);
   const spec = { ordinals: {}, ...set.spec };
   const names = Object.keys({ ...running.spec, ...spec }) as (keyof AnySetSpec)[];
   return names.flatMap((name) => {

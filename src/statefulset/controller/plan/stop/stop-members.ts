@@ -1,0 +1,47 @@
+// Deletes the pods of a stopped set, with the leader last (OS-208). Neither the quorum nor the
+// health of a member delays that.
+import type { Pod } from '../../../../core/api/generated/types.ts';
+import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
+import { ordinalOf } from '../identity.ts';
+import { isLeaderPod } from '../leader/leader-record.ts';
+import { terminationLeftMs } from '../membership/removal-order.ts';
+import { isOrdered } from '../ordinals.ts';
+import type { MemberTask, PlanContribution, Snapshot, Wait } from '../snapshot.ts';
+import { podWait, podWaitKey, targetOf } from '../waits/waits.ts';
+
+export function planStop(snapshot: Snapshot): PlanContribution {
+  const { set, pods, nowMs } = snapshot;
+  // A leader gives up its labels when it loses its quorum, but still has the latest writes.
+  const leads = (pod: Pod) => isLeaderPod(set, pod) || nameOf(pod) === snapshot.leader?.name;
+  const leftMs = (pod: Pod) => terminationLeftMs(snapshot, pod);
+  const descending = pods
+    .filter((pod) => !isTerminating(pod) || leftMs(pod) > 0)
+    .toSorted((a, b) => ordinalOf(b) - ordinalOf(a));
+  const followers = descending.filter((pod) => !leads(pod));
+  const next = followers.length > 0 ? followers : descending;
+  const now = new Set(isOrdered(set) ? next.slice(0, 1) : next);
+  const [first] = now;
+  const later = descending.filter((pod) => !now.has(pod) && !isTerminating(pod));
+  const lostInMs = descending.map(leftMs).filter((ms) => ms > 0);
+  const tasks = [...now].filter((pod) => !isTerminating(pod)).map(deletion);
+  return {
+    stages: [{ step: 'condemned', order: 'slow-start', tasks }],
+    waits: [
+      ...pods.filter(isTerminating).flatMap((pod) => podWait(snapshot, pod) ?? []),
+      ...(first ? later.map((pod) => waitFor(first, pod)) : []),
+    ],
+    dueAtMs: lostInMs.length > 0 ? nowMs + Math.min(...lostInMs) : undefined,
+  };
+}
+
+const deletion = (pod: Pod): MemberTask => ({
+  ordinal: ordinalOf(pod),
+  actions: [{ type: 'delete-pod', name: nameOf(pod), uid: uidOf(pod), why: 'condemned' }],
+});
+
+const waitFor = (first: Pod, pod: Pod): Wait => ({
+  object: podWaitKey(nameOf(pod)),
+  gate: 'StopOrder',
+  waitsFor: targetOf('StopOrder', podWaitKey(nameOf(first))),
+  sinceMs: undefined,
+});
