@@ -20,7 +20,7 @@ import {
   regainsQuorum,
   withStatefulSet,
 } from './quorum/ending.ts';
-import { quorumAccidents, quorumEdits } from './quorum/story.ts';
+import { quorumAccidents, quorumEdits, stopAndStart } from './quorum/story.ts';
 import type { Voters } from './quorum/voters.ts';
 import { runningOrdinals } from './random-database.ts';
 import { applyFirstSpec, cancelLeave, OTHER_CLASS, revertWorkloads } from './reverts/edits.ts';
@@ -126,7 +126,11 @@ function schedule(cluster: Cluster, { steps }: Scenario): void {
         ...databaseWorkloads,
         ...appsWorkloads,
         ...(cluster.shards && revertWorkloads),
-        ...(cluster.quorum && { ...quorumEdits, ...quorumAccidents }),
+        ...(cluster.quorum && {
+          ...quorumEdits,
+          ...quorumAccidents,
+          'stop-and-start': stopAndStart,
+        }),
         ...(cluster.scenario.hasMistakes && { ...userEdits, adopt }),
       };
       users[step.name]?.(cluster, step)?.catch(refused);

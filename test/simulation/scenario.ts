@@ -139,8 +139,14 @@ export function quorumScenario(seed: number): Scenario {
     maxUnavailable: true,
     nodeCount: 5,
     sets: [randomQuorumSet(random) as StatefulSet],
-    steps: numbered(steps),
+    steps: numbered([...steps, ...drawStops(random)]),
   };
+}
+
+/** A third of the stories stop the set. This is drawn last, so a seed keeps its other steps. */
+function drawStops(random: Random): Omit<Step, 'index'>[] {
+  const length = random.integer(3) === 0 ? 1 + random.integer(2) : 0;
+  return Array.from({ length }, () => drawStep('stop-and-start', random));
 }
 
 /** The same database with an ordinary user. A quarter of the stories begin with a StatefulSet. */
@@ -168,7 +174,8 @@ export function mistakeScenario(seed: number): Scenario {
     keepsSecrets: random.integer(2) === 0,
     maxUnavailable: false,
     sets: [set as StatefulSet],
-    steps: numbered(steps),
+    // The twin is not stopped, so only our members would have to start without a pruned Secret.
+    steps: numbered([...steps, ...(prunes ? [] : drawStops(random))]),
   };
 }
 

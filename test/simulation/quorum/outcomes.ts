@@ -1,8 +1,14 @@
 // Judges an OrdinalSet by what happens to its database. Nothing here knows the planner's rules.
 import type { Pod } from '../../../src/core/api/generated/types.ts';
 import { findCondition } from '../../../src/core/api/meta/conditions.ts';
-import { isTerminating, nameOf, uidOf } from '../../../src/core/api/meta/object.ts';
+import {
+  isTerminating,
+  nameOf,
+  uidOf,
+  type KubernetesObject,
+} from '../../../src/core/api/meta/object.ts';
 import { ordinalSets, type AnySet } from '../../../src/core/api/ordinal/any-set.ts';
+import { persistentVolumeClaims, pods as podResource } from '../../../src/core/api/resources.ts';
 import type { Plan, Snapshot } from '../../../src/index.ts';
 import type { Cluster } from '../cluster.ts';
 import { isReady, ordinalOf } from '../plan-rules.ts';
@@ -18,7 +24,8 @@ const imageOf = (pod: Pod) => pod.spec?.containers[0]?.image;
 
 /** No decision takes away a quorum that its snapshot showed, unless the user asked for that. */
 const noHarm: Check = ({ voters }, { set, pods }, plan) => {
-  const { minAvailable, updateStrategy, ordinals } = set.spec ?? {};
+  const { minAvailable, updateStrategy, ordinals, stopped } = set.spec ?? {};
+  if (stopped) return undefined;
   const allowsTwoDown =
     updateStrategy?.rollingUpdate?.maxUnavailable === 2 || Boolean(ordinals?.offline?.length);
   // Two voters cannot be updated without an interruption.
@@ -61,14 +68,65 @@ function crashesDoNotSpread(): Check {
   };
 }
 
+/** After a stop, a member that ran comes back with the image that it had. */
+function returnsAsItWas(): Check {
+  let before: ReadonlyMap<string, Pod> | undefined;
+  return (_database, { set, pods }, plan) => {
+    if (!set.spec?.stopped && !set.status?.stop) return (before = undefined);
+    before ??= new Map(pods.filter((pod) => !isTerminating(pod)).map((pod) => [nameOf(pod), pod]));
+    for (const action of actionsOf(plan)) {
+      if (action.type === 'run-hook') return `a hook runs in ${nameOf(action.pod)}`;
+      if (action.type !== 'create-pod') continue;
+      if (set.spec?.stopped) return `${nameOf(action.pod)} is created in a stopped set`;
+      const earlier = before.get(nameOf(action.pod));
+      if (earlier && imageOf(earlier) !== imageOf(action.pod))
+        return `${nameOf(earlier)} had ${imageOf(earlier)}, and returns with ${imageOf(action.pod)}`;
+    }
+    return undefined;
+  };
+}
+
+/** A set that reports `Stopped` has no member's pod, and loses no PVC that it had during the stop. */
+function watchStops({ world, history }: Cluster, database: Voters): void {
+  const kept = new Map<string, string>();
+  const isOfMember = (object: KubernetesObject) => /db-\d+$/.test(nameOf(object));
+  history.onEvent(() => {
+    const { metadata, spec, status } = database.set;
+    if (!spec?.stopped || !status?.stop) return kept.clear();
+    const claims = [...history.objects(persistentVolumeClaims).values()].filter(
+      (claim) => isOfMember(claim) && !isTerminating(claim),
+    );
+    for (const [uid, name] of kept) {
+      if (!claims.some((claim) => uidOf(claim) === uid))
+        world.fail('stopKeepsData', `PVC ${name} is deleted while the set is stopped`);
+    }
+    // A scale-down may have handed a PVC to the garbage collector before the stop.
+    for (const claim of claims) {
+      if (claim.metadata.ownerReferences?.[0]?.kind !== 'Pod')
+        kept.set(uidOf(claim), nameOf(claim));
+    }
+    const isStopped =
+      status.observedGeneration === metadata.generation &&
+      findCondition(status.conditions, 'Ready')?.reason === 'Stopped';
+    const running = [...history.objects(podResource).values()].find(isOfMember);
+    if (isStopped && running) world.fail('readyIsTrue', `${nameOf(running)} is not stopped`);
+  });
+}
+
 /** Checks each status that is stored from now on, and returns what checks each decision. */
-export function outcomeJudge({ world, history }: Cluster, database: Voters) {
+export function outcomeJudge(cluster: Cluster, database: Voters) {
+  const { world, history } = cluster;
+  watchStops(cluster, database);
   history.onEvent((_event, resource) => {
     const wrong =
       resource === ordinalSets && isReadyAndComplete(database.set) && wrongVoters(database);
     if (wrong) world.fail('readyIsTrue', wrong);
   });
-  const checks = { noHarm, crashesDoNotSpread: crashesDoNotSpread() };
+  const checks = {
+    noHarm,
+    crashesDoNotSpread: crashesDoNotSpread(),
+    returnsAsItWas: returnsAsItWas(),
+  };
   return (snapshot: Snapshot, plan: Plan): void => {
     if (snapshot.set.kind !== 'OrdinalSet') {
       database.quorumGivenUp ??= noHarm(database, snapshot, plan);

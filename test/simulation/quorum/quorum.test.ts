@@ -6,6 +6,7 @@ import { seededRandom } from '../../../src/core/base/random.ts';
 import { randomDividedSpec } from '../divided/random-run.ts';
 import { run } from '../run.ts';
 import { quorumScenario, type Scenario } from '../scenario.ts';
+import { without } from '../schedule-filter.ts';
 import { randomQuorumSet } from './random-quorum-set.ts';
 
 /** The paths of the fields in a schema, without those inside lists, selectors and the template. */
@@ -86,6 +87,17 @@ test.each(
       { podManagementPolicy: 'OrderedReady' },
       [1, 'images-stop-working'],
     ),
+    'OS-210: an ordered set is scaled down and gets a broken template while it is stopped': story(
+      { replicas: 5, podManagementPolicy: 'OrderedReady' },
+      [1, 'stop-and-start'],
+      [5, 'scale-to-three'],
+      [20, 'broken-update'],
+    ),
+    'OS-208: a set is stopped during a stuck rollout': story(
+      {},
+      [1, 'broken-update'],
+      [30, 'stop-and-start'],
+    ),
     'OS-307: a member is scaled away while it restarts': story(
       { replicas: 4 },
       [1, 'pod-is-deleted', 3],
@@ -117,5 +129,6 @@ test.each([
   ['OS-307: two members of an ordered set are unready, because they have left', 7000235],
   ['SS-801: a fenced pod is removed while the watch of pods lags', 20261395],
 ])('the seed that once found this bug violates no invariant: %s', async (_title, seed) => {
-  expect((await run(quorumScenario(seed))).violation).toBeUndefined();
+  const scenario = without(quorumScenario(seed), ['stop-and-start']);
+  expect((await run(scenario)).violation).toBeUndefined();
 });

@@ -88,6 +88,8 @@ export function randomQuorumSet(random: Random): AnySet {
     ...oneIn(3, { memberReplacement: { afterSeconds: 20 } }),
     ...oneIn(3, { volumeMigration: { image: 'copy' } }),
     ...oneIn(2, { volumeGrowth: { threshold: '70%', increase: '50%', limit: '64Gi' } }),
+    // The story stops the set once it has formed its quorum.
+    stopped: false,
   };
   const metadata = { name: 'db', namespace: NAMESPACE };
   return { apiVersion: groupVersion(ordinalSets), kind: ordinalSets.kind, metadata, spec };

@@ -94,6 +94,13 @@ export const quorumEdits: Readonly<Record<string, Workload>> = {
   },
 };
 
+/** The other steps go on meanwhile. A StatefulSet keeps running, which is the best that can happen. */
+export const stopAndStart: Workload = async (cluster, { durationMs }) => {
+  await changeSpec(cluster, { stopped: true });
+  await cluster.users.pause(durationMs);
+  await changeSpec(cluster, { stopped: false });
+};
+
 export const quorumAccidents: Readonly<Record<string, Workload>> = {
   'container-restarts': onPod((pod, cluster, { durationMs }) =>
     databaseOf(cluster).containers.downUntilMs.set(
