@@ -27,6 +27,7 @@ import { podWaitKey } from '../../../../statefulset/controller/plan/waits/waits.
 import { quoted } from '../../../../core/base/pure/command.ts';
 import { kubectl } from '../command.ts';
 import { notesOnReleasedVolumes } from '../volumes/deleted-claims.ts';
+import { notesOnClaimEdits } from '../volumes/claim-edit-notes.ts';
 import { membersOf, setWithRunningSpec, snapshotOf } from './engine-view.ts';
 import { editedObjectOf } from './edited-object.ts';
 import { explainStop, notesOnStop, stoppedSummary } from './explain-stop.ts';
@@ -60,7 +61,15 @@ import { undoStep } from './undo-step.ts';
 
 /** Explains what each member of a set waits for. The function is pure. */
 export function explainSet(set: AnySet, facts: ClusterFacts): ExplainedSet {
-  return withHelmRemedies(set, withDangers(set, facts, explainMembers(set, facts)));
+  const explained = withClaimEditNotes(set, facts, explainMembers(set, facts));
+  return withHelmRemedies(set, withDangers(set, facts, explained));
+}
+
+function withClaimEditNotes(set: AnySet, facts: ClusterFacts, explained: ExplainedSet) {
+  const running = setWithRunningSpec(set, facts);
+  if (validationErrorsOf(running).length > 0) return explained;
+  const notes = [...(explained.notes ?? []), ...notesOnClaimEdits(running, facts)];
+  return notes.length > 0 ? { ...explained, notes } : explained;
 }
 
 /** Adds what endangers the data although all members may be ready. */
