@@ -1,6 +1,7 @@
 // Scenarios of changes to the members' volumes.
 import { persistentVolumes } from 'ordinalset';
 import { expect } from 'vitest';
+import { claimEditScenarios } from './claim-edits.ts';
 import { counted } from './scenario-ledger.ts';
 import type { Scenario } from './scenario.ts';
 import { sized, type TestSet } from './test-set.ts';
@@ -13,6 +14,7 @@ async function megabytes(db: TestSet, ordinal: number): Promise<number> {
 }
 
 export const volumeScenarios: readonly Scenario[] = [
+  ...claimEditScenarios,
   {
     name: 'larger-volumes',
     rows: ['Expand (resize) the volumes'],

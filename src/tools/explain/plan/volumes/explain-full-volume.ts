@@ -8,6 +8,7 @@ import { sharesFileSystem } from '../../../../core/api/storage/volume-usage.ts';
 import { patchCommand, kubectl } from '../command.ts';
 import { explainBreakage } from '../pods/explain-breakage.ts';
 import type { ClusterFacts, ClaimUsageStats } from '../facts.ts';
+import { doubledSize, largerVolumeSteps } from './larger-volume.ts';
 import { pendingResize } from './pending-resize.ts';
 import { makeReason, type Reason } from '../reason.ts';
 import { canGrow } from '../forecast/workarounds.ts';
@@ -63,11 +64,14 @@ export function explainFullClaim(
   }
   const cleanUp = lacksBytes(fill) ? 'free up space' : 'delete files';
   if (!canGrow(claim, facts)) {
-    const opens = `${cleanUp}, or restore a backup to a larger volume; the StorageClass ${classOf(claim)} does not allow volume expansion`;
-    return [makeReason('VolumeFull', { message, opens })];
+    const steps = largerVolumeSteps(claim, facts);
+    const other =
+      steps.length > 0 ? 'follow the steps below' : 'restore a backup to a larger volume';
+    const opens = `${cleanUp}, or ${other}; the StorageClass ${classOf(claim)} does not allow volume expansion`;
+    const reason = makeReason('VolumeFull', { message, opens });
+    return [{ ...reason, opens: [...reason.opens, ...steps] }];
   }
-  const twiceMib = Math.ceil((2 * parseQuantityToNumber(size)) / MIB);
-  const storage = twiceMib % 1024 === 0 ? `${twiceMib / 1024}Gi` : `${twiceMib}Mi`;
+  const storage = doubledSize(claim);
   return [
     makeReason('VolumeFull', {
       message,
