@@ -92,6 +92,7 @@ export class EngineAudit {
     this.#decisions.set(keyOf(set), { snapshot, plan });
     this.#reportWaits(keyOf(set), plan);
     this.#judge?.(snapshot, plan);
+    if (isHeldByNothing(set, plan)) this.#fail('heldOnlyIfHindered', `${keyOf(set)} is Held`);
     const broken = brokenRule(snapshot, plan, this.#rollouts ? undefined : ALWAYS);
     if (broken) this.#fail(broken.rule, `${keyOf(set)}: ${broken.message}`);
   }
@@ -201,6 +202,14 @@ export class EngineAudit {
   #fail(invariant: string, message: string): void {
     this.#world.fail(invariant, `${this.#name}: ${message}`);
   }
+}
+
+/** OS-303: `Held` needs a pause, a partition or a strategy that holds it, or must name its cause. */
+function isHeldByNothing({ spec }: AnySet, { status }: Plan): boolean {
+  const { reason, message } = findCondition(status.conditions, 'Progressing') ?? {};
+  const { type, rollingUpdate } = spec?.updateStrategy ?? {};
+  const isHindered = spec?.paused === true || type === 'OnDelete' || !!rollingUpdate?.partition;
+  return reason === 'Held' && message === undefined && !isHindered;
 }
 
 function hasNoDecision({ kind, status }: StatefulSet): boolean {

@@ -48,13 +48,10 @@ export function finishStatus(
 ): AnySetStatus {
   const counted = { ...status, currentReplicas: (status.currentReplicas ?? 0) - updateDeletions };
   const replicas = desiredOrdinals(set).count;
-  const rolls =
-    options.emulatedVersion === '1.37' || set.spec?.updateStrategy?.type === 'RollingUpdate';
   const complete =
-    rolls &&
+    mayAdvanceRevision({ set, options }, counted) &&
     extra === 0 &&
     counted.stop === undefined &&
-    !keepsOldRevisions(set, counted) &&
     counted.updatedReplicas === replicas &&
     counted.readyReplicas === replicas &&
     counted.replicas === replicas &&
@@ -68,8 +65,18 @@ export function finishStatus(
   };
 }
 
+/** True if the update revision becomes the current one as soon as all members work with it. */
+export function mayAdvanceRevision(
+  { set, options }: Pick<Snapshot, 'set' | 'options'>,
+  status: Pick<AnySetStatus, 'rollout'>,
+): boolean {
+  const rolls =
+    options.emulatedVersion === '1.37' || set.spec?.updateStrategy?.type === 'RollingUpdate';
+  return rolls && !keepsOldRevisions(set, status);
+}
+
 /** OS-337: a paused rollout is not complete merely because its old members were scaled away. */
-function keepsOldRevisions({ spec }: AnySet, { rollout }: AnySetStatus): boolean {
+function keepsOldRevisions({ spec }: AnySet, { rollout }: Pick<AnySetStatus, 'rollout'>): boolean {
   const { previous = [], revision } = rollout ?? {};
   return spec?.paused === true && previous.some((entry) => entry.revision !== revision);
 }

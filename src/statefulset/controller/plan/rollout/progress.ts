@@ -17,6 +17,7 @@ import { noSpareMemberMessage } from '../membership/quorum.ts';
 import { pendingLeaves, pendingLeaveMessage } from '../membership/restart-to-leave.ts';
 import { listedOrdinals } from '../ordinals.ts';
 import type { Snapshot } from '../snapshot.ts';
+import { mayAdvanceRevision } from '../status.ts';
 import { podWait } from '../waits/waits.ts';
 import { SYNC_FAILED, UNKNOWN_FIELDS } from './conditions.ts';
 import { hasFailedMember, isStarting } from './failed-revision.ts';
@@ -88,10 +89,13 @@ export function reportProgress(
   });
   const obstacle = obstacleOf(snapshot, members, held);
   if (obstacle) return reported(obstacle.reason, obstacle.message);
+  const areAllDone = members.every(isDone);
+  // `finishStatus` advances the current revision only after this plan.
   const isUpdated =
-    counted.currentRevision === counted.updateRevision &&
-    members.every(({ revisionName }) => revisionName === update);
-  const isOver = isUpdated && members.every(isDone) && !isGrowing;
+    counted.currentRevision === counted.updateRevision
+      ? members.every(({ revisionName }) => revisionName === update)
+      : areAllDone && mayAdvanceRevision(snapshot, set.status ?? {});
+  const isOver = isUpdated && areAllDone && !isGrowing;
   // Once the update is complete, losing or replacing a member does not count as an update, so no
   // progress deadline applies.
   const before = isUpdated ? reasonForThisSpec(set) : undefined;
