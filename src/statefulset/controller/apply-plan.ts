@@ -70,15 +70,19 @@ export interface ApplyResult {
  */
 const AFTER_REFUSED_PODS: readonly PlanStage['step'][] = ['condemned-claims', 'condemned'];
 
+/** The number of pods that these stages delete for an update (SS-546). */
+export const updateDeletionsOf = (stages: readonly PlanStage[]): number =>
+  stages
+    .flatMap(({ step, tasks }) => (step === 'update' ? tasks.flatMap((task) => task.actions) : []))
+    .filter(({ type }) => type === 'delete-pod').length;
+
 /** Runs the stages in order up to the first one with an error (SS-302). Never throws. */
 export async function applyPlan(plan: Plan, context: ApplyContext): Promise<ApplyResult> {
   let updateDeletions = 0;
   const editor = new ClaimEditor(context.claimWrites ?? [], context);
   const run = async (stage: PlanStage, task: MemberTask) => {
     for (const action of task.actions) await applyAction(action, context, editor);
-    if (stage.step === 'update') {
-      updateDeletions += task.actions.filter(({ type }) => type === 'delete-pod').length;
-    }
+    updateDeletions += updateDeletionsOf([{ ...stage, tasks: [task] }]);
   };
   let error: unknown;
   for (const stage of plan.stages) {

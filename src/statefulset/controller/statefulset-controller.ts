@@ -34,7 +34,8 @@ import { SyncFailures } from './status/sync-failures.ts';
 import { VolumeWatcher, type VolumeWatcherOptions } from './volumes/volume-watcher.ts';
 import { UnlabelledDependents } from './unlabelled-dependents.ts';
 import { WaitIndex } from './wait-index.ts';
-import { syncSet, type SyncContext } from './sync-set.ts';
+import type { SyncContext } from './sync-context.ts';
+import { syncSet } from './sync-set.ts';
 
 export interface StatefulSetControllerOptions extends EngineOptions {
   /** Sets synced at once; default 20 (SS-806). */

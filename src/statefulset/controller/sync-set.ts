@@ -9,113 +9,40 @@ import {
   splitKey,
   uidOf,
 } from '../../core/api/meta/object.ts';
-import {
-  isNamespaceTerminating,
-  isNotFound,
-  isNotFoundOrConflict,
-} from '../../core/api/meta/status-error.ts';
+import { isNamespaceTerminating, isNotFound } from '../../core/api/meta/status-error.ts';
 import { reportedStall } from '../../core/api/ordinal/accepted-spec.ts';
-import { isDividedSet, type AnySet, type AnySetStatus } from '../../core/api/ordinal/any-set.ts';
+import { isDividedSet, type AnySet } from '../../core/api/ordinal/any-set.ts';
 import { controllerRevisions, pods as podResource } from '../../core/api/resources.ts';
-import { monotonicMs, type Clock } from '../../core/base/clock.ts';
+import { monotonicMs } from '../../core/base/clock.ts';
 import { errorMessage } from '../../core/base/errors.ts';
-import type { Logger } from '../../core/base/logger.ts';
-import type { Client } from '../../core/client/client.ts';
-import {
-  TransientError,
-  type EventRecorder,
-  type ReconcileResult,
-} from '../../core/client/controller-context.ts';
+import { TransientError, type ReconcileResult } from '../../core/client/controller-context.ts';
 import { adoptOrphans, claimDependents } from '../../core/workload/ownership.ts';
 import { sortRevisions } from '../../core/workload/plan/revision-data.ts';
 import { parsedSelector } from '../../core/workload/plan/selector.ts';
-import type { WriteLog } from '../../core/workload/write-log.ts';
 import { acceptSpec, type Members } from './acceptance/accept-spec.ts';
 import { retainClaims } from './acceptance/retain-claims.ts';
 import { ADOPTION_MS, awaitsAdoption } from './adopt/await-adoption.ts';
-import { applyPlan } from './apply-plan.ts';
-import type { DefinitionCheck } from './definition-check.ts';
-import type { LostPods } from './fencing/lost-pods.ts';
-import { hasLeaderHandOver, type CordonedNodes } from './leader/cordoned-nodes.ts';
-import type { LeaderTracker } from './leader/last-leaders.ts';
-import type { TerminationTimes } from './membership/termination-times.ts';
-import type { HookRunner } from './membership/hook-runner.ts';
+import { hasLeaderHandOver } from './leader/cordoned-nodes.ts';
 import { hasBudgets, keepBudgets, leaderBudgetName } from './membership/keep-budget.ts';
 import { withAcceptance } from './plan/acceptance/stalled-set.ts';
 import { isMemberOf, keepsControlledObjects, revisionOf } from './plan/identity.ts';
-import { reportOnBudgets, type BudgetReport } from './plan/membership/other-budgets.ts';
+import { reportOnBudgets } from './plan/membership/other-budgets.ts';
 import { plan } from './plan/plan.ts';
-import {
-  isRevisionOfSet,
-  currentRevisionOf,
-  revisionsToTruncate,
-  type decideUpdateRevision,
-} from './plan/revisions.ts';
-import { messageDelayMs, withAwaitedPod } from './plan/rollout/awaited-pod.ts';
-import { withReadiness } from './plan/rollout/conditions.ts';
-import { failedRevision, newFailures } from './plan/rollout/progress.ts';
-import { startsRecreation } from './plan/rollout/recreate.ts';
-import type { EngineOptions, Plan, Snapshot } from './plan/snapshot.ts';
-import {
-  finishStatus,
-  nextAvailabilityCheckMs,
-  onlyMessageDiffers,
-  statusToWriteFirst,
-} from './plan/status.ts';
-import {
-  claimEditRecord,
-  dueClaimEdits,
-  editsAfter,
-  withClaimEdits,
-  type ClaimEdit,
-} from './plan/volumes/claim-edits.ts';
+import { isRevisionOfSet, currentRevisionOf, revisionsToTruncate } from './plan/revisions.ts';
+import { withAwaitedPod } from './plan/rollout/awaited-pod.ts';
+import { failedRevision } from './plan/rollout/progress.ts';
+import type { Snapshot } from './plan/snapshot.ts';
+import { nextAvailabilityCheckMs } from './plan/status.ts';
+import { dueClaimEdits, withClaimEdits } from './plan/volumes/claim-edits.ts';
 import { claimWritesOf } from './plan/volumes/claim-writes.ts';
 import { patchableRevisions } from './rollout/rewrite-revisions.ts';
 import { ensureUpdateRevision, recordFailure } from './rollout/update-revision.ts';
-import type { SetCaches, TrackedCache } from './set-caches.ts';
-import type { SetKind } from './set-kind.ts';
+import type { TrackedCache } from './set-caches.ts';
 import { refuseSet, reportFailedSync } from './status/refuse-set.ts';
 import { createSetEvents } from './status/set-events.ts';
-import type { StatusThrottle } from './status/status-throttle.ts';
-import type { SyncFailures } from './status/sync-failures.ts';
-import { writeStatus } from './status/write-status.ts';
-import type { UnlabelledDependents } from './unlabelled-dependents.ts';
-import type { ClaimNameConflicts } from './volumes/claim-names.ts';
-import type { LostVolumes } from './volumes/lost-volumes.ts';
-import type { VolumeWatcher } from './volumes/volume-watcher.ts';
+import { carryOut } from './carry-out.ts';
+import type { SyncContext } from './sync-context.ts';
 import { recordedRollout } from '../../core/api/ordinal/restored-revisions.ts';
-
-export interface SyncContext {
-  readonly kind: SetKind;
-  readonly client: Client;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly recorder: EventRecorder;
-  readonly hooks: Pick<HookRunner, 'run'>;
-  readonly lostPods: Pick<LostPods, 'release'>;
-  readonly volumes: Pick<VolumeWatcher, 'look'>;
-  readonly nodes: Pick<CordonedNodes, 'look'>;
-  readonly claimNames: Pick<ClaimNameConflicts, 'fault'>;
-  readonly caches: SetCaches;
-  readonly unlabelled: Pick<UnlabelledDependents, 'restore'> | undefined;
-  readonly definition: Pick<DefinitionCheck, 'restrict'> | undefined;
-  readonly writes: WriteLog<TrackedCache>;
-  readonly statusPace: StatusThrottle;
-  readonly failures: SyncFailures;
-  readonly endingPods: TerminationTimes;
-  readonly lastLeaders: LeaderTracker;
-  readonly lostVolumes: LostVolumes;
-  readonly options: EngineOptions;
-  readonly decide: typeof decideUpdateRevision;
-  /** Called for every sync that is skipped because of an old cache (SS-801). */
-  readonly onStale: (cache: TrackedCache) => void;
-  /** Called when the set of a key is gone, so that its state is dropped (SS-802). */
-  readonly onGone: (key: string) => void;
-  /** Hands a multi-cluster set to its separate workers. */
-  readonly onDivided: (set: AnySet) => Promise<void>;
-  /** Called for every decision, before it is carried out. */
-  readonly onPlan: (snapshot: Snapshot, plan: Plan) => void;
-}
 
 /** How soon a stalled set is judged again, because no event announces that its cause has passed. */
 const STALLED_MS = { InvalidSpec: 30_000, UpdateRefused: 10_000, UpdateDelayed: 2000 };
@@ -219,7 +146,7 @@ async function syncAccepted(set: AnySet, context: SyncContext): Promise<number> 
       writes.record({ key: keyOf(set), uid: uidOf(set) }, cache, written),
   });
   const { status, error, statusDueMs } = await carryOut(
-    await withRecord(set, decided, context),
+    set,
     { decided, edits, budgetError, report: reportOnBudgets(snapshot) },
     context,
   );
@@ -319,106 +246,6 @@ function namespaceIsGoing(error: unknown): boolean {
 }
 
 const transient = (cause: unknown) => new TransientError(errorMessage(cause), { cause });
-
-/**
- * OS-326: writes the status records ahead of the plan, and returns the stored set. If that fails,
- * the plan is not applied.
- */
-async function withRecord(set: AnySet, decided: Plan, context: SyncContext): Promise<AnySet> {
-  const status = statusToWriteFirst(set, decided);
-  const written = status && (await saveStatus(set, status, context));
-  if (!written) return set;
-  const { resourceVersion } = written.metadata;
-  return { ...set, metadata: { ...set.metadata, resourceVersion }, status };
-}
-
-async function saveStatus(set: AnySet, status: AnySetStatus, context: SyncContext) {
-  const { client, clock, caches, writes, statusPace } = context;
-  const key = keyOf(set);
-  const { resource } = caches.informers.sets;
-  const cached = () => caches.sets.get(splitKey(key));
-  try {
-    const written = await writeStatus(set, status, { resource, client, clock, cached });
-    if (!written) return undefined;
-    writes.record({ key, uid: uidOf(set) }, 'sets', written);
-    statusPace.written(key, monotonicMs(clock));
-    return written;
-  } catch (error) {
-    if (isNotFoundOrConflict(error)) await noteIfGone(set, context);
-    throw error;
-  }
-}
-
-/**
- * Applies the plan and writes the status, also after an error (SS-302, SS-553). If the write is
- * rate-limited, returns when it is due.
- */
-async function carryOut(
-  set: AnySet,
-  {
-    decided,
-    edits,
-    budgetError,
-    report,
-  }: {
-    decided: Plan;
-    edits: readonly ClaimEdit[];
-    budgetError: unknown;
-    report: BudgetReport | undefined;
-  },
-  context: SyncContext,
-) {
-  const { client, writes, recorder, options, clock, caches, statusPace } = context;
-  const events = createSetEvents(recorder, set);
-  if (startsRecreation(set, decided.status)) events.recreateStarted();
-  const namespace = namespaceOf(set);
-  const cachedPod = (name: string) => caches.pods.get({ namespace, name });
-  const { hooks, lostPods } = context;
-  const apply = { client, set, writes, events, clock, cachedPod, hooks, lostPods };
-  const applied = await applyPlan(decided, { ...apply, claimWrites: claimWritesOf(set, edits) });
-  const { updateDeletions } = applied;
-  const ofActions = applied.error ?? budgetError;
-  const error = decided.refusal === undefined ? ofActions : new Error(decided.refusal);
-  // A StatefulSet reports failed actions by their events alone, as upstream does.
-  const lasting = context.failures.note(set, set.kind === 'OrdinalSet' ? ofActions : undefined);
-  const claimEdits = claimEditRecord(editsAfter(edits, applied.editedClaims));
-  const edited = edits.length > 0 ? { ...decided.status, claimEdits } : decided.status;
-  const finished = finishStatus(set, edited, { ...decided, updateDeletions, options });
-  const status = withReadiness(set, finished, {
-    nowMs: clock.now(),
-    failure: lasting,
-    budgets: { report },
-  });
-  for (const failure of newFailures(set, status)) events.failed(failure);
-  const key = keyOf(set);
-  const messageDueMs = onlyMessageDiffers(set, status) ? messageDelayMs(status, clock.now()) : 0;
-  if (messageDueMs > 0) return { status, error, statusDueMs: messageDueMs };
-  const isSettled = decided.stages.length === 0 && decided.waits.length === 0;
-  if (!isSettled && statusPace.mayWait(set, status)) {
-    const statusDueMs = statusPace.waitMs(key, monotonicMs(clock));
-    if (statusDueMs > 0) return { status, error, statusDueMs };
-  }
-  try {
-    await saveStatus(set, status, context);
-    return { status, error };
-  } catch (statusError) {
-    return { status, error: error ?? statusError };
-  }
-}
-
-/**
- * Asks the API server whether the set was deleted or recreated, and if so records it as gone. Never
- * throws.
- */
-async function noteIfGone(set: AnySet, { client, writes, caches }: SyncContext): Promise<void> {
-  const [key, uid] = [keyOf(set), uidOf(set)];
-  try {
-    const fresh = await client.resource(caches.informers.sets.resource).get(splitKey(key));
-    if (uidOf(fresh) !== uid) writes.recordGone({ key, uid });
-  } catch (error) {
-    if (isNotFound(error)) writes.recordGone({ key, uid });
-  }
-}
 
 /** SS-531 … SS-533: deletes the oldest revisions that no pod has, beyond the limit. */
 export async function truncateRevisionHistory(

@@ -25,6 +25,7 @@ import { isClusterUnused, unfencedUnreachableClusters } from '../plan/divided/di
 import { strayPodsIn } from '../plan/divided/plan-members.ts';
 import { specOfCopies, updatedCopy } from '../plan/divided/outside-changes.ts';
 import { membersIn } from '../plan/divided/observation.ts';
+import { withStatusOnly } from '../status/write-status.ts';
 import { storedSet, reportStatus, type DividedSync } from './multi-cluster-sync.ts';
 
 /** Keeps the set in its home cluster until its copies are deleted. */
@@ -119,7 +120,7 @@ async function writeCopy(
   }
   if (jsonEqual(copy.status?.division, division)) return;
   const status = { replicas: 0, ...copy.status, cluster: context, division };
-  await api.updateStatus({ ...copy, status });
+  await api.updateStatus(withStatusOnly(copy, status));
 }
 
 async function deleteCopy(

@@ -14,6 +14,7 @@ import { reportOnAllBudgets, type ClusterObservation } from '../plan/divided/obs
 import { withReadiness } from '../plan/rollout/conditions.ts';
 import { newFailures } from '../plan/rollout/progress.ts';
 import { createSetEvents } from '../status/set-events.ts';
+import { withStatusOnly } from '../status/write-status.ts';
 import type { DividedContext, DividedSetState } from './divided-set-state.ts';
 
 export interface DividedSync {
@@ -48,7 +49,9 @@ export async function reportStatus(
     budgets: { report: reportOnAllBudgets(observation) },
   });
   if (jsonEqual(status, set.status)) return;
-  await engine.client.resource(ordinalSets).updateStatus({ ...storedSet(observation), status });
+  await engine.client
+    .resource(ordinalSets)
+    .updateStatus(withStatusOnly(storedSet(observation), status));
   const decides = (status.division?.home ?? self) === self;
   const events = createSetEvents(engine.recorder, set);
   if (decides) for (const failure of newFailures(set, status)) events.failed(failure);

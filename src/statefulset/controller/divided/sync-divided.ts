@@ -39,6 +39,7 @@ import {
 import { type DividedRole, roleOf } from '../plan/divided/role.ts';
 import { isGated, membersIn } from '../plan/divided/observation.ts';
 import { podNameOf } from '../../../core/api/ordinal/members.ts';
+import { withStatusOnly } from '../status/write-status.ts';
 import { deleteCopies, syncSetCopies, deleteStrayPods, setFinalizer } from './copies.ts';
 import { syncMemberNames } from './keep-names.ts';
 import { reconcileMembers, withoutPlacementGate } from './run-members.ts';
@@ -165,7 +166,9 @@ async function unite({ observation, engine }: DividedSync): Promise<void> {
     ({ type }) => type !== CLUSTERS_READY && type !== MEMBER_NAMES_MISSING_CONDITION,
   );
   const status = { replicas: 0, ...rest, conditions };
-  await engine.client.resource(ordinalSets).updateStatus({ ...storedSet(observation), status });
+  await engine.client
+    .resource(ordinalSets)
+    .updateStatus(withStatusOnly(storedSet(observation), status));
 }
 
 async function learn(
@@ -188,7 +191,7 @@ async function learn(
     observedGeneration: undefined,
     cluster: observation.self,
   };
-  await api.updateStatus({ ...own, status: { ...status, division } });
+  await api.updateStatus(withStatusOnly(own, { ...status, division }));
 }
 
 /**

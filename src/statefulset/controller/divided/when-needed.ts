@@ -3,7 +3,7 @@ import { keyOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import type { Controller, ControllerContext } from '../../../core/client/controller-context.ts';
 import { refuseSet } from '../status/refuse-set.ts';
-import type { SyncContext } from '../sync-set.ts';
+import type { SyncContext } from '../sync-context.ts';
 
 type Shared =
   | 'kind'

@@ -9,19 +9,31 @@ function paceOf(sets: number): StatusThrottle {
   return pace;
 }
 
-test('SS-549: the interval between status writes grows with the number of busy sets, up to tenfold', () => {
-  const waits = [1, 4, 5, 20, 40, 1_000].map((sets) => paceOf(sets).waitMs('set-0', 0));
-  expect(waits).toEqual([100, 100, 200, 500, 1_000, 1_000]);
+/** When a set that keeps asking may write again. */
+function nextWriteMs(pace: StatusThrottle, fromMs = 0): number {
+  let nowMs = fromMs;
+  while (pace.waitMs('set-0', nowMs) > 0) nowMs += pace.waitMs('set-0', nowMs);
+  return nowMs - fromMs;
+}
+
+test('SS-549: the interval between status writes grows with the number of busy sets, up to sixtyfold', () => {
+  const waits = [1, 4, 5, 20, 100, 1_000].map((sets) => nextWriteMs(paceOf(sets)));
+  expect(waits).toEqual([100, 100, 300, 1_000, 5_000, 6_000]);
   expect(paceOf(1_000).waitMs('another', 0)).toBe(0);
 });
 
-test('SS-549: idle and deleted sets do not lengthen the interval between status writes', () => {
-  const rested = paceOf(100);
-  rested.written('set-0', 2_000);
-  expect(rested.waitMs('set-0', 2_000)).toBe(100);
+test('SS-549: settled, idle and deleted sets do not lengthen the interval between status writes', () => {
+  const settled = paceOf(100);
+  for (let set = 1; set < 100; set++) settled.settled(`set-${set}`);
+  expect(nextWriteMs(settled)).toBe(2_000);
+  settled.written('set-0', 2_000);
+  expect(nextWriteMs(settled, 2_000)).toBe(100);
+  const idle = paceOf(100);
+  idle.written('set-0', 12_000);
+  expect(nextWriteMs(idle, 12_000)).toBe(100);
   const gone = paceOf(5);
   gone.forget('set-4');
-  expect(gone.waitMs('set-0', 0)).toBe(100);
+  expect(nextWriteMs(gone)).toBe(100);
 });
 
 function updating(done: number, reason = 'Updating'): AnySetStatus {

@@ -18,6 +18,15 @@ export interface WriteStatusOptions {
   readonly cached: () => AnySet | undefined;
 }
 
+/**
+ * The body of a status write. The API server ignores its spec, but would first decode and compare
+ * that of a custom resource.
+ */
+export function withStatusOnly(set: AnySet, status: AnySetStatus): AnySet {
+  const { spec: _stored, ...rest } = set;
+  return { ...(set.kind === 'OrdinalSet' ? rest : set), status };
+}
+
 /** Returns the set as stored, or undefined when nothing was to be written. */
 export async function writeStatus(
   set: AnySet,
@@ -28,7 +37,7 @@ export async function writeStatus(
   let base = set;
   for (let tries = 1; ; tries++) {
     try {
-      return await client.resource(resource).updateStatus({ ...base, status });
+      return await client.resource(resource).updateStatus(withStatusOnly(base, status));
     } catch (error) {
       if (!isConflict(error) || tries === TRIES_MAX) throw error;
       await sleep(clock, RETRY_DELAY_MS);
