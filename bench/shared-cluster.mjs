@@ -1,16 +1,20 @@
 // `ordinal controller --kinds ordinalset` and kube-controller-manager's StatefulSet controller, in
 // turns on a real API server with played nodes. docs/reference/performance.md has the method.
 // Usage: K8S_BIN=FOLDER node bench/shared-cluster.mjs [--parts sets,limited,members,foreign]
-//          [--sets 100] [--rounds 3] [--foreign 20000]
+//          [--sets 100] [--rounds 5] [--foreign 20000] [--peers 20] [--against REV] [--busy]
 import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import { buildsToMeasure } from './support/against.mjs';
 import { applicationPod, databaseSpec } from './support/shared-cluster-pods.mjs';
 import { cpuSeconds, median, row, stop } from './support/measures.mjs';
 import { playNodes } from './support/played-nodes.mjs';
 import { watchSets } from './support/played-sets.mjs';
+import { until } from './support/real-api-server.mjs';
 import { withCluster } from './support/shared-cluster-setup.mjs';
 import { setOf } from './support/stateful-set.mjs';
 
@@ -18,7 +22,10 @@ const { values: options } = parseArgs({
   options: {
     parts: { type: 'string', default: 'sets,limited,members,foreign' },
     sets: { type: 'string', default: '100' },
-    rounds: { type: 'string', default: '3' },
+    rounds: { type: 'string', default: '5' },
+    peers: { type: 'string', default: '20' },
+    against: { type: 'string' },
+    busy: { type: 'boolean', default: false },
     foreign: { type: 'string', default: '20000' },
   },
 });
@@ -55,9 +62,17 @@ async function setsOf({ type, api, target }, count) {
     stop: watched.stop,
     async remove() {
       watched.stop();
-      await api.call('DELETE', path);
-      await api.call('DELETE', `/api/v1/namespaces/${namespace}/pods`, { gracePeriodSeconds: 0 });
-      await api.call('DELETE', `/apis/apps/v1/namespaces/${namespace}/controllerrevisions`);
+      const collections = [
+        path,
+        `/api/v1/namespaces/${namespace}/pods`,
+        `/apis/apps/v1/namespaces/${namespace}/controllerrevisions`,
+      ];
+      // A controller may recreate an object until it has seen that its set is gone.
+      await until(`the objects in ${namespace} are deleted`, async () => {
+        for (const one of collections) await api.call('DELETE', one, { gracePeriodSeconds: 0 });
+        const lists = await Promise.all(collections.map((one) => api.call('GET', one)));
+        return lists.every(({ items }) => items.length === 0);
+      });
     },
   };
 }
@@ -92,6 +107,29 @@ async function requestCounts(api) {
   return { requests: sum(lines), statusWrites: sum(ofStatus) };
 }
 
+/** The share of a core below which a process counts as idle, and for how long it must be. */
+const IDLE = { share: 0.1, seconds: 0.5 };
+
+/** Waits until no work of an earlier run is left, because this run would pay for it. */
+function untilIdle(pids) {
+  const used = () => pids.reduce((sum, pid) => sum + cpuSeconds(pid), 0);
+  return until('the API server and the controller are idle', async () => {
+    const before = used();
+    await sleep(IDLE.seconds * 1000);
+    return used() - before < IDLE.share * IDLE.seconds;
+  });
+}
+
+/** Occupies each core until this process exits, and returns a function that ends that. */
+function startBusyLoops() {
+  const loops = Array.from({ length: availableParallelism() }, () =>
+    spawn(process.execPath, ['-e', 'for (;;);'], { stdio: 'ignore' }),
+  );
+  const end = () => loops.forEach((loop) => loop.kill('SIGKILL'));
+  process.on('exit', end);
+  return () => (process.off('exit', end), end());
+}
+
 function upUpdateDown(controller) {
   const { api, target } = controller;
   return withController(controller, async ({ pid }) => {
@@ -102,11 +140,15 @@ function upUpdateDown(controller) {
       ownCpu: cpuSeconds(pid),
       serverCpu: cpuSeconds(api.pid),
     });
-    const before = { ...(await requestCounts(api)), ...read() };
+    const counts = await requestCounts(api);
+    await untilIdle([api.pid, pid]);
+    const endLoops = options.busy ? startBusyLoops() : () => {};
+    const before = { ...counts, ...read() };
     await sets.create(nodes, { replicas: 3 });
     await sets.change(nodes, { template: { spec: databaseSpec('db:2') } });
     await sets.change(nodes, { replicas: 0 });
     const after = { ...read(), ...(await requestCounts(api)) };
+    endLoops();
     nodes.stop();
     await sets.remove();
     return Object.fromEntries(Object.keys(after).map((key) => [key, after[key] - before[key]]));
@@ -116,7 +158,7 @@ function upUpdateDown(controller) {
 function reportSets({ name }, rounds) {
   const of = (key) => median(rounds.map((round) => round[key]));
   const all = rounds.map(({ seconds }) => seconds.toFixed(1)).join(', ');
-  const perSet = (key) => (of(key) / Number(options.sets)).toFixed(1);
+  const perSet = (key) => (of(key) / Number(options.sets)).toFixed(2);
   row(`${options.sets} sets of 3: ${name}`, `${of('seconds').toFixed(1)} s (rounds: ${all})`);
   row(
     '  requests of all clients for a set; its status writes',
@@ -128,25 +170,26 @@ function reportSets({ name }, rounds) {
   );
 }
 
-async function compareSets({ ordinal, peer, widePeer }) {
-  const turns = [ordinal, peer, widePeer];
+async function compareSets({ ordinal, ordinalOf, peerWithWorkers }) {
+  const ours = [ordinal, ...buildsToMeasure().slice(1).map(ordinalOf)];
+  const peers = options.peers === 'none' ? [] : options.peers.split(',').map(peerWithWorkers);
+  const turns = [...ours, ...peers];
   const results = new Map(turns.map((controller) => [controller, []]));
   for (let round = 0; round < Number(options.rounds); round++) {
     for (const controller of turns) results.get(controller).push(await upUpdateDown(controller));
-    // In three rounds, each controller is first once.
+    // Each controller is first in turn.
     turns.push(turns.shift());
   }
   for (const [controller, rounds] of results) reportSets(controller, rounds);
-  const ratio = (key, other) => {
-    const ofRounds = results
-      .get(ordinal)
-      .map((ours, round) => ours[key] / results.get(other)[round][key]);
-    return `${median(ofRounds).toFixed(2)} ×`;
-  };
   row('Node.js', process.versions.node);
-  row('time, against the peer with 5 workers', ratio('seconds', peer));
-  row('time, against the peer with 20 workers', ratio('seconds', widePeer));
-  row('CPU time, against the peer with 5 workers', ratio('ownCpu', peer));
+  for (const [one, peer] of ours.flatMap((own) => peers.map((other) => [own, other]))) {
+    const ratios = ['seconds', 'ownCpu', 'serverCpu'].map((key) => {
+      const ofRounds = results.get(one).map((own, at) => own[key] / results.get(peer)[at][key]);
+      return `${median(ofRounds).toFixed(2)} ×`;
+    });
+    row(`${one.name}, relative to ${peer.name}`, '');
+    row('  time; CPU of the controller; of the API server', ratios.join('; '));
+  }
 }
 
 /** The controller exits if it loses its Lease, so a result means that one leader did it all. */
@@ -183,7 +226,8 @@ async function measureMembers() {
 const SETTLE_MS = 2000;
 const CREATORS = 8;
 
-async function compareMemory({ ordinal, peer }) {
+async function compareMemory({ ordinal, peerWithWorkers }) {
+  const peer = peerWithWorkers(5);
   const { api } = ordinal;
   const peakOf = (controller) =>
     withController(controller, (child) => sleep(SETTLE_MS).then(() => peakMiB(child)));

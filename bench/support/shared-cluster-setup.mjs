@@ -60,15 +60,17 @@ export async function withCluster(work) {
   const controller = (name, type, words) => {
     return { name, type, api, target, start: () => startLogged(folder, type.kind, words) };
   };
-  const ordinal = controller('Ordinal', ORDINAL_SET, [
-    ...NODE,
-    COMMAND,
-    'controller',
-    '--kinds=ordinalset',
-    '--leader-elect',
-    `--leader-elect-resource-namespace=${SYSTEM}`,
-    `--kubeconfig=${await kubeconfigOf(api, 'ordinal-controller')}`,
-  ]);
+  const kubeconfig = await kubeconfigOf(api, 'ordinal-controller');
+  const ordinalWith = (name, command) =>
+    controller(name, ORDINAL_SET, [
+      ...NODE,
+      command,
+      'controller',
+      '--kinds=ordinalset',
+      '--leader-elect',
+      `--leader-elect-resource-namespace=${SYSTEM}`,
+      `--kubeconfig=${kubeconfig}`,
+    ]);
   const flags = {
     kubeconfig: await kubeconfigOf(api, 'peer'),
     controllers: 'statefulset-controller',
@@ -82,12 +84,13 @@ export async function withCluster(work) {
       kubernetesProgram('kube-controller-manager', { ...flags, ...more }),
     );
   await work({
-    ordinal,
-    peer: peerWith('Kubernetes without its rate limit', { 'kube-api-qps': -1 }),
-    widePeer: peerWith('the same with 20 workers', {
-      'kube-api-qps': -1,
-      'concurrent-statefulset-syncs': 20,
-    }),
+    ordinal: ordinalWith('Ordinal', COMMAND),
+    ordinalOf: (build) => ordinalWith(`Ordinal ${build.name}`, build.command),
+    peerWithWorkers: (workers) =>
+      peerWith(`Kubernetes with ${workers} workers and no rate limit`, {
+        'kube-api-qps': -1,
+        'concurrent-statefulset-syncs': workers,
+      }),
     limitedPeer: peerWith('Kubernetes with its default rate limit', {}),
   });
   await api.stop();
