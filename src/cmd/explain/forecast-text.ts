@@ -4,8 +4,8 @@ import type { Json } from '../../core/api/meta/object.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
 import type { Forecast } from '../../tools/explain/forecast.ts';
 import type { FieldChange } from '../../core/api/meta/changed-fields.ts';
-import type { Rollout } from '../../tools/explain/plan/forecast/forecast-set.ts';
-import type { ForecastStep } from '../../tools/explain/plan/forecast/simulate-rollout.ts';
+import type { Rollout } from '../../tools/explain/plan/forecast/forecast-rollout.ts';
+import type { ForecastStep } from '../../tools/explain/plan/forecast/simulated-pods.ts';
 import { availabilityText, durationText } from '../../tools/explain/explanation-text.ts';
 
 export function forecastText(forecasts: readonly Forecast[]): string {
@@ -19,10 +19,14 @@ const CHANGES: Readonly<Record<Forecast['change'], string>> = {
   refused: 'would be rejected',
 };
 
+const STALLED =
+  'is invalid: `ordinal apply` refuses it, and where the API server stores it, the set is stalled';
+
 function formatForecast(forecast: Forecast): string {
   const { object, namespace, change, fields, refusal, immutable = [], rollout } = forecast;
   const place = namespace === undefined ? '' : ` in ${namespace}`;
-  const lines = [`${object.toLowerCase()}${place} ${CHANGES[change]}`];
+  const verdict = change === 'refused' && forecast.stall ? STALLED : CHANGES[change];
+  const lines = [`${object.toLowerCase()}${place} ${verdict}`];
   lines.push(...fields.slice(0, FIELDS_MAX).map((field) => `  ${fieldText(field, immutable)}`));
   if (fields.length > FIELDS_MAX) lines.push(`  and ${fields.length - FIELDS_MAX} more fields`);
   // The server's message is omitted if the immutable fields are marked, which is clearer, unless

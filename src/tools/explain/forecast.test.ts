@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { buildSet } from '../../statefulset/controller/plan/testing/set-builder.ts';
-import { notesOnSameNamedSet } from './forecast.ts';
+import { notesOnSameNamedSet } from './forecast-set-change.ts';
 import { memberOf, withObservedStatus } from './plan/facts.fixture.ts';
 import { writeStep } from './written.ts';
 

@@ -1,39 +1,23 @@
 // Forecasts the effect of applying manifests, without changing the cluster.
-import { DEFAULT_VERSION } from '../../core/api/emulated-version.ts';
-import type { Deployment, Pod } from '../../core/api/generated/types.ts';
-import {
-  nameOf,
-  namespaceOf,
-  type KubernetesObject,
-  controllerOf,
-} from '../../core/api/meta/object.ts';
+import type { Deployment } from '../../core/api/generated/types.ts';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFoundOrForbidden } from '../../core/api/meta/status-error.ts';
-import { isDividedSet, type AnySet } from '../../core/api/ordinal/any-set.ts';
 import { withoutNullFields } from '../../core/api/ordinal/null-fields.ts';
-import { groupVersion } from '../../core/api/resource-definition.ts';
 import { persistentVolumeClaims } from '../../core/api/resources.ts';
 import type { Clock } from '../../core/base/clock.ts';
 import { showsSecret } from '../catalog/plan/hide-secrets.ts';
 import type { Client } from '../../core/client/client.ts';
-import { ordinalSetKind, STATEFUL_SETS } from '../../statefulset/controller/set-kind.ts';
+import { STATEFUL_SETS } from '../../statefulset/controller/set-kind.ts';
 import { changedFields, type FieldChange } from '../../core/api/meta/changed-fields.ts';
 import { notesOnNewBudget } from './forecast-budget.ts';
-import { objectArguments } from './plan/command.ts';
 import { terminatingClaimWarnings } from './plan/volumes/deleted-claims.ts';
-import { checkReplacement } from '../../statefulset/controller/acceptance/check-replacement.ts';
-import type { ClusterFacts } from './plan/facts.ts';
-import {
-  emptiedVolumeFault,
-  replacementsToCheck,
-} from '../../statefulset/controller/plan/acceptance/judge-edit.ts';
-import { membersOf, setWithRunningSpec } from './plan/sets/engine-view.ts';
-import { forecastSet, type SetForecast } from './plan/forecast/forecast-set.ts';
-import { notesOnDividedSet, notesOnElection } from './plan/kinds/divided-notes.ts';
+import type { SetForecast } from './plan/forecast/forecast-set.ts';
 import type { Step } from './plan/reason.ts';
 import { immutableChanges } from './plan/forecast/workarounds.ts';
+import type { ClusterFacts } from './plan/facts.ts';
 import { KindFinder, type ServedKind } from '../../core/client/kind-finder.ts';
 import { unservedKindMessage } from '../../core/api/unserved-kind.ts';
-import { readFacts, readRoles } from './read-facts.ts';
+import { readFacts, readMemberFacts } from './read-facts.ts';
 import {
   asRecreated,
   locateManifest,
@@ -42,7 +26,8 @@ import {
   type ApplyAttempt,
 } from './try-apply.ts';
 import { notesOnRollout } from './unfinished-rollout.ts';
-import { writeForecast, writeStep, type WriteStep, writeNotes } from './written.ts';
+import { writeStep, type WriteStep, writeNotes } from './written.ts';
+import { forecastSetChange, setKindOf, type SetChangeForecast } from './forecast-set-change.ts';
 
 export interface Forecast extends Partial<SetForecast<string>> {
   /** `StatefulSet/web`. */
@@ -165,11 +150,6 @@ function afterEarlier(own: Omit<Forecast, 'object'>, earlier: readonly Forecast[
 const MISSING =
   /(?:serviceaccount|RuntimeClass|roles?\S*) "([^"]+)" not found|no PriorityClass with name (\S+)/;
 
-const SET_KINDS = [
-  STATEFUL_SETS,
-  ordinalSetKind({ featureGates: new Map(), emulatedVersion: DEFAULT_VERSION }),
-];
-
 interface Target {
   readonly client: Client;
   readonly kind: ServedKind;
@@ -242,52 +222,63 @@ async function forecastEffects(
     const note = `do not delete the set, because the new one would be rejected too: ${obstacle}`;
     if (obstacle !== undefined) return obstacle === refusal ? known : { ...known, notes: [note] };
   }
-  const wantedSet = kindOfSet.read(refusal === undefined ? wanted : asRecreated(placed, nowMs));
-  const faults = refusal === undefined ? kindOfSet.faultsOf(wantedSet) : [];
-  if (faults.length > 0) return { ...known, change: 'refused', refusal: faults.join('; ') };
   const { facts } = await readFacts({ client, namespace, nowMs, forPodsToCome: true });
-  const spansClusters = [live, wantedSet].some((set) => set && isDividedSet(set));
-  const taken =
-    live || spansClusters ? undefined : notesOnSameNamedSet(wantedSet, facts.pods, write);
-  if (taken) return { ...known, notes: taken };
-  const running = live && kindOfSet.read(setWithRunningSpec(live, facts));
-  const claim = (name: string) => facts.claims?.find((one) => nameOf(one) === name);
-  const emptied = running?.kind === 'OrdinalSet' && emptiedVolumeFault(running, wantedSet, claim);
-  if (emptied) return { ...known, change: 'refused', refusal: emptied };
-  if (spansClusters) {
-    const roles = [...manifests, ...(await readRoles(client, { namespace }))];
-    const notes = [...notesOnDividedSet(live, wantedSet), ...notesOnElection(wantedSet, roles)];
-    return { ...known, notes };
+  const change = {
+    live,
+    wanted: refusal === undefined ? wanted : asRecreated(placed, nowMs),
+    given,
+  };
+  const ofSet = await forecastSetChange(change, {
+    client,
+    kind: kindOfSet,
+    facts,
+    write,
+    manifests,
+  });
+  return withSetForecast(known, ofSet, placed);
+}
+
+function withSetForecast(known: OwnForecast, ofSet: SetChangeForecast, set: KubernetesObject) {
+  const fields = ofSet.fields && !ofSet.stall ? maskSecrets(ofSet.fields, set) : known.fields;
+  const change = ofSet.refusal === undefined ? known.change : 'refused';
+  return { ...known, ...ofSet, change, fields };
+}
+
+export interface ChangeOptions extends Pick<ForecastOptions, 'clock' | 'writeStep'> {
+  /** Without them, only the PVCs are forecast in full, and every new pod is assumed to fit. */
+  readonly facts?: ClusterFacts | undefined;
+}
+
+/** Forecasts a change that the API server is assumed to accept. Throws StatusError. */
+export async function forecastChange(
+  client: Client,
+  { live, wanted }: { live: KubernetesObject; wanted: KubernetesObject },
+  { clock, writeStep: write = writeStep, facts: given }: ChangeOptions,
+): Promise<Forecast> {
+  const [namespace, kind, changes] = [
+    namespaceOf(live),
+    setKindOf(live),
+    changedFields(live, wanted),
+  ];
+  const change = changeOf({ isRefused: false, isThere: true, changes });
+  const known = { change, fields: maskSecrets(changes, live) };
+  const place = { object: `${live.kind}/${nameOf(live)}`, namespace };
+  if (!kind) {
+    const losses = await notesOnClaims(client, live, changes);
+    return { ...place, ...known, ...writeNotes({ notes: losses, losses }, write) };
   }
-  const stall =
-    running?.kind === 'OrdinalSet' && (await refusedPods(client, [running, wantedSet], facts));
-  if (stall) return { ...known, notes: [`The set would stall: ${stall}`] };
-  const foretold = forecastSet({ live: running, wanted: wantedSet, given }, facts);
-  return { ...known, ...writeForecast(foretold, write) };
+  const facts = given ?? (await readMemberFacts(live, { client, nowMs: clock.now() }));
+  const sets = {
+    live: withoutNullFields(live),
+    wanted: withoutNullFields(wanted),
+    isQuick: !given,
+  };
+  const ofSet = await forecastSetChange(sets, { client, kind, facts, write, manifests: [] });
+  return { ...place, ...withSetForecast(known, ofSet, live), ...writeNotes(ofSet, write) };
 }
 
 function maskSecrets(changes: readonly FieldChange[], { kind }: KubernetesObject) {
   return changes.map((one) => (kind === 'Secret' || showsSecret(one) ? masked(one) : one));
-}
-
-function setKindOf({ kind, apiVersion }: KubernetesObject) {
-  return SET_KINDS.find(
-    ({ resource }) => resource.kind === kind && groupVersion(resource) === apiVersion,
-  );
-}
-
-/** OS-607: the dry run with which the controller would check the new pods. */
-async function refusedPods(
-  client: Client,
-  [before, set]: readonly [AnySet, AnySet],
-  facts: ClusterFacts,
-) {
-  const edited = { set, pods: membersOf(before, facts.pods), options: facts.options };
-  for (const replacement of replacementsToCheck(before, edited)) {
-    const stall = await checkReplacement(client, replacement, { cluster: '' });
-    if (stall?.reason === 'UpdateRefused') return stall.message;
-  }
-  return undefined;
 }
 
 /**
@@ -312,28 +303,6 @@ async function notesOnClaims(
     found.filter((one) => one !== undefined),
     'its pods',
   );
-}
-
-/**
- * Warns if a set of the other kind (StatefulSet or OrdinalSet) with the same name already owns the
- * pods that `set` would need.
- */
-export function notesOnSameNamedSet(
-  set: AnySet,
-  pods: readonly Pod[],
-  write: WriteStep,
-): string[] | undefined {
-  const kind = set.kind === 'OrdinalSet' ? 'StatefulSet' : 'OrdinalSet';
-  const isOfNamesake = (pod: Pod) =>
-    controllerOf(pod)?.kind === kind && controllerOf(pod)?.name === nameOf(set);
-  if (!pods.some(isOfNamesake)) return undefined;
-  const args = ['adopt', ...objectArguments({ ...set, kind })];
-  const [command] = write({ how: '', commands: [{ program: 'ordinal', args }] }).commands;
-  return [
-    `warning: Helm and tools that prune would delete the running ${kind}; check the kind in the manifest`,
-    `the new set will start no pods, because the ${kind} ${nameOf(set)} owns the pods with these names`,
-    `to convert that set without a restart, run \`${command}\` before you apply this`,
-  ];
 }
 
 function changeOf(found: {

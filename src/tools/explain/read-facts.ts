@@ -2,7 +2,7 @@
 import type { Node, Pod } from '../../core/api/generated/types.ts';
 import {
   isJsonObject,
-  nameOf,
+  isTerminating,
   namespaceOf,
   type KubernetesObject,
 } from '../../core/api/meta/object.ts';
@@ -27,6 +27,8 @@ import { listAll } from '../../core/client/list-all.ts';
 import { plannerOptions } from '../../statefulset/controller/engine-options.ts';
 import type { ClusterFacts } from './plan/facts.ts';
 import { readCrashLogs } from './read-logs.ts';
+import type { AnySet } from '../../core/api/ordinal/any-set.ts';
+import { retentionPolicy } from '../../statefulset/controller/plan/retention.ts';
 
 export interface ReadContext {
   readonly client: Client;
@@ -83,6 +85,29 @@ export async function readFacts(
   const ofCluster = { nodes: nodeList, allPods, volumes, storageClasses: classes };
   const facts = { nowMs, ...server, pods: podList.items, ...ofNamespace, ...ofCluster };
   return { facts, unread };
+}
+
+/**
+ * Reads what decides which PVCs a set deletes. Throws StatusError if pods or PVCs are forbidden.
+ */
+export async function readMemberFacts(
+  set: AnySet,
+  { client, nowMs }: Pick<ReadContext, 'client' | 'nowMs'>,
+): Promise<ClusterFacts> {
+  const list = async <T extends KubernetesObject>(resource: ResourceDefinition<T>) => {
+    const selection = resource.namespaced ? { namespace: namespaceOf(set) } : {};
+    return (await listAll(client.resource(resource), selection)).items;
+  };
+  const [server, podList, claims, revisions, eventList] = await Promise.all([
+    readServerFacts(client),
+    list(pods),
+    list(persistentVolumeClaims),
+    list(controllerRevisions).catch(ignoring(isForbidden)),
+    list(events).catch(ignoring(isForbidden)),
+  ]);
+  const mayDelete = retentionPolicy(set).whenScaled === 'Delete' || claims.some(isTerminating);
+  const volumes = mayDelete ? await list(persistentVolumes).catch(ignoring(isForbidden)) : [];
+  return { nowMs, ...server, pods: podList, claims, revisions, events: eventList, volumes };
 }
 
 /** If the read is forbidden, adds the resource to `unread` and returns undefined. */
@@ -185,11 +210,4 @@ export function factsInNamespace(namespace: string, facts: ClusterFacts): Cluste
     networkPolicies: own(facts.networkPolicies),
     autoscalers: own(facts.autoscalers),
   };
-}
-
-export function findNamed<T extends KubernetesObject>(
-  list: readonly T[] | undefined,
-  name: string,
-): T | undefined {
-  return list?.find((object) => nameOf(object) === name);
 }

@@ -22,16 +22,16 @@ import {
   secrets,
   statefulSets,
   storageClasses,
-  configMaps,
 } from '../../core/api/resources.ts';
 import type { Client, ListSelection } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
 import type { ExplainedKind } from './plan/explain-any.ts';
-import { neededObjectKey, objectsNeededForUndo } from './plan/sets/undo-step.ts';
+import { objectsNeededForUndo } from './plan/sets/undo-step.ts';
 import { isFull } from './plan/volumes/explain-full-volume.ts';
 import type { ClusterFacts } from './plan/facts.ts';
 import { readFacts, readRoles, readServerFacts, unlessForbidden } from './read-facts.ts';
 import { readClaimUsage } from './read-claim-usage.ts';
+import { readExistence } from './read-needed-objects.ts';
 
 export interface FactsRequest {
   readonly client: Client;
@@ -97,7 +97,10 @@ export async function readFactsForKind(question: FactsRequest): Promise<FactsRes
   const fills = readClaimUsage(client, asked.length > 0 ? asked : base.facts.pods);
   const sets = [...(plain ?? []), ...ordinal];
   const more = await allOf({
-    existsForUndo: readNeededForUndo(client, sets, base.facts),
+    exists: readExistence(
+      client,
+      sets.flatMap((set) => objectsNeededForUndo(set, base.facts)),
+    ),
     fills,
     roles: ordinal.some(isDividedSet) ? readRoles(client, selection) : undefined,
     storageClasses: base.facts.storageClasses ?? fills.then((all) => readClasses(client, all)),
@@ -141,18 +144,6 @@ async function readReleased({ client, kind }: FactsRequest, { claims, volumes }:
 /**
  * An object that the user may not read is left out, and the advice then names it as a condition.
  */
-async function readNeededForUndo(client: Client, sets: readonly AnySet[], facts: ClusterFacts) {
-  const exists = new Map<string, boolean>();
-  for (const needed of sets.flatMap((set) => objectsNeededForUndo(set, facts))) {
-    const resource: ResourceDefinition = needed.kind === 'Secret' ? secrets : configMaps;
-    await unlessForbidden([], resource, async () => {
-      const found = await client.resource(resource).get(needed).catch(ignoring(isNotFound));
-      exists.set(neededObjectKey(needed), found !== undefined);
-    });
-  }
-  return exists;
-}
-
 /** StorageClasses show whether a full volume can be expanded. Without them, that is assumed. */
 async function readClasses(client: Client, fills: NonNullable<ClusterFacts['fills']>) {
   if (![...fills.values()].some(isFull)) return undefined;

@@ -33,11 +33,12 @@ export const writeStep: WriteStep = ({ how, commands }) => ({
 export const writeText = (how: string, write: WriteStep): string =>
   write({ how, commands: [], isPlainText: true }).how;
 
-type Notes = Partial<Pick<SetForecast, 'notes' | 'losses'>>;
+type Notes = Partial<Pick<SetForecast, 'notes' | 'losses' | 'warnings'>>;
 
-export const writeNotes = ({ notes, losses }: Notes, write: WriteStep): Notes => ({
+export const writeNotes = ({ notes, losses, warnings }: Notes, write: WriteStep): Notes => ({
   ...(notes && { notes: notes.map((note) => writeText(note, write)) }),
   ...(losses && { losses: losses.map((loss) => writeText(loss, write)) }),
+  ...(warnings && { warnings: warnings.map((warning) => writeText(warning, write)) }),
 });
 
 export function writeExplanation(

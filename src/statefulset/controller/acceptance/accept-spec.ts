@@ -100,10 +100,11 @@ function ownRevisions(set: AnySet, { caches }: AcceptContext) {
   return sortRevisions(own);
 }
 
-async function refusalOf(
+/** OS-607: why the API server would not admit the new pods, if that is so. */
+export async function refusalOf(
   before: AnySet,
   edited: Parameters<typeof replacementsToCheck>[1],
-  { placeOf }: Members,
+  { placeOf }: Pick<Members, 'placeOf'>,
 ): Promise<Stall | undefined> {
   for (const replacement of replacementsToCheck(before, edited, (pod) => placeOf(pod).name)) {
     const { name, client } = placeOf(replacement.old);

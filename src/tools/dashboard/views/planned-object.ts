@@ -3,7 +3,7 @@ import { jsonText } from '../../../core/api/meta/exact-json.ts';
 import type { Json } from '../../../core/api/meta/object.ts';
 import { availabilityText, durationText } from '../../explain/explanation-text.ts';
 import type { Forecast } from '../../explain/forecast.ts';
-import type { Rollout } from '../../explain/plan/forecast/forecast-set.ts';
+import type { Rollout } from '../../explain/plan/forecast/forecast-rollout.ts';
 import type { PlannedObject } from '../protocol.ts';
 
 const VALUE_LENGTH_MAX = 300;
@@ -26,7 +26,7 @@ export function plannedObject(forecast: Forecast): PlannedObject {
     notes: [
       ...(untried === undefined ? [] : [`not validated by the API server: ${untried}`]),
       ...(rollout ? rolloutNotes(rollout, change === 'create') : []),
-      ...notes.filter((note) => !losses.includes(note)),
+      ...notes.filter((note) => !losses.some((loss) => note.endsWith(loss))),
     ],
     losses,
     advice: [...(forecast.wayAround ?? []), ...(rollout?.stuck ?? [])].map(({ how, commands }) => ({

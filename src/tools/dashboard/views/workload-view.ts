@@ -8,7 +8,9 @@ import { formatTime } from '../../../core/base/pure/time.ts';
 import { isRunningReady } from '../../../core/workload/plan/pod-state.ts';
 import { revisionOf } from '../../../statefulset/controller/plan/identity.ts';
 import { isLeaderPod } from '../../../statefulset/controller/plan/leader/leader-record.ts';
-import { forecastSet, type Rollout } from '../../explain/plan/forecast/forecast-set.ts';
+import { forecastSet } from '../../explain/plan/forecast/forecast-set.ts';
+import type { Rollout } from '../../explain/plan/forecast/forecast-rollout.ts';
+import { QUICK_FORECAST_MEMBERS_MAX } from '../../explain/plan/forecast/pending-deletions.ts';
 import type { WriteStep } from '../../explain/written.ts';
 import { sum, type Usage } from '../cluster/usage-history.ts';
 import { refOf, type Workload } from '../cluster/workloads.ts';
@@ -115,9 +117,6 @@ function roleOf(pod: Pod, set: AnySet | undefined): string | undefined {
   return Object.entries(labels).find(([key]) => /(^|[/-]|instance)role$/i.test(key))?.[1];
 }
 
-/** The largest set that gets a forecast, because a forecast runs the planner for each member. */
-const FORESEEN_MEMBERS_MAX = 100;
-
 /**
  * Forecasts the rest of the rollout, assuming that the members which are already updated become
  * ready.
@@ -126,7 +125,8 @@ export function remainingRollout(set: AnySet, { pods, facts }: Workload): Rollou
   const isDone = pods.length === set.spec?.replicas && !isUpdating(set, pods);
   const size = Math.max(pods.length, set.spec?.replicas ?? 1);
   const isInvalid = set.status?.conditions?.some(({ reason }) => reason === 'InvalidSpec');
-  if (isDone || isInvalid || isDividedSet(set) || size > FORESEEN_MEMBERS_MAX) return undefined;
+  if (isDone || isInvalid || isDividedSet(set) || size > QUICK_FORECAST_MEMBERS_MAX)
+    return undefined;
   const holdsUp = (pod: Pod) =>
     revisionOf(pod) === updateRevisionOf(set) &&
     pod.status?.phase === 'Running' &&

@@ -60,8 +60,8 @@ export interface ClusterFacts {
   readonly ingressClasses?: readonly IngressClass[] | undefined;
   /** The unusable TLS Secrets of Ingresses, by `namespace/name`. */
   readonly unfitSecrets?: ReadonlyMap<string, UnusableSecret> | undefined;
-  /** Whether the objects that a rollback needs exist, by `neededObjectKey`, as far as is known. */
-  readonly existsForUndo?: ReadonlyMap<string, boolean> | undefined;
+  /** Whether the objects that pods need exist, by `neededObjectKey`, as far as is known. */
+  readonly exists?: ReadonlyMap<string, boolean> | undefined;
   readonly definitions?: readonly CustomResourceDefinition[] | undefined;
   /** How full the volumes of claims are, by `namespace/claim`. */
   readonly fills?: ReadonlyMap<string, ClaimUsageStats> | undefined;
@@ -74,6 +74,9 @@ export interface NeededObject {
   readonly namespace: string;
   readonly name: string;
 }
+
+export const neededObjectKey = ({ kind, namespace, name }: NeededObject) =>
+  `${kind}/${namespace}/${name}`;
 
 export interface ClaimUsageStats extends FileSystem {
   readonly capacityBytes: number;
@@ -122,4 +125,11 @@ export function newestWarning(
     object,
     ({ type, reason = '' }) => type === 'Warning' && (reasons?.includes(reason) ?? true),
   );
+}
+
+export function findNamed<T extends KubernetesObject>(
+  list: readonly T[] | undefined,
+  name: string,
+): T | undefined {
+  return list?.find((object) => nameOf(object) === name);
 }

@@ -67,3 +67,11 @@ export function expansionObstacle(
       : OF_NODES.test(name) && `Its storage class ${name} usually does not allow expansion.`;
   return reason ? { isCertain: false, reason } : undefined;
 }
+
+/** What happens to the data when the PVC of this volume is deleted. */
+export function fateOfData(volume: PersistentVolume | undefined): string {
+  if (!volume) return 'its data is lost, unless its volume has the reclaim policy Retain';
+  return isRetained(volume)
+    ? `its data stays in the PersistentVolume ${nameOf(volume)}`
+    : 'its data is lost';
+}

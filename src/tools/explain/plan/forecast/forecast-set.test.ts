@@ -103,7 +103,7 @@ describe('forecast steps', () => {
     const up = forecast(set, { replicas: 4 });
     expect(up.rollout.steps).toMatchObject([{ pod: 'web-3', does: 'start' }]);
     expect(up.rollout.newClaims).toContain('data-web-3');
-    const down = forecast(set, { replicas: 2 });
+    const down = forecast(set, { replicas: 2 }, { claims: undefined });
     expect(down.rollout.steps).toMatchObject([{ pod: 'web-2', does: 'end' }]);
     expect(down.notes).toEqual(['The PVCs of the removed pods are retained, with their data.']);
   });
@@ -115,8 +115,9 @@ describe('forecast steps', () => {
   ])('of the ordinals %j warn that PVCs are deleted: %s', (ordinals, warns) => {
     const set = withObservedStatus({ ...buildSetWithClaims(), kind: 'OrdinalSet' } as never);
     const persistentVolumeClaimRetentionPolicy = { whenScaled: 'Delete' };
-    const { notes } = forecast(set, { ordinals, persistentVolumeClaimRetentionPolicy } as never);
-    expect(notes.join().includes('The PVCs of the removed pods are deleted')).toBe(warns);
+    const spec = { ordinals, persistentVolumeClaimRetentionPolicy } as never;
+    const { losses } = forecast(set, spec, { claims: undefined });
+    expect(/PVC data-web-\d in shop is deleted/.test(losses.join())).toBe(warns);
   });
 
   it('include a surge member with maxSurge, so that all members stay available', () => {
@@ -354,9 +355,7 @@ describe('of an OrdinalSet', () => {
     }));
     const change = { volumeMigration: {}, volumeClaimTemplates: templates };
     const unmigrated = forecast(set, { volumeClaimTemplates: templates }, { claims });
-    expect(unmigrated.notes).toEqual([
-      expect.stringContaining('PVCs of data keep their storage class'),
-    ]);
+    expect(unmigrated.notes).toEqual([expect.stringContaining('applies only to new PVCs')]);
     const { rollout, notes } = forecast(set, change, { claims });
     expect(notes).toEqual([]);
     expect(rollout.migratedClaims).toEqual(['data-web-2', 'data-web-1', 'data-web-0']);
@@ -412,9 +411,64 @@ it('reports the loss of PVCs when a new set adopts more orphaned pods than it wa
       ...pod,
       metadata: { ...pod.metadata, ownerReferences: [] },
     }));
-    return forecastSet({ live: undefined, wanted }, buildFacts({ pods })).losses.length;
+    return forecastSet({ live: undefined, wanted }, buildFacts({ pods, claims: undefined })).losses
+      .length;
   };
   expect([lossesWith(1, 'Delete'), lossesWith(3, 'Delete'), lossesWith(1, 'Retain')]).toEqual([
-    1, 0, 0,
+    2, 0, 0,
   ]);
+});
+
+describe('a set that cannot be forecast', () => {
+  const big = (replicas: number, whenScaled: string) =>
+    withObservedStatus(
+      buildSet({
+        replicas,
+        volumeClaimTemplates: [claimTemplate('data')],
+        persistentVolumeClaimRetentionPolicy: { whenScaled },
+      }),
+    );
+  const forecastOf = (replicas: number, whenScaled: string, claims: object[] = []) =>
+    forecastSet(
+      { live: big(6000, whenScaled), wanted: big(replicas, whenScaled) },
+      buildFacts({ claims: claims as never }),
+    );
+
+  it.each([
+    [5999, 'Delete', 1],
+    [5999, 'Retain', 0],
+    [6001, 'Delete', 0],
+  ])(
+    'and gets %i members with whenScaled: %s has %i possible losses',
+    (replicas, policy, length) => {
+      const { losses, rollout } = forecastOf(replicas, policy);
+      expect(losses).toHaveLength(length);
+      expect(rollout.stuck[0]?.how).toContain('there is no forecast');
+    },
+  );
+
+  it('may lose a PVC that is terminating', () => {
+    const metadata = { name: 'data-web-7', deletionTimestamp: formatTime(NOW_MS) };
+    expect(forecastOf(6000, 'Retain', [{ metadata }]).losses.join()).toContain('data-web-7');
+  });
+});
+
+describe('a new pod that needs a Secret', () => {
+  const envFrom = [{ secretRef: { name: 'password' } }];
+  const template = { ...NEXT, spec: { containers: [{ name: 'c', image: 'b', envFrom }] } };
+  const rolloutWith = (...entries: [string, boolean][]) =>
+    forecast(web, { template }, { exists: new Map(entries) }).rollout;
+
+  it('ends the rollout if that is missing', () => {
+    const { steps, reachesEnd, stuck } = rolloutWith(['Secret/shop/password', false]);
+    expect({ pods: steps.map(({ pod }) => pod), reachesEnd }).toEqual({
+      pods: ['web-2'],
+      reachesEnd: false,
+    });
+    expect(stuck[0]?.how).toContain('web-2 cannot start: the secret password does not exist');
+  });
+
+  it('starts if that cannot be read', () => {
+    expect(rolloutWith().reachesEnd).toBe(true);
+  });
 });

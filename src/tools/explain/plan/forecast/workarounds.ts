@@ -6,16 +6,18 @@ import { classOf } from '../../../../core/api/storage/match-volume.ts';
 import { changedFields, type FieldChange } from '../../../../core/api/meta/changed-fields.ts';
 import { recreationSteps, resizeObstacle } from '../../../owners/plan/recreation.ts';
 import { membersOf } from '../sets/engine-view.ts';
-import type { ClusterFacts } from '../facts.ts';
+import { findNamed, type ClusterFacts } from '../facts.ts';
 import { applyCommand, kubectl, plainKubectl, patchCommand } from '../command.ts';
 import type { Step } from '../reason.ts';
-import { claimName, desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
+import { claimName, desiredOrdinals, ordinalState } from '../../../../core/api/ordinal/members.ts';
 import {
   ordinalOf,
   parsePodName,
   revisionOf,
 } from '../../../../statefulset/controller/plan/identity.ts';
+import { isLeftByMigration } from '../../../../statefulset/controller/plan/claims.ts';
 import { withUpgradeNote } from '../helm-remedies.ts';
+import { isSmallerSize } from '../../../../statefulset/controller/plan/volumes/claim-size.ts';
 
 const IMMUTABLE = /^spec\.(selector|serviceName|podManagementPolicy|volumeClaimTemplates)\b/;
 const TEMPLATE = /^spec\.volumeClaimTemplates\[([^\]]+)\]$/;
@@ -51,21 +53,12 @@ const storageOf = ({ volumes = [], storageClasses = [] }: ClusterFacts) => ({
   classes: storageClasses,
 });
 
-/** The members' PVCs of a claim template. If PVCs may not be read, each pod has one. */
-function claimsOf(
-  set: AnySet,
-  template: string,
-  { claims, pods }: ClusterFacts,
-): PersistentVolumeClaim[] {
-  const { indexOf } = desiredOrdinals(set);
-  const ofPod = (pod: Pod) => ({
-    apiVersion: 'v1',
-    kind: 'PersistentVolumeClaim',
-    metadata: { name: `${template}-${nameOf(pod)}` },
-  });
-  return (claims ?? pods.map(ofPod)).filter((claim) => {
+/** The running members' PVCs of a claim template. */
+function claimsOf(set: AnySet, template: string, { claims = [] }: ClusterFacts) {
+  return claims.filter((claim) => {
     const { ordinal } = parsePodName(nameOf(claim));
-    return indexOf(ordinal) >= 0 && claimName(template, set, ordinal) === nameOf(claim);
+    const isOwn = claimName(template, set, ordinal) === nameOf(claim);
+    return isOwn && ordinalState(set, ordinal) === 'running';
   });
 }
 
@@ -148,16 +141,21 @@ export function advanceRevisionStep(
 
 const STORAGE = /^spec\.volumeClaimTemplates\[([^\]]+)\]\.spec\.resources\.requests\.storage$/;
 
-/** Why existing PVCs cannot get the template's new size, or undefined if they can. */
+/** Why existing PVCs cannot grow to the template's new size, or undefined if they can. */
 export function growthObstacle(
-  live: AnySet,
+  wanted: AnySet,
   { field, from, to }: FieldChange,
   facts: ClusterFacts,
 ): string | undefined {
   const template = STORAGE.exec(field)?.[1];
   if (template === undefined || typeof from !== 'string' || typeof to !== 'string')
     return undefined;
-  const [claim] = claimsOf(live, template, facts);
+  const shape =
+    findNamed(wanted.spec?.volumeClaimTemplates as PersistentVolumeClaim[], template) ?? {};
+  const claim = claimsOf(wanted, template, facts).find(
+    (one) => !isLeftByMigration(wanted, one, shape),
+  );
+  if (!claim || !isSmallerSize(from, to)) return undefined;
   return resizeObstacle({ template, from, to }, claim, storageOf(facts));
 }
 

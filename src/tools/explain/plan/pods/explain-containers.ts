@@ -8,8 +8,15 @@ import {
   shortenErrorMessage,
   wasLostWithNode,
 } from './explain-crash.ts';
-import { newestEvent, newestWarning, type ClusterFacts } from '../facts.ts';
-import { kubectl, plainKubectl, logsCommand, safeNameArgument, type Command } from '../command.ts';
+import { findNamed, newestEvent, newestWarning, type ClusterFacts } from '../facts.ts';
+import {
+  kubectl,
+  logsCommand,
+  plainKubectl,
+  safeNameArgument,
+  whyCommand,
+  type Command,
+} from '../command.ts';
 import {
   containerOf,
   probePortMismatch,
@@ -19,6 +26,8 @@ import {
 } from './failed-probe.ts';
 import { makeReason, type Reason } from '../reason.ts';
 import { pullAdvice } from './pull-advice.ts';
+import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
+import { isUp } from '../../../../core/workload/plan/working-pods.ts';
 
 /** One reason for each failing container, or the pod's own reason if none is failing. */
 export function explainContainers(pod: Pod, facts: ClusterFacts): Reason[] {
@@ -88,8 +97,8 @@ function explainWaiting(pod: Pod, status: ContainerStatus, facts: ClusterFacts):
   if (reason === 'ContainerCreating' || reason === 'PodInitializing' || reason === '') {
     return explainPreparation(pod, status, facts);
   }
-  const missing = /(configmap|secret) "([a-z0-9.-]+)" not found/i.exec(message);
-  if (missing) return missingConfig(pod, { kind: missing[1] ?? '', name: missing[2] ?? '' });
+  const missing = missingObjectIn(message);
+  if (missing) return missingConfig(pod, missing);
   return makeReason('ContainerRefused', {
     message: `container ${status.name} cannot be created: ${message || reason}`,
     opens: 'fix the cause named in the message; the events have more details:',
@@ -98,17 +107,26 @@ function explainWaiting(pod: Pod, status: ContainerStatus, facts: ClusterFacts):
   });
 }
 
+export const missingObjectText = ({ kind, name }: { kind: string; name: string }) =>
+  `the ${kind.toLowerCase()} ${name} does not exist`;
+
+function missingObjectIn(message = '') {
+  const [, kind, name] = /(configmap|secret) "([a-z0-9.-]+)" not found/i.exec(message) ?? [];
+  return kind && name ? { kind, name } : undefined;
+}
+
 /**
  * The reason for a pod whose ConfigMap or Secret is missing. The pod starts by itself once that
  * object exists.
  */
-function missingConfig(pod: Pod, { kind, name }: { kind: string; name: string }): Reason {
+export function missingConfig(pod: Pod, { kind, name }: { kind: string; name: string }): Reason {
   const type = kind.toLowerCase();
   const namespace = pod.metadata.namespace ?? '';
   const how = type === 'secret' ? ['secret', 'generic'] : [type];
   return makeReason('ConfigMissing', {
-    message: `the ${type} ${name} does not exist`,
-    opens: 'create it; the pod then starts automatically:',
+    message: missingObjectText({ kind, name }),
+    opens: 'correct its name in the template, or create it; the pod then starts automatically:',
+    ofTemplate: true,
     commands: [
       plainKubectl(
         'create',
@@ -148,16 +166,15 @@ function explainImage(
 /** Explains a container that waits for its volumes, network or image. */
 function explainPreparation(pod: Pod, { name }: ContainerStatus, facts: ClusterFacts): Reason {
   const warning = newestWarning(facts, pod, PREPARATION_FAULTS);
+  const missing = missingObjectIn(warning?.message);
+  if (missing) return missingConfig(pod, missing);
   if (warning) {
     return makeReason('PreparationFails', {
       message: `container ${name} cannot start: ${shortenErrorMessage(warning.message ?? '')}`,
       since: warning.firstTimestamp,
-      ...(warning.message?.startsWith('Multi-Attach error')
-        ? { opens: ATTACHED_ELSEWHERE, commands: [plainKubectl('get', 'volumeattachments')] }
-        : {
-            opens: 'the node keeps retrying; see the events of the pod:',
-            commands: [kubectl('describe', pod)],
-          }),
+      opens: 'the node keeps retrying; see the events of the pod:',
+      commands: [kubectl('describe', pod)],
+      ...(warning.message?.startsWith('Multi-Attach error') && attachedElsewhere(pod, facts)),
     });
   }
   const pulls = newestEvent(
@@ -179,6 +196,39 @@ function explainPreparation(pod: Pod, { name }: ContainerStatus, facts: ClusterF
 const ATTACHED_ELSEWHERE =
   'another node must release the volume first; if that node is down for certain, give it the ' +
   'taint node.kubernetes.io/out-of-service; find the node with:';
+
+/**
+ * A volume is attached to another node either for a pod that runs there, or for one that is gone.
+ */
+function attachedElsewhere(pod: Pod, { pods, claims }: ClusterFacts) {
+  const isShared = (name: string) =>
+    findNamed(claims, name)?.spec?.accessModes?.some((mode) => mode.endsWith('Many'));
+  const own = claimNames(pod).filter((name) => !isShared(name));
+  const claimOf = (other: Pod) => claimNames(other).find((name) => own.includes(name));
+  const holder = pods.find(
+    (other) =>
+      other.spec?.nodeName !== pod.spec?.nodeName &&
+      other.status?.phase === 'Running' &&
+      claimOf(other),
+  );
+  const ofNode = {
+    opens: ATTACHED_ELSEWHERE,
+    commands: [plainKubectl('get', 'volumeattachments')],
+  };
+  if (!holder) return ofNode;
+  const message = `its PVC ${claimOf(holder)} is attached to node ${holder.spec?.nodeName}, where pod ${nameOf(holder)} has it (Multi-Attach error)`;
+  if (!isUp(holder)) {
+    return {
+      message,
+      opens: 'that pod must stop first; see its state:',
+      commands: [whyCommand(holder)],
+    };
+  }
+  const opens =
+    'pods on two nodes cannot share a ReadWriteOnce PVC. Give each replica its own PVC with a claim template (volumeClaimTemplates), ' +
+    'or run only one pod, for a Deployment with the strategy Recreate';
+  return { message, opens, commands: [] };
+}
 
 const PREPARATION_FAULTS = [
   'FailedMount',

@@ -288,3 +288,21 @@ describe('pods that are deleted', () => {
     expect(reason?.opens.flatMap(({ commands }) => commands)).toEqual([]);
   });
 });
+
+describe('a Multi-Attach error', () => {
+  const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'shared' } }];
+  const waiting = podWith({}, { reason: 'ContainerCreating' });
+  const pod = { ...waiting, spec: { ...waiting.spec!, volumes } };
+  const events = [warningAbout(pod, 'FailedAttachVolume', 'Multi-Attach error for volume "pv"')];
+
+  it('names the pod that has the volume, and advises a claim template', () => {
+    const holder = memberOf(set, 1, { spec: { nodeName: 'b', volumes } });
+    const [reason] = explain(pod, { pods: [pod, holder], events });
+    expect(reason?.message).toContain('node b, where pod web-1 has it');
+    expect(reason?.opens[0]?.how).toContain('claim template');
+  });
+
+  it('points to the other node if no pod has the volume', () => {
+    expect(explain(pod, { events })[0]?.opens[0]?.how).toContain('out-of-service');
+  });
+});

@@ -2,6 +2,7 @@
 import type { ControllerRevision, Pod } from '../../../../core/api/generated/types.ts';
 import { recordedSpec, reportedStall } from '../../../../core/api/ordinal/accepted-spec.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { isClaimOfSet } from '../../../../core/api/ordinal/members.ts';
 import { secondsToMs } from '../../../../core/api/meta/duration.ts';
 import { matches } from '../../../../core/api/meta/labels.ts';
 import { controllerOf, isObserved, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
@@ -34,6 +35,7 @@ export function snapshotOf(set: AnySet, facts: ClusterFacts): Snapshot {
     pods,
     ...leaderOf(set, pods, nowMs),
     claim: (name) => byName.get(name),
+    namedClaims: claims.filter((claim) => isClaimOfSet(set, nameOf(claim))),
     isCordoned: nodes && ((name) => isCordoned(nodes.find((node) => nameOf(node) === name))),
     budget: facts.budgets?.find((budget) => nameOf(budget) === nameOf(set)),
     budgets: facts.budgets,

@@ -201,7 +201,8 @@ function turnOf({ waitsFor: { field } }: Wait): string {
 }
 
 /** Members of an OrdinalSet that wait for a hook. */
-function tellHook({ set, pods }: Snapshot, gate: GateName, name: string): Explanation | undefined {
+function tellHook(snapshot: Snapshot, gate: GateName, name: string): Explanation | undefined {
+  const { set, pods } = snapshot;
   const pod = pods.find((one) => nameOf(one) === name);
   const hookEvents = {
     opens: 'wait for the hook to succeed; the events show its progress:',
@@ -223,7 +224,7 @@ function tellHook({ set, pods }: Snapshot, gate: GateName, name: string): Explan
       };
     case 'MemberLeaves':
     case 'LeaveUnfinished':
-      return pod && explainLeavingPod(set, pod);
+      return pod && explainLeavingPod(snapshot, pod);
     case 'LeaderHandsOver':
       return {
         message: 'it is handing over leadership, and then its pod is deleted',

@@ -23,7 +23,6 @@ import {
 import { skipLeaveAnnotation } from '../../../../statefulset/controller/plan/membership/skip-leave.ts';
 import { leftMembersWithClaims } from '../../../../statefulset/controller/plan/membership/started-members.ts';
 import { claimNames, desiredOrdinals, podNameOf } from '../../../../core/api/ordinal/members.ts';
-import { retentionPolicy } from '../../../../statefulset/controller/plan/retention.ts';
 import {
   hasStarted,
   isBroken,
@@ -33,18 +32,22 @@ import type { Snapshot, Wait } from '../../../../statefulset/controller/plan/sna
 import { podWaitKey } from '../../../../statefulset/controller/plan/waits/waits.ts';
 import { kubectl } from '../command.ts';
 import { truncatedListText, makeReason, type Reason, type Step } from '../reason.ts';
+import { pendingDeletions } from '../forecast/pending-deletions.ts';
 
 export const isLeavingWait = ({ gate }: Wait) =>
   gate === 'MemberLeaves' || gate === 'LeaveUnfinished';
 
 const isWanted = (set: AnySet, pod: Pod) => desiredOrdinals(set).isMember(ordinalOf(pod));
 
-function fateOfData(set: AnySet, pod: Pod): string {
-  const claims = claimNames(set, ordinalOf(pod));
-  if (claims.length === 0) return '';
-  return retentionPolicy(set).whenScaled === 'Delete'
-    ? `, and its data in ${truncatedListText(claims)} is deleted (whenScaled: Delete)`
-    : `, and its data in ${truncatedListText(claims)} is kept`;
+function fateOfData(snapshot: Snapshot, ordinal: number): string {
+  const claims = claimNames(snapshot.set, ordinal);
+  const deleted = pendingDeletions(snapshot);
+  const fate = !deleted
+    ? 'may be deleted (whenScaled: Delete)'
+    : claims.some((name) => deleted.includes(name))
+      ? 'is deleted (whenScaled: Delete)'
+      : 'is kept';
+  return claims.length === 0 ? '' : `, and its data in ${truncatedListText(claims)} ${fate}`;
 }
 
 /** OS-336: the advice for skipping a `leave` hook that cannot succeed. */
@@ -96,7 +99,8 @@ export function explainOldData(pod: Pod, snapshot: Snapshot): Reason[] {
   return [reason];
 }
 
-export function explainLeavingPod(set: AnySet, pod: Pod) {
+export function explainLeavingPod(snapshot: Snapshot, pod: Pod) {
+  const { set } = snapshot;
   const failure = leaveFailure(pod);
   const events = {
     opens: 'wait for the hook to succeed; the events show its progress:',
@@ -120,7 +124,7 @@ export function explainLeavingPod(set: AnySet, pod: Pod) {
   const state = `it is still leaving, although the spec asks for it again: ${leaveObstacle(set, pod)}`;
   if (isLeaveCancelled(set, pod)) return { ...events, message: state };
   const outlook = set.spec?.hooks?.leave
-    ? `. If the hook succeeds, it returns as a new member${fateOfData(set, pod)}`
+    ? `. If the hook succeeds, it returns as a new member${fateOfData(snapshot, ordinalOf(pod))}`
     : '';
   const join = set.spec?.hooks?.join ? ', which runs hooks.join' : '';
   return {
@@ -143,26 +147,26 @@ export function notesOnLeaving(snapshot: Snapshot, waits: readonly Wait[]): stri
     .filter((pod) => isWanted(set, pod) && !hasLeft(pod) && !isExplained(pod))
     .map((pod) => {
       const cancel = ` To keep it with its data, annotate its pod with ${CANCEL_LEAVE}=true.`;
-      return `${nameOf(pod)}: ${explainLeavingPod(set, pod).message}.${isLeaveCancelled(set, pod) ? '' : cancel}`;
+      return `${nameOf(pod)}: ${explainLeavingPod(snapshot, pod).message}.${isLeaveCancelled(set, pod) ? '' : cancel}`;
     });
-  const risk =
-    retentionPolicy(set).whenScaled === 'Delete'
+  const ofLost = leavingWithoutPod(snapshot).map((ordinal) => {
+    const names = claimNames(set, ordinal);
+    const claims = truncatedListText(names);
+    const risk = (pendingDeletions(snapshot) ?? names).some((name) => names.includes(name))
       ? ' If the hook succeeds first, that data is deleted, unless you change whenScaled to Retain before the pod returns.'
       : '';
-  const ofLost = leavingWithoutPod(snapshot).map((ordinal) => {
-    const claims = truncatedListText(claimNames(set, ordinal));
     return `${podNameOf(set, ordinal)} lost its pod before hooks.leave succeeded, so its data in ${claims} is kept. A new pod on that data continues to leave until you cancel that.${risk}`;
   });
   return [...ofPods, ...ofLost];
 }
 
 /** The steps to suggest when a forecast stops at a failing `leave` hook. */
-export function stepsForFailingLeave({ set, pods }: Snapshot, waits: readonly Wait[]): Step[] {
+export function stepsForFailingLeave(snapshot: Snapshot, waits: readonly Wait[]): Step[] {
   const objects = new Set(waits.filter(isLeavingWait).map(({ object }) => object));
-  return pods
+  return snapshot.pods
     .filter((pod) => objects.has(podWaitKey(nameOf(pod))))
     .map((pod) => {
-      const { message, opens, commands } = explainLeavingPod(set, pod);
+      const { message, opens, commands } = explainLeavingPod(snapshot, pod);
       return { how: `${nameOf(pod)}: ${message}; ${opens}`, commands };
     });
 }

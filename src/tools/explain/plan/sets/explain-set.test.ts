@@ -277,3 +277,16 @@ describe('problems that no controller can solve', () => {
     expect(members).toMatchObject([{ object: 'Pod/web-0', state: 'ready', waits: [] }]);
   });
 });
+
+it('a claim template that no container mounts gets a warning', () => {
+  const notesOf = (volumeMounts: { name: string; mountPath: string }[]) => {
+    const template = { ...web.spec!.template, spec: { containers: [{ name: 'c', volumeMounts }] } };
+    const volumeClaimTemplates = [{ metadata: { name: 'data' } }];
+    const set = { ...web, spec: { ...web.spec!, template, volumeClaimTemplates } };
+    return explainSet(set, buildFacts()).notes;
+  };
+  expect(notesOf([])).toEqual([
+    expect.stringContaining('No container mounts the claim template data'),
+  ]);
+  expect(notesOf([{ name: 'data', mountPath: '/data' }])).toBeUndefined();
+});

@@ -27,7 +27,6 @@ import { podWaitKey } from '../../../../statefulset/controller/plan/waits/waits.
 import { quoted } from '../../../../core/base/pure/command.ts';
 import { kubectl } from '../command.ts';
 import { notesOnReleasedVolumes } from '../volumes/deleted-claims.ts';
-import { notesOnClaimEdits } from '../volumes/claim-edit-notes.ts';
 import { membersOf, setWithRunningSpec, snapshotOf } from './engine-view.ts';
 import { editedObjectOf } from './edited-object.ts';
 import { explainStop, notesOnStop, stoppedSummary } from './explain-stop.ts';
@@ -58,18 +57,14 @@ import {
 } from '../reason.ts';
 import { explainReplacement, isStuck } from './replacement.ts';
 import { undoStep } from './undo-step.ts';
+import { notesOnData } from './data-notes.ts';
+import { plannedSet } from './planned-set.ts';
 
 /** Explains what each member of a set waits for. The function is pure. */
 export function explainSet(set: AnySet, facts: ClusterFacts): ExplainedSet {
-  const explained = withClaimEditNotes(set, facts, explainMembers(set, facts));
-  return withHelmRemedies(set, withDangers(set, facts, explained));
-}
-
-function withClaimEditNotes(set: AnySet, facts: ClusterFacts, explained: ExplainedSet) {
-  const running = setWithRunningSpec(set, facts);
-  if (validationErrorsOf(running).length > 0) return explained;
-  const notes = [...(explained.notes ?? []), ...notesOnClaimEdits(running, facts)];
-  return notes.length > 0 ? { ...explained, notes } : explained;
+  const explained = withDangers(set, facts, explainMembers(set, facts));
+  const notes = [...(explained.notes ?? []), ...notesOnData(set, facts)];
+  return withHelmRemedies(set, notes.length > 0 ? { ...explained, notes } : explained);
 }
 
 /** Adds what endangers the data although all members may be ready. */
@@ -246,11 +241,11 @@ function explainStalled(set: AnySet, stall: Stall, facts: ClusterFacts) {
 
 /** By ordinal, what the scale-down of a stalled set waits for, such as a hook or the quorum. */
 function removalWaitsOfStalled(set: AnySet, facts: ClusterFacts): Map<number, Reason[]> {
-  const running = setWithRunningSpec(set, facts);
   const isHeld = set.status?.accepted?.lastEdit?.holdsRemovals;
-  if (running === set || !running.spec || isHeld || isDividedSet(set)) return new Map();
-  const spec = { ...running.spec, paused: true, persistentVolumeClaimRetentionPolicy: undefined };
-  const snapshot = snapshotOf({ ...running, spec }, facts);
+  const isKnown = reportedStall(set) && !isHeld && !isDividedSet(set);
+  const running = isKnown && plannedSet(set, reportedStall(set), facts);
+  if (!running) return new Map();
+  const snapshot = snapshotOf(running, facts);
   const gates = [...gatesByOrdinal(snapshot, plan(snapshot), facts)];
   return new Map(gates.filter(([ordinal]) => desiredOrdinals(running).indexOf(ordinal) < 0));
 }

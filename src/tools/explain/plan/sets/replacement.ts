@@ -13,6 +13,8 @@ import type { ClusterFacts } from '../facts.ts';
 import { makeReason, type Reason, type Step } from '../reason.ts';
 import { forcedRolloutSteps } from './forced-rollout.ts';
 import { undoStep } from './undo-step.ts';
+import { requiredObjects } from '../../../../core/api/core/pod/required-objects.ts';
+import { missingObjectText } from '../pods/explain-containers.ts';
 
 const STUCK = 'StuckRollout';
 
@@ -25,20 +27,31 @@ export function explainReplacement(
   const broken = reasons.find(({ ofTemplate, byItself }) => ofTemplate === true && !byItself);
   if (!broken) return [...reasons];
   if (hasNewTemplate(pod, snapshot)) {
-    if (!holdsItself(pod, snapshot)) return [...reasons];
+    const opens = [{ how: 'the new template may already fix this', commands: [] }];
+    const isOutdated =
+      broken.reason === 'ConfigMissing'
+        ? !isStillNeeded(broken, snapshot)
+        : holdsItself(pod, snapshot);
+    const others = reasons.map((one) => (one === broken && isOutdated ? { ...one, opens } : one));
+    if (!holdsItself(pod, snapshot)) return others;
     const stuck = makeReason(STUCK, {
       message:
         'it has an old template, and the set waits for it to become ready before updating it',
       opens: 'delete the pod; it is recreated with the new template:',
       commands: [kubectl('delete', pod)],
     });
-    const opens = [{ how: 'the new template may already fix this', commands: [] }];
-    return [stuck, ...reasons.map((reason) => (reason === broken ? { ...reason, opens } : reason))];
+    return [stuck, ...others];
   }
   const steps = [...stepsAfter(pod, snapshot, facts), ...forcedRolloutSteps(pod, snapshot)];
   return reasons.map((reason) =>
     reason === broken ? { ...reason, opens: [...reason.opens, ...steps] } : reason,
   );
+}
+
+/** Whether the new template also needs the Secret or ConfigMap that the pod lacks. */
+function isStillNeeded({ message }: Reason, { set }: Snapshot): boolean {
+  const needed = requiredObjects(set.spec?.template.spec);
+  return needed.some((one) => message === missingObjectText(one));
 }
 
 export const isStuck = ({ reason }: Reason) => reason === STUCK;
@@ -67,7 +80,7 @@ export const needsDeletion = (pod: Pod, snapshot: Snapshot): boolean =>
   holdsItself(pod, withNextTemplate(snapshot));
 
 /** Whether the pod would be recreated from a different revision. */
-function hasNewTemplate(pod: Pod, { set, revisions }: Snapshot): boolean {
+export function hasNewTemplate(pod: Pod, { set, revisions }: Snapshot): boolean {
   return revisionOf(pod) !== nameOf(revisionForNewPod(set, ordinalOf(pod), revisions));
 }
 

@@ -8,7 +8,7 @@ import { podTemplateOfRevision } from '../../../../core/api/ordinal/accepted-spe
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { sortRevisions } from '../../../../core/workload/plan/revision-data.ts';
 import { rolloutCommand } from '../command.ts';
-import type { ClusterFacts, NeededObject } from '../facts.ts';
+import { neededObjectKey, type ClusterFacts, type NeededObject } from '../facts.ts';
 import { truncatedListText, type Step } from '../reason.ts';
 
 const referencesOf = ({ spec }: PodTemplateSpec = {}) =>
@@ -36,16 +36,13 @@ export function objectsNeededForUndo(
   return [...dropped('Secret', 'secrets'), ...dropped('ConfigMap', 'configMaps')];
 }
 
-export const neededObjectKey = ({ kind, namespace, name }: NeededObject) =>
-  `${kind}/${namespace}/${name}`;
-
 /** The step has no command if the previous template cannot start any more. */
 export function undoStep(set: AnySet, facts: ClusterFacts): Step {
   const needed = objectsNeededForUndo(set, facts);
   const named = (exists: false | undefined) =>
     truncatedListText(
       needed
-        .filter((one) => facts.existsForUndo?.get(neededObjectKey(one)) === exists)
+        .filter((one) => facts.exists?.get(neededObjectKey(one)) === exists)
         .map(({ kind, name }) => `${kind} ${name}`),
     );
   const [missing, unknown] = [named(false), named(undefined)];

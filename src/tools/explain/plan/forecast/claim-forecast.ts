@@ -1,0 +1,202 @@
+// Says which PVCs a set is going to delete, and which of those deletions lose data. This is the one
+// answer for all commands, and it comes from runs of the planner.
+import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
+import { isTerminating, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import {
+  claimNames,
+  desiredOrdinals,
+  isClaimOfSet,
+  memberClaimParts,
+  ordinalState,
+  podNameOf,
+} from '../../../../core/api/ordinal/members.ts';
+import { MEMBERS_MAX } from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import { claimNames as mountedClaimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
+import { quotedCommand } from '../../../../core/base/pure/command.ts';
+import { parseTime } from '../../../../core/base/pure/time.ts';
+import { claimsOf } from '../../../../statefulset/controller/plan/claim-changes.ts';
+import { ordinalOf } from '../../../../statefulset/controller/plan/identity.ts';
+import { leftMembersWithClaims } from '../../../../statefulset/controller/plan/membership/started-members.ts';
+import { retentionPolicy } from '../../../../statefulset/controller/plan/retention.ts';
+import { isSurgeMember } from '../../../../statefulset/controller/plan/rollout/surge.ts';
+import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
+import { fateOfData } from '../../../owners/plan/storage.ts';
+import { findNamed, type ClusterFacts } from '../facts.ts';
+import { truncatedListText } from '../reason.ts';
+import { terminatingClaimLosses, terminatingClaimWarnings } from '../volumes/deleted-claims.ts';
+import type { RecoveredRollout } from './simulate-rollout.ts';
+import type { ClaimDeletion } from './simulated-claims.ts';
+
+export interface DeletedClaim {
+  readonly name: string;
+  readonly cause: ClaimDeletion['cause'];
+  /** False for a PVC that has no volume, or that only served the rollout. */
+  readonly hasData: boolean;
+}
+
+export interface ClaimForecast {
+  /** Also those that wait for members to recover. Absent if the planner could not be run. */
+  readonly deletedClaims?: readonly DeletedClaim[];
+  /** The PVCs that outlive the members which the change removes. */
+  readonly keptClaims: readonly string[];
+  readonly notes: readonly string[];
+  /** Those of `notes` that report a loss of data. */
+  readonly losses: readonly string[];
+  /** Those of `notes` that a command prints before it makes the change. */
+  readonly warnings: readonly string[];
+}
+
+/** A set creates a pod right after its PVCs, so a PVC that is not older than this came with it. */
+const CREATION_MS = 2000;
+/** A longer list of deleted PVCs is summarized. */
+const NAMED_MAX = 20;
+
+/** `before` is the set whose members exist, if there is one. */
+export function forecastClaims(
+  snapshot: Snapshot,
+  recovered: RecoveredRollout,
+  { before, facts }: { before: AnySet | undefined; facts: ClusterFacts },
+): ClaimForecast {
+  const told = recovered.deletions.map((deletion) => {
+    const { claim, cause } = deletion;
+    const hasData = holdsData(deletion, snapshot, recovered);
+    return { claim, name: nameOf(claim), cause, hasData };
+  });
+  const held = told.flatMap(({ claim, cause }) => (cause === 'terminating' ? claim : []));
+  const others = told.filter(({ cause }) => cause !== 'terminating');
+  const lost = others.filter(({ hasData }) => hasData);
+  const losses = [
+    ...lost.slice(0, NAMED_MAX).map((one) => lossText(one, snapshot.set, facts)),
+    ...(lost.length > NAMED_MAX ? [`${lost.length - NAMED_MAX} more PVCs are deleted`] : []),
+  ];
+  const spare = others.filter(({ hasData }) => !hasData).map(({ name }) => name);
+  const keptClaims = keptClaimsOf(snapshot, recovered, before);
+  const warnings = [
+    ...terminatingClaimWarnings(held, 'its pod', facts.volumes),
+    ...returnsToOldData({ ...snapshot, set: before ?? snapshot.set }, recovered),
+  ];
+  const named = lost.length > 0 ? `: ${truncatedListText(keptClaims)}` : '';
+  return {
+    deletedClaims: told.map(({ name, cause, hasData }) => ({ name, cause, hasData })),
+    keptClaims,
+    notes: [
+      ...warnings,
+      ...losses,
+      ...(spare.length > 0
+        ? [`temporary PVCs that the set removes: ${truncatedListText(spare)}`]
+        : []),
+      ...(keptClaims.length > 0
+        ? [`The PVCs of the removed pods are retained, with their data${named}.`]
+        : []),
+    ],
+    losses: [...terminatingClaimLosses(held, 'its pod', facts.volumes), ...losses],
+    warnings,
+  };
+}
+
+export function holdsData(
+  { claim, cause, isNew }: ClaimDeletion,
+  { pods }: Snapshot,
+  { steps }: RecoveredRollout,
+): boolean {
+  if (isNew || (!claim.spec?.volumeName && claim.status?.phase !== 'Bound')) return false;
+  const pod = pods.find((one) => mountedClaimNames(one).includes(nameOf(claim)));
+  if (!pod) return true;
+  // Each restart empties an ephemeral volume, so only the removal of its member is a loss.
+  if (cause === 'ephemeral')
+    return steps.some((one) => one.pod === nameOf(pod) && one.does === 'end');
+  const [claimMs = 0, podMs = Infinity] = [claim, pod].map(({ metadata }) =>
+    parseTime(metadata.creationTimestamp),
+  );
+  return !(cause === 'retention' && isSurgeMember(pod) && claimMs + CREATION_MS >= podMs);
+}
+
+function lossText(
+  { claim, cause }: Omit<ClaimDeletion, 'isNew'>,
+  set: AnySet,
+  facts: ClusterFacts,
+) {
+  const because =
+    cause === 'retention'
+      ? `, because ${set.kind.toLowerCase()}/${nameOf(set)} has whenScaled: Delete`
+      : cause === 'ephemeral'
+        ? ' with its pod'
+        : ', because its member gets new volumes';
+  const volume = findNamed(facts.volumes, claim.spec?.volumeName ?? '');
+  return `PVC ${nameOf(claim)} in ${namespaceOf(set)} is deleted${because}; ${fateOfData(volume)}`;
+}
+
+function keptClaimsOf(snapshot: Snapshot, { deletions }: RecoveredRollout, before?: AnySet) {
+  const { set, pods, namedClaims = [] } = snapshot;
+  const deleted = new Set(deletions.map(({ claim }) => nameOf(claim)));
+  const running = new Set(pods.map(ordinalOf));
+  return namedClaims.map(nameOf).filter((name) => {
+    const ordinal = Number(memberClaimParts(name, set)?.ordinal ?? -1);
+    const wasMember =
+      running.has(ordinal) || (before && ordinalState(before, ordinal) !== 'absent');
+    return wasMember && ordinalState(set, ordinal) === 'absent' && !deleted.has(name);
+  });
+}
+
+/** Many databases refuse the data of a member that has left their cluster. */
+function returnsToOldData(snapshot: Snapshot, { steps, deletions }: RecoveredRollout): string[] {
+  const deleted = new Set(deletions.flatMap(({ claim, isNew }) => (isNew ? [] : nameOf(claim))));
+  return leftMembersWithClaims(snapshot).flatMap((ordinal) => {
+    const pod = podNameOf(snapshot.set, ordinal);
+    const own = steps.filter((step) => step.pod === pod);
+    const isReplaced =
+      own[0]?.does !== 'start' &&
+      claimNames(snapshot.set, ordinal).some((name) => deleted.has(name));
+    const names = claimsOf(snapshot, ordinal)
+      .filter((claim) => !isTerminating(claim))
+      .map(nameOf);
+    if (!own.some(({ does }) => does === 'start') || isReplaced || names.length === 0) return [];
+    const place = ['-n', namespaceOf(snapshot.set)];
+    const ofClaims = quotedCommand('kubectl', 'delete', 'pvc', ...names, ...place, '--wait=false');
+    const ofPod = quotedCommand('kubectl', 'delete', 'pod', pod, ...place, '--ignore-not-found');
+    return `warning: ${pod} has left the application's cluster (hooks.leave), and returns on its old data in PVC ${names.join(', ')}, which the application may refuse. If the other members have all the data, let it join as a new member: run ${ofClaims}, and then ${ofPod}`;
+  });
+}
+
+/**
+ * The cautious answer for a set whose planner cannot be run to the end. It reports a loss only if
+ * one is possible.
+ */
+export function possibleLosses(
+  { before, wanted }: { before: AnySet | undefined; wanted: AnySet },
+  { claims = [], volumes }: ClusterFacts,
+): ClaimForecast {
+  const own = claims.filter((claim) => isClaimOfSet(wanted, nameOf(claim)));
+  const removal =
+    'PVCs may be deleted with their data, because the set has whenScaled: Delete, and it cannot be forecast which members it removes';
+  const losses = mayDeleteClaims(wanted, before, own) ? [removal] : [];
+  const warnings = terminatingClaimWarnings(own, 'its pod', volumes);
+  return {
+    keptClaims: [],
+    notes: [...warnings, ...losses],
+    losses: [...terminatingClaimLosses(own, 'its pod', volumes), ...losses],
+    warnings,
+  };
+}
+
+function mayDeleteClaims(
+  wanted: AnySet,
+  before: AnySet | undefined,
+  own: readonly PersistentVolumeClaim[],
+): boolean {
+  const { whenScaled } = retentionPolicy(wanted);
+  if (whenScaled !== 'Delete' || !wanted.spec?.volumeClaimTemplates?.length) return false;
+  const isAbsent = (ordinal: number) => ordinalState(wanted, ordinal) === 'absent';
+  if (own.some((one) => isAbsent(Number(memberClaimParts(nameOf(one), wanted)?.ordinal))))
+    return true;
+  if (!before) return false;
+  // Other clusters may have further members.
+  const { replicas = 0, leavingMembers } = before.status ?? {};
+  const { count, ordinalAt } = desiredOrdinals(before);
+  if (leavingMembers !== undefined || replicas > count) return true;
+  for (let index = 0; index < Math.min(count, MEMBERS_MAX); index++) {
+    if (isAbsent(ordinalAt(index))) return true;
+  }
+  return false;
+}

@@ -1,0 +1,46 @@
+// Finds the Secrets and ConfigMaps whose absence keeps pods from starting.
+import { requiredObjects } from '../../../../core/api/core/pod/required-objects.ts';
+import type { Pod, PodSpec } from '../../../../core/api/generated/types.ts';
+import { namespaceOf } from '../../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { parseRanges } from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import { memberTemplate } from '../../../../core/api/ordinal/overrides.ts';
+import { neededObjectKey, type ClusterFacts, type NeededObject } from '../facts.ts';
+import { missingConfig } from '../pods/explain-containers.ts';
+import { explainPod } from '../pods/explain-pod.ts';
+import type { Reason } from '../reason.ts';
+import { membersOf } from '../sets/engine-view.ts';
+import { hasStarted } from '../../../../statefulset/controller/plan/rollout/pod-health.ts';
+
+const neededBy = (spec: PodSpec | undefined, namespace: string): NeededObject[] =>
+  requiredObjects(spec).map(({ kind, name }) => ({ kind, namespace, name }));
+
+/** What the set's present and future pods need. */
+export function objectsNeededBy(set: AnySet, facts: ClusterFacts): NeededObject[] {
+  const ofOverrides = (set.spec?.overrides ?? []).flatMap(({ ordinals }) =>
+    parseRanges(ordinals).map(({ first }) => memberTemplate(set, first, set.spec?.template ?? {})),
+  );
+  const all = [set.spec?.template, ...ofOverrides, ...membersOf(set, facts.pods)];
+  return all.flatMap((one) => neededBy(one?.spec, namespaceOf(set)));
+}
+
+/** An object that could not be read counts as present. */
+export function missingConfigOf(pod: Pod, { exists }: ClusterFacts): Reason | undefined {
+  const missing = neededBy(pod.spec, namespaceOf(pod)).find(
+    (one) => exists?.get(neededObjectKey(one)) === false,
+  );
+  return missing && missingConfig(pod, missing);
+}
+
+/** Whether an existing pod stays unready until its template is changed. */
+export function isBrokenByTemplate(pod: Pod, facts: ClusterFacts): boolean {
+  if (!hasStarted(pod) && missingConfigOf(pod, facts)) return true;
+  // The object may come with the same manifests.
+  const hasAll = neededBy(pod.spec, namespaceOf(pod)).every((one) =>
+    facts.exists?.get(neededObjectKey(one)),
+  );
+  return explainPod(pod, facts).some(
+    ({ reason, ofTemplate, byItself }) =>
+      ofTemplate && !byItself && !(reason === 'ConfigMissing' && hasAll),
+  );
+}

@@ -1,0 +1,45 @@
+// The notes of `why` on a set's PVCs: edits that they lack, deletions that are to come, and claim
+// templates that nothing mounts.
+import { isDividedSet, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { validationErrorsOf } from '../../../../core/api/ordinal/ordinalset-validation.ts';
+import {
+  unmountedClaimTemplates,
+  unmountedText,
+} from '../../../../core/api/ordinal/unmounted-templates.ts';
+import type { ClusterFacts } from '../facts.ts';
+import { pendingDeletions } from '../forecast/pending-deletions.ts';
+import { truncatedListText } from '../reason.ts';
+import { setWithRunningSpec, snapshotOf } from './engine-view.ts';
+import { laterSet } from './planned-set.ts';
+import { notesOnClaimEdits } from '../volumes/claim-edit-notes.ts';
+
+export function notesOnData(set: AnySet, facts: ClusterFacts): string[] {
+  const running = setWithRunningSpec(set, facts);
+  if (validationErrorsOf(running).length > 0) return [];
+  const unmounted = truncatedListText(unmountedClaimTemplates(running));
+  const advice = 'Copy the data out of the pods before you add the mount.';
+  return [
+    ...notesOnClaimEdits(running, facts),
+    ...notesOnDeletions(set, running, facts),
+    ...(unmounted ? [`warning: ${unmountedText(unmounted)} ${advice}`] : []),
+  ];
+}
+
+/**
+ * The correction of a stalled set is assumed to leave its size and its retention policy as stored.
+ */
+function notesOnDeletions(set: AnySet, running: AnySet, facts: ClusterFacts): string[] {
+  if (!set.spec || !running.spec || isDividedSet(set)) return [];
+  const { replicas, ordinals, persistentVolumeClaimRetentionPolicy } = set.spec;
+  const spec = { ...running.spec, replicas, ordinals, persistentVolumeClaimRetentionPolicy };
+  const corrected = running === set ? set : { ...running, spec };
+  if (validationErrorsOf(corrected).length > 0) return [];
+  const started = laterSet(corrected, undefined, facts);
+  const names = pendingDeletions(snapshotOf(started ?? corrected, facts));
+  if (!names?.length) return [];
+  const when =
+    running !== set ? 'once the spec is corrected, ' : started ? 'after the start, ' : '';
+  return [
+    `warning: ${when}the set deletes the PVC ${truncatedListText(names)} of a removed member; to keep that data, first set persistentVolumeClaimRetentionPolicy.whenScaled to Retain`,
+  ];
+}
