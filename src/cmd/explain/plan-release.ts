@@ -16,6 +16,7 @@ import { isHook } from '../../tools/lint/plan/application.ts';
 import type { UpgradeEffect } from '../../tools/lint/plan/effect/effect.ts';
 import type { Acceptance, Finding } from '../../tools/lint/plan/finding.ts';
 import { identityOf } from '../../tools/lint/plan/object-names.ts';
+import { withForecastDeletions } from '../../tools/lint/plan/forecast-deletions.ts';
 import { effectOnSet } from '../../tools/owners/plan/recreation.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
 
@@ -62,7 +63,7 @@ export async function planRelease(flags: ApplicationFlags, setting: Setting) {
       .filter((one) => !isHook(one) && !staying.has(identityOf(one)) && live.has(identityOf(one)))
       .map((one) => leavingOf(one, effect));
     return {
-      result,
+      result: { ...result, findings: withForecastDeletions(result, forecasts, setting.accepted) },
       forecasts: forecasts.map((one) => ({
         ...withStepsOf(printed, one),
         fields: hidden(one.fields, secrets),

@@ -24,6 +24,7 @@ import { selfDeletingFolder } from '../../cluster/host/lifecycle/self-deleting-f
 import { unreadDeclarations } from '../../tools/lint/repository/unread-declarations.ts';
 import { stepWriter } from '../../tools/explain/write-step.ts';
 import type { Acceptance, Finding } from '../../tools/lint/plan/finding.ts';
+import { withForecastDeletions } from '../../tools/lint/plan/forecast-deletions.ts';
 import type { WrittenFinding } from '../../tools/lint/report/report.ts';
 import { lintText } from '../../tools/lint/report/text.ts';
 import { applyOptionsFile } from '../options-file.ts';
@@ -92,7 +93,8 @@ async function planOf(flags: PlanCommandOptions, accepted: readonly Acceptance[]
   // Text output omits `upgrade-rejected`: the forecast already has the server's verdict and the
   // workaround.
   const isShown = ({ rule }: Finding) => flags.output !== 'text' || rule !== 'upgrade-rejected';
-  const shown = result && { ...result, findings: result.findings.filter(isShown) };
+  const findings = result && withForecastDeletions(result, forecasts, accepted).filter(isShown);
+  const shown = result && findings && { ...result, findings };
   return { forecasts, leaving: [], result: shown, namespace };
 }
 

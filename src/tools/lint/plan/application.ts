@@ -4,7 +4,7 @@ import { DecodeError, type ValuePath } from '../../../core/api/meta/decode-conte
 import { decodeObject } from '../../../core/api/meta/decode.ts';
 import { isJsonObject, type Json, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { builtinTypes } from '../../../core/api/meta/type-model.ts';
-import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { type AnySet, type AnySetSpec } from '../../../core/api/ordinal/any-set.ts';
 import { DATABASES_GROUP } from '../../../core/api/ordinal/operator-names.ts';
 import { append } from '../../../core/base/pure/lists.ts';
 import { identityOf, isBuiltIn } from './object-names.ts';
@@ -121,7 +121,7 @@ function checkPatches(object: KubernetesObject): void {
 
 /** Keeps the OrdinalSet-specific fields that the rules read, if they have the right type. */
 function withOwnFieldsOf({ spec }: AnySet, set: AnySet): AnySet {
-  const { minAvailable, ordinals = {} } = spec ?? {};
+  const { minAvailable, ordinals = {}, hooks, overrides } = spec ?? {};
   const isScalar = (value: unknown) => typeof value === 'number' || typeof value === 'string';
   const lists = (['removed', 'offline'] as const).flatMap((name) => {
     const list = ordinals?.[name];
@@ -129,9 +129,11 @@ function withOwnFieldsOf({ spec }: AnySet, set: AnySet): AnySet {
   });
   const own = {
     ...(isScalar(minAvailable) && { minAvailable }),
+    ...(isJsonObject(hooks) && { hooks }),
+    ...(Array.isArray(overrides) && overrides.every(isJsonObject) && { overrides }),
     ...(lists.length > 0 && { ordinals: { ...set.spec?.ordinals, ...Object.fromEntries(lists) } }),
   };
-  return set.spec ? { ...set, spec: { ...set.spec, ...own } } : set;
+  return set.spec ? { ...set, spec: { ...set.spec, ...own } as AnySetSpec } : set;
 }
 
 /**

@@ -19,13 +19,8 @@ import {
   withSubPaths,
   type ContainerInVersion,
 } from './data-paths.ts';
-import {
-  allContainers,
-  containersOn,
-  mountsOf,
-  type PvcVolume,
-  type Workload,
-} from './workload.ts';
+import { containersOn, type PvcVolume, type Workload } from './workload.ts';
+import { unmountedClaimTemplates } from '../../../core/api/ordinal/unmounted-templates.ts';
 
 export interface DatabaseContainer extends ContainerInVersion {
   readonly database: Database;
@@ -148,16 +143,10 @@ export const hasPvc = ({ container, workload }: ContainerInVersion) =>
   containersOn(workload, workload.disks).includes(container);
 
 /** The claim templates whose PVCs no container mounts. */
-export const unmountedTemplatesOf = (workload: Workload): PvcVolume[] =>
-  workload.disks.filter(
-    (disk) =>
-      disk.template &&
-      !allContainers(workload).some(
-        (one) =>
-          mountsOf(one, disk).length > 0 ||
-          one.volumeDevices?.some(({ name }) => name === disk.volume),
-      ),
-  );
+export function unmountedTemplatesOf({ object, disks }: Workload): PvcVolume[] {
+  const unmounted = unmountedClaimTemplates(object);
+  return disks.filter(({ template, volume }) => template && unmounted.includes(volume));
+}
 
 const filesAt = (path: string, server: DatabaseContainer): Directory => ({
   content: 'files',

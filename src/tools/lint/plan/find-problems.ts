@@ -30,6 +30,7 @@ import { operatorStorageRule } from './rules/operator-storage.ts';
 import { pvcDeleted } from './rules/pvc-deleted.ts';
 import { pvcDeletedOnRollback } from './rules/pvc-deleted-on-rollback.ts';
 import { pvcDeletedOnUninstall } from './rules/pvc-deleted-on-uninstall.ts';
+import { pvcShared } from './rules/pvc-shared.ts';
 import { rollingUpdateOnRwo } from './rules/rolling-update-on-rwo.ts';
 import { secretNeedsLookup } from './rules/secret-needs-lookup.ts';
 import { secretRegenerated } from './rules/secret-regenerated.ts';
@@ -62,6 +63,7 @@ const IMPLEMENTATIONS: Record<RuleName, Rule> = {
   'pvc-deleted-on-rollback': pvcDeletedOnRollback,
   'secret-needs-lookup': secretNeedsLookup,
   'rolling-update-on-rwo': rollingUpdateOnRwo,
+  'pvc-shared': pvcShared,
   'data-not-on-pvc': dataNotOnPvc,
   'eviction-blocked': evictionBlocked,
   'budgets-overlap': budgetsOverlap,
@@ -109,29 +111,38 @@ function withoutRepetitions(findings: readonly Finding[]): Finding[] {
   );
 }
 
+/** Adds the reason for which the user accepts the problem, if there is one. */
+export function findingOf(
+  rule: RuleName,
+  problem: Problem,
+  { change, accepted }: { change: Change; accepted: readonly Acceptance[] },
+): Finding {
+  const identity = identityOf(problem.object);
+  const reason = [
+    ...[problem.object, change.after.objects.get(identity), change.live.get(identity)].map(
+      (object) => object?.metadata.annotations?.[`${ACCEPT_ANNOTATION}${rule}`],
+    ),
+    accepted.find(
+      (one) => one.application === undefined && acceptsFinding(one, { rule, ...problem }),
+    )?.reason,
+  ].find((text) => typeof text === 'string' && text.trim() !== '');
+  return { rule, ...problem, ...(reason === undefined ? {} : { accepted: reason }) };
+}
+
 /** Errors come first. `rules` take the place of the usual ones. */
 export function findProblems(
   change: Change,
   accepted: readonly Acceptance[],
   rules: Rules = {},
 ): Finding[] {
-  const { live, renders, rulesOf } = change;
+  const { renders, rulesOf } = change;
   const isAlone = !renders.previous && (renders.upgraded ?? renders.refusal) !== undefined;
   const itself = { ...renders, previous: renders.current, previousCrds: renders.crds };
   const toItself = isAlone ? changeOf(itself, rulesOf, change.deployer) : undefined;
   const findings = RULE_NAMES.flatMap((rule) =>
-    problemsOf(rule, change, { toItself, rules }).map((problem): Finding => {
-      const identity = identityOf(problem.object);
-      const reason = [
-        ...[problem.object, change.after.objects.get(identity), live.get(identity)].map(
-          (object) => object?.metadata.annotations?.[`${ACCEPT_ANNOTATION}${rule}`],
-        ),
-        accepted.find(
-          (one) => one.application === undefined && acceptsFinding(one, { rule, ...problem }),
-        )?.reason,
-      ].find((text) => typeof text === 'string' && text.trim() !== '');
-      return { rule, ...problem, ...(reason === undefined ? {} : { accepted: reason }) };
-    }),
+    problemsOf(rule, change, { toItself, rules }).map((problem) =>
+      findingOf(rule, problem, { change, accepted }),
+    ),
   );
   const rank = ({ severity }: Finding) => (severity === 'error' ? 0 : 1);
   return withoutRepetitions(findings).toSorted((left, right) => rank(left) - rank(right));

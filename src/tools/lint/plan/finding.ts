@@ -31,6 +31,7 @@ export const RULES = {
     'A rollback deletes a PVC that existed before the upgrade, or that of a new member.',
   'secret-needs-lookup': 'A generated password or key is kept only by Helm.',
   'rolling-update-on-rwo': 'A Deployment rolls over a ReadWriteOnce PVC.',
+  'pvc-shared': 'Several replicas write to the same directory of a ReadWriteOnce PVC.',
   'data-not-on-pvc': 'Data is kept outside a PVC, and is lost with its pod.',
   'eviction-blocked': 'A PodDisruptionBudget allows no eviction.',
   'budgets-overlap':
@@ -100,6 +101,8 @@ export interface Problem {
   readonly isUnchanged?: boolean;
   /** The upgrade can lose data, even if this is only a warning. `ordinal apply` stops for it. */
   readonly losesData?: boolean;
+  /** It is about the PVCs that `whenScaled: Delete` deletes, which a forecast knows better. */
+  readonly isOfScaleDown?: boolean;
   /** The scenarios of `ordinal check` that show what really happens. */
   readonly scenarios?: readonly string[];
 }

@@ -2,6 +2,7 @@
 import type { KindRules } from '../../../core/api/kind-rules.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { HelmVersion } from './effect/helm-versions.ts';
+import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 
 type Objects = readonly KubernetesObject[];
 
@@ -35,8 +36,8 @@ export interface RenderedVersions {
   readonly refusal?: string | undefined;
   /** The live state of the objects of both versions that exist in the cluster. */
   readonly live?: Objects | undefined;
-  /** The `NAMESPACE/NAME` of the PVCs that this cluster has, if they could be listed. */
-  readonly liveClaims?: ReadonlySet<string> | undefined;
+  /** The PVCs of this cluster by `NAMESPACE/NAME`, if they could be listed. */
+  readonly liveClaims?: ReadonlyMap<string, PersistentVolumeClaim> | undefined;
   /** The path of the chart's value that sets a key of a Secret, by `NAMESPACE/SECRET/KEY`. */
   readonly valuePaths?: ReadonlyMap<string, readonly string[]> | undefined;
 }

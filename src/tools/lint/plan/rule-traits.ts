@@ -54,6 +54,7 @@ export const RULE_TRAITS: Readonly<Record<RuleName, Traits>> = {
 
   // `ordinal audit` reports the following rules in this order.
   'data-not-on-pvc': STANDING,
+  'pvc-shared': { ...STANDING, fields: /replicas|claimName/ },
   'mode-rejected': STANDING,
   'rolling-update-on-rwo': { ...STANDING, isCommon: true },
   'eviction-blocked': { ...STANDING, isCommon: true },

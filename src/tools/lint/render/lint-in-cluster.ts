@@ -1,10 +1,20 @@
 // Applies the rules of lint to a change of what a cluster has, for `ordinal plan`.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import {
+  keyOf,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
 import { lastApplied } from '../../../core/api/meta/patch/last-applied.ts';
-import { ignoring, isForbidden, isNotFound } from '../../../core/api/meta/status-error.ts';
-import { persistentVolumeClaims } from '../../../core/api/resources.ts';
+import {
+  ignoring,
+  isForbidden,
+  isNotFound,
+  isNotFoundOrForbidden,
+} from '../../../core/api/meta/status-error.ts';
+import { controllerRevisions, persistentVolumeClaims } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { KindFinder } from '../../../core/client/kind-finder.ts';
 import { listAll } from '../../../core/client/list-all.ts';
@@ -19,6 +29,8 @@ import { lintChart } from './lint-sources.ts';
 import { crdsInUse, crdsOf, renderRelease } from './render-release.ts';
 import { renderSource, withNamespaces } from './render-source.ts';
 import { secretTextsOf } from './secret-texts.ts';
+import { recordedSpec, reportedStall } from '../../../core/api/ordinal/accepted-spec.ts';
+import { ordinalSets, type AnySet } from '../../../core/api/ordinal/any-set.ts';
 
 type Objects = readonly KubernetesObject[];
 
@@ -37,6 +49,16 @@ export async function lintApply(manifests: Objects, { cluster, accepted }: Setti
     return { ...lastApplied(object), apiVersion, kind, metadata };
   });
   return lintObjects({ current, previous, ...present }, accepted);
+}
+
+/** Lints the change of one object that has no manifest. */
+export async function lintLiveChange(
+  client: Client,
+  { live, wanted }: Record<'live' | 'wanted', KubernetesObject>,
+) {
+  const running = [await asRunning(client, live)];
+  const liveClaims = await readClaims(client, running);
+  return lintObjects({ current: [wanted], previous: running, live: running, liveClaims });
 }
 
 /**
@@ -101,14 +123,26 @@ async function readPresent(client: Client, objects: Objects) {
     const scope = kind.namespaced ? `/namespaces/${encodeURIComponent(namespace)}` : '';
     const path = `${kind.root}${scope}/${kind.name}/${encodeURIComponent(nameOf(object))}`;
     const found = (await readPath(client, path)) as KubernetesObject | undefined;
-    if (found) live.push({ ...found, metadata: { ...found.metadata, namespace } });
+    if (!found) continue;
+    live.push(await asRunning(client, { ...found, metadata: { ...found.metadata, namespace } }));
   }
+  return { live, liveClaims: await readClaims(client, objects) };
+}
+
+async function readClaims(client: Client, objects: Objects) {
   const namespaces = [...new Set(objects.map(namespaceOf))].filter(Boolean);
   const lists = await Promise.all(
     namespaces.map((namespace) => listAll(client.resource(persistentVolumeClaims), { namespace })),
   ).catch(ignoring(isForbidden));
-  const names = lists?.flatMap(({ items }) =>
-    items.map((one) => `${namespaceOf(one)}/${nameOf(one)}`),
-  );
-  return { live, liveClaims: names && new Set(names) };
+  return lists && new Map(lists.flatMap(({ items }) => items.map((one) => [keyOf(one), one])));
+}
+
+/** The members of a stalled set have its last accepted spec, not the stored one (OS-109). */
+async function asRunning(client: Client, set: AnySet): Promise<KubernetesObject> {
+  const record = set.kind === ordinalSets.kind && reportedStall(set) && set.status?.accepted;
+  if (!record) return set;
+  const name = { namespace: namespaceOf(set), name: record.revision };
+  const api = client.resource(controllerRevisions);
+  const revision = await api.get(name).catch(ignoring(isNotFoundOrForbidden));
+  return revision ? ({ ...set, spec: recordedSpec(record, revision) } as AnySet) : set;
 }

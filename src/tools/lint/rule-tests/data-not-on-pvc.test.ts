@@ -194,3 +194,16 @@ test('an upgrade from an emptyDir to a PVC gets advice to dump the existing data
     steps: [{ how: 'Take a dump now, and load it after the upgrade.' }],
   });
 });
+
+test('adding the mount of a claim template loses the files of any program, while its pods run', () => {
+  const unmounted = set('db', { container: { volumeMounts: [] } });
+  const losesData = (live?: object) =>
+    lintObjects({
+      previous: [unmounted],
+      current: [set('db')],
+      ...(live && { live: [{ ...unmounted, ...live }] }),
+    }).findings.some((one) => one.rule === 'data-not-on-pvc' && one.losesData);
+  expect(losesData()).toBe(true);
+  expect(losesData({ status: { replicas: 1 } })).toBe(true);
+  expect(losesData({ status: { replicas: 0 } })).toBe(false);
+});

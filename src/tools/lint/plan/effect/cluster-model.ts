@@ -3,6 +3,7 @@
 // and deletes dependent objects.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { memberClaimParts, ordinalState } from '../../../../core/api/ordinal/members.ts';
 import { append } from '../../../../core/base/pure/lists.ts';
 import type { KnownStorage } from '../../../owners/plan/storage.ts';
 import { definedKindOf, groupKindOf, identityOf } from '../object-names.ts';
@@ -191,7 +192,8 @@ export class ClusterModel {
     const replicas = { ...spec, replicas: (before as AnySet | undefined)?.spec?.replicas ?? 1 };
     const ordinals = (before as AnySet | undefined)?.spec?.ordinals;
     for (const claim of templateClaimsOf({ ...set, spec: { ...replicas, ordinals } } as AnySet)) {
-      if (!staying.has(nameOf(claim))) this.delete(claim, { is: 'scaled', of: set });
+      if (before && isRemoved(claim, { before, set }))
+        this.delete(claim, { is: 'scaled', of: set });
     }
   }
 
@@ -202,6 +204,13 @@ export class ClusterModel {
     const own = { apiVersion: set.apiVersion, kind: set.kind, name: nameOf(set), uid: '' };
     this.#store(withMetadata(claim, { ownerReferences: isOwned ? [...others, own] : others }));
   }
+}
+
+/** An offline member keeps its PVCs, unless it is started again in order to leave (OS-307). */
+function isRemoved(claim: KubernetesObject, { before, set }: Record<'before' | 'set', AnySet>) {
+  const ordinal = Number(memberClaimParts(nameOf(claim), set)?.ordinal);
+  const getsPod = ordinalState(before, ordinal) === 'running' || set.spec?.hooks?.leave;
+  return ordinalState(set, ordinal) === 'absent' && getsPod;
 }
 
 /** The fields from which the names of a set's PVCs follow. */

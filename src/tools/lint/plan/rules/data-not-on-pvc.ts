@@ -18,14 +18,20 @@ import { volumePathOf } from '../data-paths.ts';
 import type { Problem } from '../finding.ts';
 import { listText } from '../object-names.ts';
 import type { Workload } from '../workload.ts';
+import { unmountedText } from '../../../../core/api/ordinal/unmounted-templates.ts';
+import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 
-export const dataNotOnPvc: Rule = ({ before, after }) => [
+export const dataNotOnPvc: Rule = ({ before, after, live }) => [
   ...[...after.workloads].flatMap(([identity, workload]) => {
     const old = before.workloads.get(identity);
     const lostNow = old && losesDirectory(old, workload, before);
     const standing = lostWithPod(workload, after) ?? unmounted(workload);
     if (lostNow) return lostInUpgrade(lostNow, workload, standing);
-    return (old && replacedEmptyDir(old, workload, standing)) ?? standing ?? [];
+    if (!old) return standing ?? [];
+    const stored: AnySet | undefined = live.get(identity);
+    const hasPods = ((stored ? stored.status : old)?.replicas ?? 0) > 0;
+    const mounted = hasPods ? mountedLater(old, workload) : undefined;
+    return replacedEmptyDir(old, workload, standing) ?? mounted ?? standing ?? [];
   }),
   ...[...after.objects.values()].flatMap((object) => withoutStorage(object) ?? []),
 ];
@@ -42,6 +48,24 @@ function replacedEmptyDir(old: Workload, { object }: Workload, standing?: Proble
   const steps = standing?.steps ?? [{ how: 'If the files are not needed, accept this finding.' }];
   const problem = { object, message, steps, isUnchanged: false, losesData: true };
   return { severity: 'warning', ...problem } satisfies Problem;
+}
+
+/** Whatever the program is, it has kept the files for that mount in its container until now. */
+function mountedLater(old: Workload, next: Workload): Problem | undefined {
+  const unused = new Set(unmountedTemplatesOf(old).map(({ volume }) => volume));
+  const paths = (next.pod.containers ?? [])
+    .flatMap(({ volumeMounts = [] }) => volumeMounts)
+    .filter(({ name }) => unused.has(name))
+    .map(({ mountPath }) => mountPath);
+  if (paths.length === 0) return undefined;
+  return {
+    severity: 'warning',
+    object: next.object,
+    message: `No container has mounted the claim template ${listText([...unused])} so far. The upgrade replaces the pods, and their files in ${listText([...new Set(paths)])} are lost.`,
+    steps: [{ how: 'Copy the files out of the pods first, and copy them back afterwards.' }],
+    isUnchanged: false,
+    losesData: true,
+  };
 }
 
 function lostWithPod(workload: Workload, application: Application): Problem | undefined {
@@ -101,7 +125,7 @@ function unmounted(workload: Workload): Problem | undefined {
   return {
     severity: 'warning',
     object: workload.object,
-    message: `No container mounts the claim template ${listText(names)}, so its PVCs stay empty. What the pods should keep there is lost with them.`,
+    message: unmountedText(listText(names)),
     steps: [{ how: `Add it to the volumeMounts of the container with the data. ${DUMP_FIRST}` }],
     scenarios: ['restart'],
   };

@@ -59,7 +59,7 @@ function recreatedHooks({ before, after, effect, renders }: Change): ObjectOutco
  * If all these PVCs have retained volumes, returns a sentence that says so, with a leading space.
  * Otherwise returns an empty string.
  */
-function retentionText(outcomes: readonly ObjectOutcome[]): string {
+function retentionText(outcomes: readonly Pick<ObjectOutcome, 'retained'>[]): string {
   const names = outcomes.flatMap(({ retained }) => (retained ? nameOf(retained) : []));
   if (names.length < outcomes.length) return '';
   const volumes =
@@ -88,23 +88,41 @@ function deletedClaim(outcome: ObjectOutcome, change: Change): Problem {
   return { severity, object, message, steps: [{ how }, ...remedy.steps] };
 }
 
+/** `claims` are the names of the PVCs that the new version of the set deletes. */
+export function scaleDownProblem(
+  object: AnySet,
+  claims: readonly string[],
+  change: Change,
+): Problem {
+  const old: AnySet | undefined = change.before.objects.get(identityOf(object));
+  const [before, after] = [old, object].map((set) => set?.spec?.ordinals ?? {});
+  const ordinals = jsonEqual(before, after) ? '' : ' and the present spec.ordinals';
+  const replicas = old?.spec?.replicas ?? 1;
+  const isCause = ordinals !== '' || replicas > (object.spec?.replicas ?? 1);
+  const first = isCause ? `Keep ${replicas} replicas${ordinals}, or set` : 'Set';
+  const how = `${first} persistentVolumeClaimRetentionPolicy.whenScaled to Retain.`;
+  const outcomes = claims.map((name) => {
+    const metadata = { name, namespace: namespaceOf(object) };
+    return change.effect.outcomeOf({ apiVersion: 'v1', kind: KIND, metadata }) ?? {};
+  });
+  const retention = retentionText(outcomes);
+  const message = `The upgrade removes members, and the retention policy (whenScaled: Delete) deletes ${listText(claims)} with them.${retention}`;
+  const severity = retention ? 'warning' : 'error';
+  return { severity, object, message, steps: [{ how }], isOfScaleDown: true };
+}
+
 function deletedByPolicy(
   old: Workload,
   outcomes: readonly ObjectOutcome[],
   change: Change,
 ): Problem {
-  const claims = listText(outcomes.map(({ object }) => nameOf(object)));
+  const names = outcomes.map(({ object }) => nameOf(object));
   const ofSet = change.effect.outcomeOf(old.object);
-  const cause = outcomes[0]?.cause;
-  const retention = retentionText(outcomes);
-  if (cause?.is === 'scaled' || !ofSet) {
+  if (outcomes[0]?.cause?.is === 'scaled' || !ofSet) {
     const object = change.after.objects.get(identityOf(old.object)) ?? old.object;
-    const [before, after] = [old.object, object].map(({ spec }: AnySet) => spec?.ordinals ?? {});
-    const ordinals = jsonEqual(before, after) ? '' : ' and the present spec.ordinals';
-    const how = `Keep ${old.replicas} replicas${ordinals}, or set persistentVolumeClaimRetentionPolicy.whenScaled to Retain.`;
-    const message = `The upgrade removes members, and the retention policy (whenScaled: Delete) deletes ${claims} with them.${retention}`;
-    return { severity: retention ? 'warning' : 'error', object, message, steps: [{ how }] };
+    return scaleDownProblem(object, names, change);
   }
+  const [claims, retention] = [listText(names), retentionText(outcomes)];
   const message = `${deletionText(ofSet, change)}. Its retention policy (whenDeleted: Delete) deletes ${claims} with it.${retention}`;
   const severity = retention ? 'warning' : severityOf(ofSet, change);
   const problem = { severity, object: old.object, message };
