@@ -13,8 +13,11 @@ import type { ResourceDefinition } from '../../src/core/api/resource-definition.
 import { createClient } from '../../src/core/client/create-client.ts';
 import { scaleObject } from '../../src/core/client/scale-object.ts';
 import { startControlPlane, type ControlPlane } from '../../src/testing.ts';
-import { fatesAfterDeletion, fatesAfterScaling } from '../../src/tools/objects/plan/claim-fates.ts';
+import { fatesAfterDeletion } from '../../src/tools/objects/plan/claim-fates.ts';
 import { reviewData, type DataReview } from '../../src/tools/objects/review-data.ts';
+import { reviewChange, reviewScaling } from '../../src/tools/apply/review-change.ts';
+import { systemClock } from '../../src/core/base/clock.ts';
+import { restartPatch, withPatch } from '../../src/statefulset/rollout/plan/rollout-changes.ts';
 
 let plane: ControlPlane;
 let count = 0;
@@ -122,8 +125,10 @@ test.each([
   'the review names the PVC of the member that a scale-down with whenScaled: %s removes',
   async (whenScaled, wanted) => {
     const { namespace, set } = await application({ whenScaled });
-    const review = await reviewData(plane.client, [set], (known) =>
-      fatesAfterScaling({ object: set, from: 2, to: 1 }, known),
+    const review = await reviewScaling(
+      { client: plane.client, namespace } as never,
+      [{ object: set, from: 2, to: 1 }],
+      { clock: systemClock },
     );
     await scaleObject(api(statefulSets), namespacedName(set), 1);
     await expect.poll(() => names(pods, namespace)).toEqual(['db-5']);
@@ -163,3 +168,17 @@ test.each([
     expect((await reviewData(failing, [objects[target]], () => [])).risks).toHaveLength(length);
   },
 );
+
+test.each([
+  ['Forbidden', { risks: 0, warnings: 1 }],
+  ['BadRequest', { risks: 1, warnings: 0 }],
+] as const)('if reading fails with %s, the review of a rollout has %j', async (reason, wanted) => {
+  const { set, namespace } = await application({});
+  const request = () => Promise.reject(statusError(reason, 'no'));
+  const client = createClient({ ...plane.client.transport, request });
+  const change = { live: set, wanted: withPatch(set, restartPatch('now')) };
+  const review = await reviewChange({ client, namespace } as never, change, { clock: systemClock });
+  const count = (texts: readonly string[]) =>
+    texts.filter((one) => /could not finish/.test(one)).length;
+  expect({ risks: count(review.risks), warnings: count(review.warnings) }).toEqual(wanted);
+});

@@ -93,7 +93,12 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
     ...cluster('controllers', 'net/policy/plan'),
     ...tools('catalog', 'owners/plan', 'backup/plan', 'backup/unfinished'),
   ],
-  'tools/apply': [...WORKLOAD, 'core/user-files', 'statefulset', ...tools('explain', 'lint')],
+  'tools/apply': [
+    ...WORKLOAD,
+    'core/user-files',
+    'statefulset',
+    ...tools('explain', 'lint', 'objects'),
+  ],
   'tools/objects': [
     ...WORKLOAD,
     'statefulset/controller/plan',
@@ -104,7 +109,7 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
     ...WORKLOAD,
     'core/shell',
     'statefulset',
-    ...tools('apply', 'audit', 'explain', 'lesson'),
+    ...tools('apply', 'audit', 'explain', 'lesson', 'objects'),
   ],
   'tools/check': [
     ...WORKLOAD,

@@ -16,7 +16,7 @@ export function rolloutCommand(): Command {
     new Command('history')
       .description('list the revisions')
       .option('--revision <n>', 'print the pod template of this revision', revisionNumber),
-    waiting(new Command('undo'))
+    changing(new Command('undo'))
       .description('return to the pod template of an earlier revision')
       .option(
         '--to-revision <n>',
@@ -24,16 +24,18 @@ export function rolloutCommand(): Command {
         revisionNumber,
       )
       .option('--allow-failed', 'return to a revision even if its last rollout failed'),
-    waiting(new Command('restart')).description('replace all pods, as an update does'),
+    changing(new Command('restart')).description('replace all pods, as an update does'),
     new Command('pause').description('stop updating pods'),
-    waiting(new Command('resume')).description('continue a paused rollout'),
+    changing(new Command('resume')).description('continue a paused rollout'),
   ];
   for (const subcommand of subcommands) command.addCommand(onOneSet(subcommand));
   return command;
 }
 
-function waiting(command: Command): Command {
-  return command.option('--wait', 'then wait for the rollout, as `status` does', false);
+function changing(command: Command): Command {
+  return command
+    .option('--wait', 'then wait for the rollout, as `status` does', false)
+    .option('--allow-data-loss', 'do not ask before the change loses data');
 }
 
 function onOneSet(command: Command): Command {

@@ -1,4 +1,5 @@
-// Tells the user of `delete` and `scale` what happens to the data, and asks before any is lost.
+// Tells the user of `delete`, `scale` and `rollout` what happens to the data, and asks before any
+// is lost.
 import { nameOf, namespaceOf } from '../../core/api/meta/object.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import { commandOf } from '../../core/base/pure/command.ts';
@@ -15,9 +16,10 @@ export interface DataLossOptions extends ClusterOptions {
 
 /** Throws OrdinalError `ORD_DATA_LOSS` unless there is no risk, or the user accepts it. */
 export async function confirmRisks(
-  { risks }: DataReview,
+  { risks, warnings = [] }: DataReview & { readonly warnings?: readonly string[] },
   { allowDataLoss }: DataLossOptions,
 ): Promise<LossReason> {
+  for (const warning of warnings) printNote(`warning: ${warning}`);
   if (risks.length > 0) printNote('warning: if this command goes ahead:');
   for (const risk of risks) printNote(`  ${risk}`);
   if (risks.length === 0 || allowDataLoss || (await terminalConfirmation()?.('Continue?'))) {

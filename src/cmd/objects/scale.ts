@@ -5,8 +5,7 @@ import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
 import type { Client } from '../../core/client/client.ts';
 import { scaleObject } from '../../core/client/scale-object.ts';
 import { kindAndNameOf } from '../../tools/lint/plan/object-names.ts';
-import { fatesAfterScaling, type ScaleChange } from '../../tools/objects/plan/claim-fates.ts';
-import { reviewData } from '../../tools/objects/review-data.ts';
+import type { ScaleChange } from '../../tools/objects/plan/claim-fates.ts';
 import {
   argumentError,
   qualifiedKind,
@@ -18,6 +17,9 @@ import { announceChange } from '../chosen-cluster.ts';
 import { reachCluster } from '../reach-cluster.ts';
 import { confirmRisks, printKeptClaims, type DataLossOptions } from './about-data.ts';
 import { printLine, reportRefusal } from './output.ts';
+import { reviewScaling } from '../../tools/apply/review-change.ts';
+import { stepWriter } from '../../tools/explain/write-step.ts';
+import { systemClock } from '../../core/base/clock.ts';
 
 export interface ScaleOptions extends DataLossOptions {
   readonly replicas: number;
@@ -31,12 +33,10 @@ export async function scale(words: readonly string[], options: ScaleOptions): Pr
   if (selections.some(({ name }) => !name)) throw argumentError('no name was given');
   const found = await readSelected(client, selections, reportRefusal);
   const changes = await Promise.all(found.map((one) => changeOf(client, one, options.replicas)));
-  const downs = changes.filter(({ from, to }) => to < from);
-  const review = await reviewData(
-    client,
-    downs.map(({ object }) => object),
-    (known) => downs.flatMap((change) => fatesAfterScaling(change, known)),
-  );
+  const review = await reviewScaling(cluster, changes, {
+    clock: systemClock,
+    writeStep: stepWriter(options),
+  });
   await confirmRisks(review, options);
   for (const { resource, object } of found) {
     await scaleObject(client.resource(resource), namespacedName(object), options.replicas);

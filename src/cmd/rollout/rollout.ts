@@ -8,7 +8,6 @@ import { systemClock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
 import { parseObjectArguments } from '../../core/client/object-words.ts';
-import type { ClusterOptions } from '../../core/client/open-cluster.ts';
 import { templateAtRevision } from '../../statefulset/controller/plan/revisions.ts';
 import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
 import { manifestText } from '../../operator/framework/manifest-text.ts';
@@ -30,8 +29,10 @@ import {
 import { quotedCommand } from '../../core/base/pure/command.ts';
 import { textTable } from '../text-table.ts';
 import { forChosenCluster, announceChange } from '../chosen-cluster.ts';
+import { confirmRisks, type DataLossOptions } from '../objects/about-data.ts';
+import { stepWriter } from '../../tools/explain/write-step.ts';
 
-export interface RolloutOptions extends ClusterOptions {
+export interface RolloutOptions extends DataLossOptions {
   readonly timeout: number;
   readonly watch?: boolean;
   readonly wait?: boolean;
@@ -103,6 +104,11 @@ function targetOf(
     signal: AbortSignal.timeout(Math.min(Math.ceil(options.timeout), TIMEOUT_MS_MAX)),
     warn: (message) =>
       process.stderr.write(`warning: ${terminalLine(forChosenCluster(message))}\n`),
+    async review(live, wanted) {
+      const { reviewChange } = await import('../../tools/apply/review-change.ts');
+      const settings = { clock: systemClock, writeStep: stepWriter(options) };
+      await confirmRisks(await reviewChange(cluster, { live, wanted }, settings), options);
+    },
   };
 }
 

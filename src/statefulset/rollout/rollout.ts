@@ -24,6 +24,7 @@ import {
   restartPatch,
   resumePatch,
   undoPatch,
+  withPatch,
   type SetPatch,
 } from './plan/rollout-changes.ts';
 
@@ -36,6 +37,8 @@ export interface RolloutTarget {
   /** Aborted when the command's time is up. */
   readonly signal: AbortSignal;
   readonly warn: (message: string) => void;
+  /** Gets the set before and after a change, and throws if the change must not be made. */
+  readonly review?: (live: AnySet, wanted: AnySet) => Promise<void>;
 }
 
 /**
@@ -212,7 +215,9 @@ export function failureOf({ status }: AnySet, revision: ControllerRevision): str
 }
 
 export function pause(target: RolloutTarget): Promise<string> {
-  return change(target, (set) => {
+  // A pause starts nothing, and must work in an emergency, so it needs no review.
+  const { review: _review, ...unreviewed } = target;
+  return change(unreviewed, (set) => {
     if (isPaused(set)) return { report: 'already paused' };
     const strategy = set.spec?.updateStrategy?.type;
     if (set.kind === 'StatefulSet' && strategy !== 'RollingUpdate') {
@@ -234,10 +239,15 @@ async function change(
   decide: (set: AnySet) => Change | Promise<Change>,
 ): Promise<string> {
   const { client, resource, namespace, name, signal } = target;
+  let reviewed: string | undefined;
   return await retryOnConflict(CONFLICTS_MAX + 1, async () => {
     const set = await readSet(target);
     assertAtHome(target, set);
     const { patch, report, warnings = [] } = await decide(set);
+    // A conflict with a status write is no reason to ask the user again.
+    const version = `${uidOf(set)} ${set.metadata.generation}`;
+    if (patch && reviewed !== version) await target.review?.(set, withPatch(set, patch));
+    reviewed = version;
     const options = { signal, fieldManager: 'ordinal-rollout' };
     const api = client.resource(resource);
     if (patch) await api.patch({ namespace, name }, atVersionOf(set, patch), options);

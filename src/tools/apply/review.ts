@@ -3,22 +3,14 @@ import { jsonText } from '../../core/api/meta/exact-json.ts';
 import { nameOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { isForbidden } from '../../core/api/meta/status-error.ts';
 import { persistentVolumeClaims } from '../../core/api/resources.ts';
-import { errorMessage } from '../../core/base/errors.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import { withRepeatedReads } from '../../core/client/repeated-reads.ts';
 import { forecast, type Forecast, type ForecastOptions } from '../explain/forecast.ts';
-import type { Finding, RuleName } from '../lint/plan/finding.ts';
-import { kindAndNameOf } from '../lint/plan/object-names.ts';
-import { withoutSecrets } from '../lint/plan/without-secrets.ts';
 import { lintApply } from '../lint/render/lint-in-cluster.ts';
 import { isDatabase, isWorkloadOrVolume } from './plan/workload-kinds.ts';
+import { lintRemarks, type ObjectMessage } from './plan/lint-remarks.ts';
 import { findRefused, type ForecastManifest, type RefusedManifest } from './refused-manifests.ts';
-
-export interface ObjectMessage {
-  /** `statefulset/web`. */
-  readonly object: string;
-  readonly message: string;
-}
+import { uncheckedText } from '../objects/review-data.ts';
 
 export interface ApplyReview {
   readonly forecasts: readonly Forecast[];
@@ -27,7 +19,7 @@ export interface ApplyReview {
   readonly losses: readonly ObjectMessage[];
   /** Why the check for losses could not finish. The user has to confirm that too. */
   readonly unchecked: readonly ObjectMessage[];
-  /** The other errors that the rules of `lint` find in the change. */
+  /** What the user should know, but need not confirm. */
   readonly warnings: readonly ObjectMessage[];
 }
 
@@ -52,24 +44,29 @@ export async function reviewApply(
   const all = withManifests(forecasts, manifests);
   const refused = await findRefused(client, all);
   if (refused.length > 0) return { forecasts, refused, losses: [], unchecked: [], warnings: [] };
-  const ofForecasts = forecasts.flatMap(({ object, losses = [] }) =>
-    losses.map((message) => ({ object: object.toLowerCase(), message })),
+  const ofForecasts = (textsOf: (one: Forecast) => readonly string[]) =>
+    forecasts.flatMap((one) =>
+      textsOf(one).map((message) => ({ object: one.object.toLowerCase(), message })),
+    );
+  const ofLint = await lintApply(manifests, { cluster, accepted: [] }).then(
+    lintRemarks,
+    onUnfinished,
   );
-  const ofLint = await lintRemarks(cluster, manifests).catch(onUnfinished);
   const changed = all.filter(
     (one) => one.forecast.change === 'update' && isWorkloadOrVolume(one.manifest),
   );
   await assertClaimsAreReadable(cluster, changed).catch(onUnfinished);
   const causes = failures
     .filter((one) => changed.length > 0 || !isForbidden(one))
-    .map(errorMessage);
-  const unchecked = [...new Set(causes)].map((cause) => ({
-    object: 'the manifests',
-    message: `the check for a loss of data could not finish: ${cause}`,
-  }));
-  const { losses = [], warnings = [] } = ofLint ?? {};
-  return { forecasts, refused, losses: [...losses, ...ofForecasts], unchecked, warnings };
+    .map(uncheckedText);
+  const unchecked = [...new Set(causes)].map((message) => ({ object: 'the manifests', message }));
+  const losses = [...(ofLint?.losses ?? []), ...ofForecasts((one) => one.losses ?? [])];
+  const warnings = [...(ofLint?.warnings ?? []), ...ofForecasts(otherWarningsOf)];
+  return { forecasts, refused, losses, unchecked, warnings };
 }
+
+export const otherWarningsOf = ({ warnings = [], losses = [] }: Partial<Forecast>) =>
+  warnings.filter((one) => !losses.includes(one));
 
 /** Each manifest has a forecast, which those of an operator's sets may follow. */
 function withManifests(forecasts: readonly Forecast[], manifests: readonly KubernetesObject[]) {
@@ -95,31 +92,4 @@ async function assertClaimsAreReadable(
   for (const namespace of new Set(withClaims.flatMap((one) => one.forecast.namespace ?? []))) {
     await client.resource(persistentVolumeClaims).list({ namespace, limit: 1 });
   }
-}
-
-/** An error of these rules means that data is deleted, or that pods start without it. */
-const OF_LOSS = new Set<RuleName>(['pvc-deleted', 'data-left-behind', 'database-removed']);
-
-const isLoss = ({ rule, severity, losesData }: Finding) =>
-  losesData === true || (severity === 'error' && OF_LOSS.has(rule));
-
-/** An accepted loss counts too, because an acceptance outlasts the change that it was meant for. */
-async function lintRemarks(cluster: OpenCluster, manifests: readonly KubernetesObject[]) {
-  const remarkOf = ({ object, message, rule }: Finding): ObjectMessage => ({
-    object: kindAndNameOf(object),
-    message: `${message} [${rule}]`,
-  });
-  const result = await lintApply(manifests, { cluster, accepted: [] });
-  const findings = withoutSecrets(result.findings, result.change);
-  const others = findings.filter(
-    (one) =>
-      !isLoss(one) &&
-      (one.severity === 'error' || OF_LOSS.has(one.rule)) &&
-      one.accepted === undefined,
-  );
-  return {
-    losses: findings.filter(isLoss).map(remarkOf),
-    // The server has accepted the change, whatever the rules expect.
-    warnings: others.filter(({ rule }) => rule !== 'upgrade-rejected').map(remarkOf),
-  };
 }

@@ -316,6 +316,8 @@ export interface Action {
   readonly value?: string;
   /** A second value, such as the name of a copy, the text before an edit, or `loses data`. */
   readonly other?: string;
+  /** The user has confirmed these losses of the preview. */
+  readonly confirmed?: readonly string[];
 }
 
 export type ActionType =
@@ -344,6 +346,9 @@ export interface ActionPreview {
   readonly commands: readonly string[];
   /** The action's consequences. */
   readonly note: string;
+  /** The losses of data that the user has to confirm. */
+  readonly losses: readonly string[];
+  readonly warnings: readonly string[];
   /** Why the user cannot run the action. */
   readonly refusal: string | undefined;
 }

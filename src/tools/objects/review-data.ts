@@ -7,7 +7,7 @@ import { persistentVolumes } from '../../core/api/resources.ts';
 import { errorMessage } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
 import { isBuiltIn } from '../lint/plan/object-names.ts';
-import { isRetained } from '../owners/plan/storage.ts';
+import { fateOfData, isRetained } from '../owners/plan/storage.ts';
 import type { ClaimFate, KnownClaims } from './plan/claim-fates.ts';
 import { readClaims } from './read-claims.ts';
 
@@ -15,7 +15,7 @@ export interface DataReview {
   /** What the user has to confirm: each loss, or why the check could not finish. */
   readonly risks: readonly string[];
   /** The PVCs that outlive their set or their member. */
-  readonly kept: readonly PersistentVolumeClaim[];
+  readonly kept: readonly Pick<PersistentVolumeClaim, 'metadata'>[];
 }
 
 export async function reviewData(
@@ -23,6 +23,7 @@ export async function reviewData(
   targets: readonly KubernetesObject[],
   fatesOf: (known: KnownClaims) => ClaimFate[],
 ): Promise<DataReview> {
+  if (targets.length === 0) return { risks: [], kept: [] };
   const risks = targets.filter(({ kind }) => kind === 'PersistentVolume').flatMap(riskOfVolume);
   try {
     const fates = fatesOf(await readClaims(client, targets));
@@ -43,18 +44,14 @@ export async function reviewData(
     // Whoever may not see PVCs can still delete a ConfigMap, or scale a stateless Deployment.
     if (isForbidden(error) && !targets.some(mayHoldData)) return { risks, kept: [] };
     return {
-      risks: [...risks, `the check for a loss of data could not finish: ${errorMessage(error)}`],
+      risks: [...risks, uncheckedText(error)],
       kept: [],
     };
   }
 }
 
-function fateOfData(volume: PersistentVolume | undefined): string {
-  if (!volume) return 'its data is lost, unless its volume has the reclaim policy Retain';
-  return isRetained(volume)
-    ? `its data stays in the PersistentVolume ${nameOf(volume)}`
-    : 'its data is lost';
-}
+export const uncheckedText = (error: unknown) =>
+  `the check for a loss of data could not finish: ${errorMessage(error)}`;
 
 function riskOfVolume(volume: PersistentVolume): string[] {
   const { namespace, name } = volume.spec?.claimRef ?? {};
@@ -67,7 +64,7 @@ function riskOfVolume(volume: PersistentVolume): string[] {
   ];
 }
 
-const mayHoldData = (object: KubernetesObject) =>
+export const mayHoldData = (object: KubernetesObject) =>
   !isBuiltIn(object) ||
   /^(Namespace|CustomResourceDefinition|PersistentVolume(Claim)?)$/.test(object.kind) ||
   /"(persistentVolumeClaim|volumeClaimTemplates?)":/.test(jsonText(object));

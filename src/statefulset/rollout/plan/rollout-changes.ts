@@ -5,10 +5,17 @@ import type { ControllerRevision, PodTemplateSpec } from '../../../core/api/gene
 import { decodeObject } from '../../../core/api/meta/decode.ts';
 import { DecodeError } from '../../../core/api/meta/decode-context.ts';
 import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
-import { isControlledBy, isJsonObject, type Json } from '../../../core/api/meta/object.ts';
+import {
+  isControlledBy,
+  isJsonObject,
+  type Json,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { templateAtRevision } from '../../controller/plan/revisions.ts';
 import { dataText, sortRevisions } from '../../../core/workload/plan/revision-data.ts';
+import { applyMergePatch } from '../../../core/api/meta/patch/merge-patch.ts';
+import { applyJsonPatch } from '../../../core/api/meta/patch/json-patch.ts';
 
 export interface SetPatch {
   readonly type: 'merge' | 'json';
@@ -19,6 +26,12 @@ export interface SetPatch {
 const PAUSED_PARTITION = 'apps.ordinal.dev/partition-before-pause';
 
 const merge = (body: object): SetPatch => ({ type: 'merge', body });
+
+/** The object as the API server would store it. */
+export function withPatch<T extends KubernetesObject>(object: T, { type, body }: SetPatch): T {
+  const apply = type === 'merge' ? applyMergePatch : applyJsonPatch;
+  return apply(object as unknown as Json, body as Json) as unknown as T;
+}
 
 /**
  * Builds the patch that restarts the pods, with the same annotation as `kubectl rollout restart`.

@@ -35,11 +35,10 @@ function jobOf(object: KubernetesObject, action: Omit<Action, 'target'>) {
   return { lines: commands.map(commandText), note };
 }
 
-test('the scale-down action warns when PVCs are deleted with their members', () => {
-  expect(jobOf(set, { type: 'scale', value: ' 1 ' })).toEqual({
-    lines: ['kubectl scale ordinalset/db -n shop --replicas=1'],
-    note: expect.stringContaining('PVCs are deleted'),
-  });
+test('the scale action ignores spaces around the number', () => {
+  expect(jobOf(set, { type: 'scale', value: ' 1 ' }).lines).toEqual([
+    'kubectl scale ordinalset/db -n shop --replicas=1',
+  ]);
 });
 
 test('an OrdinalSet is restarted with a patch, because kubectl rollout does not support the kind', () => {

@@ -83,15 +83,7 @@ const scale: Maker = ({ object, workload }, value) => {
   if (Number(value) > (spec.replicas ?? 1)) {
     return { commands, note: 'New pods get the next ordinals, and reuse any retained PVCs.' };
   }
-  const fate =
-    spec.persistentVolumeClaimRetentionPolicy?.whenScaled === 'Delete'
-      ? ' Their PVCs are deleted, with the data.'
-      : ' Their PVCs are retained.';
-  const hasClaims = (spec.volumeClaimTemplates?.length ?? 0) > 0;
-  return {
-    commands,
-    note: `The pods with the highest ordinals are removed.${hasClaims ? fate : ''}`,
-  };
+  return { commands, note: 'The pods with the highest ordinals are removed.' };
 };
 
 /**
@@ -111,7 +103,7 @@ const restart: Maker = ({ object, workload }, value) => {
     ],
     note: isByHand
       ? 'Its strategy is OnDelete: a member restarts only when you delete its pod.'
-      : 'The pods are replaced as in an update. Their volumes are retained.',
+      : 'The pods are replaced as in an update.',
   };
 };
 
@@ -142,7 +134,7 @@ const replace: Maker = ({ object, workload }) => ({
     { ...kubectl('delete', object, '--wait=false'), request: { object, done: 'deleted' } },
   ],
   note: workload?.set
-    ? 'The pod is recreated with the same name and the same volumes.'
+    ? 'The pod is recreated with the same name and the same PVCs.'
     : workload?.ref.kind === 'Pod'
       ? 'No set, Deployment, DaemonSet or Job owns this pod, so it may not be recreated.'
       : 'Its controller creates a new pod with a different name.',

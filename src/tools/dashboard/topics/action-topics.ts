@@ -14,14 +14,19 @@ import { assert } from '../../../core/base/pure/assert.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { objectsOf } from '../../../core/client/manifest-objects.ts';
 import { inOrderOfApply, reviewApply } from '../../apply/review.ts';
+import { reviewChange } from '../../apply/review-change.ts';
 import type { Forecast } from '../../explain/forecast.ts';
 import { lastApplied } from '../../../core/api/meta/patch/last-applied.ts';
 import { changedFields } from '../../../core/api/meta/changed-fields.ts';
 import { explainObject } from '../../explain/plan/explain-any.ts';
-import { forecastSet } from '../../explain/plan/forecast/forecast-set.ts';
-import { writeForecast, type WriteStep } from '../../explain/written.ts';
+import type { WriteStep } from '../../explain/written.ts';
 import { editedFields, jobOfAction } from '../actions/job-of-action.ts';
-import type { DirectRequest, ActionJob, ProgramRunner } from '../actions/job.ts';
+import {
+  type ActionJob,
+  type DirectRequest,
+  type Invocation,
+  type ProgramRunner,
+} from '../actions/job.ts';
 import {
   requiredPermissions,
   PermissionChecker,
@@ -29,8 +34,9 @@ import {
   type RequiredPermission,
 } from '../actions/required-permissions.ts';
 import { PortForwards } from '../actions/port-forwards.ts';
+import { reviewJob } from '../actions/review-job.ts';
 import type { ClusterState } from '../cluster/cluster-state.ts';
-import { asSet, factsIn, workloadRefOf } from '../cluster/workloads.ts';
+import { factsIn, workloadRefOf } from '../cluster/workloads.ts';
 import type { Action, Ref } from '../protocol.ts';
 import { diagnose } from '../views/diagnosis.ts';
 import { plannedObject } from '../views/planned-object.ts';
@@ -78,13 +84,14 @@ export function actionTopics(tools: ActionTools): Handlers<Names> {
     },
     refusal: async (action, channel) => channel.send((await refusalOf(action)) ?? null),
     async preview(action, channel) {
-      const { commands, note } = jobOf(action, tools);
-      const texts = commands.map((command) => programs.text(command));
-      await channel.send({ commands: texts, note, refusal: await refusalOf(action) });
+      const job = jobOf(action, tools);
+      const commands = job.commands.map((command) => programs.text(command));
+      const [review, refusal] = [await reviewJob(job, tools), await refusalOf(action)];
+      await channel.send({ commands, note: job.note, ...review, refusal });
     },
     async run(action, channel) {
       const onOutput = (text: string) => void channel.send(text);
-      for (const command of jobOf(action, tools).commands) {
+      for (const command of await confirmedCommands(action, tools)) {
         if (action.type === 'forward') {
           const target = { ...action.target, port: Number(action.value) };
           const { url } = await forwards.open(target, command, podsBehind(state, target));
@@ -98,6 +105,21 @@ export function actionTopics(tools: ActionTools): Handlers<Names> {
       return sendOnChange(state, channel, () => forwards.list());
     },
   };
+}
+
+/** The cluster may have changed since the preview, so the commands are reviewed again. */
+async function confirmedCommands(action: Action, tools: ActionTools): Promise<Invocation[]> {
+  const job = jobOf(action, tools);
+  const { losses } = await reviewJob(job, tools);
+  const unconfirmed = losses.filter((loss) => !action.confirmed?.includes(loss));
+  if (unconfirmed.length > 0)
+    throw new Error(`Nothing was changed, because data could be lost: ${unconfirmed.join('. ')}`);
+  // Ordinal's own commands would ask again.
+  return job.commands.map((one) =>
+    losses.length > 0 && one.program === 'ordinal'
+      ? { ...one, args: [...one.args, '--allow-data-loss'] }
+      : one,
+  );
 }
 
 const NOT_OURS = 'Faults can be injected only into clusters started with ordinal up.';
@@ -223,13 +245,11 @@ async function checkEdit(action: Action, tools: ActionTools): Promise<Forecast[]
   } catch (error) {
     return [{ ...known, change: 'refused', fields: [], refusal: errorMessage(error) }];
   }
-  const [workload, wantedSet] = [state.workload(target), asSet(wanted)];
-  const ofSet =
-    workload?.set && wantedSet
-      ? writeForecast(forecastSet({ live: workload.set, wanted: wantedSet }, workload.facts), write)
-      : {};
-  const fields = changedFields(live, wanted);
-  return [{ ...known, change: fields.length > 0 ? 'update' : 'none', fields, ...ofSet }];
+  const options = { clock: state.clock, writeStep: write, facts: state.workload(target)?.facts };
+  const { forecasts, risks } = await reviewChange(cluster, { live, wanted }, options);
+  const [forecast = { ...known, change: 'update', fields: changedFields(live, wanted) }] =
+    forecasts;
+  return [{ ...forecast, losses: risks }];
 }
 
 /** The live object without its server-set fields. The last applied manifest may be out of date. */

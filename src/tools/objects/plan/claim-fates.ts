@@ -1,4 +1,4 @@
-// Decides which PVCs a deletion or a scale-down takes with it, and which it leaves behind.
+// Decides which PVCs a deletion takes with it, and which it leaves behind.
 import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import {
   isTerminating,
@@ -16,12 +16,7 @@ import {
   isBuiltIn,
   kindAndNameOf,
 } from '../../lint/plan/object-names.ts';
-import {
-  deletesClaimsOnScaleDown,
-  holdersOf,
-  type ClaimWithVolume,
-  type FindObject,
-} from '../../owners/plan/deleters.ts';
+import { holdersOf, type ClaimWithVolume, type FindObject } from '../../owners/plan/deleters.ts';
 
 export interface KnownClaim extends Omit<ClaimWithVolume, 'persistent'> {
   readonly claim: PersistentVolumeClaim;
@@ -100,40 +95,30 @@ export interface ScaleChange {
   readonly to: number;
 }
 
+/** For any kind but a set, whose PVCs the forecast knows. */
 export function fatesAfterScaling(
   { object, from, to }: ScaleChange,
   { claims, find }: KnownClaims,
 ): ClaimFate[] {
   const isBelow = (one: KubernetesObject) =>
     withOwners(one, find).some((owner) => uidOf(owner) === uidOf(object));
-  /** For a PVC or a pod of the set, whose names end in the ordinal. */
-  const isRemovedAt = (replicas: number, set: AnySet, named: KubernetesObject) =>
-    isBeyondReplicas(
-      { ...set, spec: { ...set.spec!, replicas } },
-      parsePodName(nameOf(named)).ordinal,
-    );
-  const isSet = /^(Stateful|Ordinal)Set$/.test(object.kind);
-  const stops = (pod: Pod) => isBelow(pod) && (!isSet || isRemovedAt(to, object, pod));
   return claims.flatMap((known): ClaimFate[] => {
     const { claim, pods } = known;
     const set: AnySet | undefined = known.set;
-    if (isTerminating(claim)) return pods.some(stops) ? [{ claim, loss: AFTER_ITS_POD }] : [];
-    if (set && uidOf(set) === uidOf(object)) {
-      const leaves =
-        isRemovedAt(to, set, claim) && (pods.length > 0 || !isRemovedAt(from, set, claim));
-      if (!leaves) return [];
-      const loss = `is deleted, because ${kindAndNameOf(set)} has whenScaled: Delete`;
-      return [deletesClaimsOnScaleDown(set) ? { claim, loss } : { claim }];
-    }
+    if (isTerminating(claim)) return pods.some(isBelow) ? [{ claim, loss: AFTER_ITS_POD }] : [];
     const owningPod = pods.find((pod) =>
       claim.metadata.ownerReferences?.some(({ uid }) => uid === uidOf(pod)),
     );
-    if (owningPod && stops(owningPod))
+    if (owningPod && isBelow(owningPod))
       return [{ claim, loss: `is deleted when ${kindAndNameOf(owningPod)} stops` }];
-    const isOperated =
-      !isSet && !isBuiltIn(object) && [set ?? claim, ...databasesOf(known)].some(isBelow);
+    const isOperated = !isBuiltIn(object) && [set ?? claim, ...databasesOf(known)].some(isBelow);
     // If one set has all the members, its lowest ordinals stay.
-    const stays = set?.spec?.replicas === from && !isRemovedAt(to, set, claim);
+    const stays =
+      set?.spec?.replicas === from &&
+      !isBeyondReplicas(
+        { ...set, spec: { ...set.spec, replicas: to } },
+        parsePodName(nameOf(claim)).ordinal,
+      );
     return isOperated && !stays
       ? [{ claim, loss: `may be deleted by the operator of ${kindAndNameOf(object)}` }]
       : [];

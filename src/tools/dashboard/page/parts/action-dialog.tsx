@@ -4,6 +4,7 @@ import { useState } from 'preact/hooks';
 import type { Action } from '../../protocol.ts';
 import { runAfterDelay } from '../browser/browser-clock.ts';
 import { subscribeToTopic, useTopic } from '../connection.ts';
+import { capitalize } from '../words.ts';
 import { CommandLine, Failure } from './marks.tsx';
 import { Modal } from './modal.tsx';
 
@@ -91,16 +92,18 @@ function useRun(request: ActionRequest, close: () => void) {
 }
 
 function ActionForm({ request, close }: { request: ActionRequest; close: () => void }) {
-  const { verb, fields = {}, confirm } = request;
+  const { verb, fields = {} } = request;
   const [action, setAction] = useState(request.action);
   const [typed, setTyped] = useState('');
   const { data: preview, error: fault, isStale } = useTopic('preview', action);
   const { output, error, isRunning, isDone, run } = useRun(request, close);
-  const isReady = preview && !preview.refusal && !isStale && typed === (confirm ?? '');
+  const { losses = [], warnings = [] } = preview ?? {};
+  const confirm = request.confirm ?? (losses.length > 0 ? 'lose data' : undefined);
+  const isReady = preview && !preview.refusal && !isStale && (!confirm || typed === confirm);
   const canRun = isReady === true && !isRunning && !isDone;
   const submit = (event: Event) => {
     event.preventDefault();
-    if (canRun) run(action);
+    if (canRun) run({ ...action, confirmed: losses });
   };
   return (
     <form onSubmit={submit}>
@@ -116,6 +119,12 @@ function ActionForm({ request, close }: { request: ActionRequest; close: () => v
           ),
       )}
       {preview?.note && <p>{preview.note}</p>}
+      {warnings.map((warning) => (
+        <p key={warning}>{capitalize(warning)}</p>
+      ))}
+      {losses.map((loss) => (
+        <Failure key={loss} error={capitalize(loss)} />
+      ))}
       {preview?.commands.map((text) => (
         <CommandLine key={text} text={text} />
       ))}
