@@ -19,6 +19,7 @@ import { killedOperatorRestoreScenario } from './killed-operator-restore.ts';
 import { memberScenarios } from './members.ts';
 import { missingControllerScenario } from './missing-controller.ts';
 import { mistakeScenarios } from './mistakes.ts';
+import { questionScenarios } from './questions.ts';
 import { mongodbScenario } from './mongodb.ts';
 import { movedMemberScenario } from './moved-member.ts';
 import { namespaceVerificationScenarios } from './namespace-verification.ts';
@@ -66,6 +67,7 @@ const written: readonly Scenario[] = [
   ...memberScenarios,
   ...updateScenarios,
   ...mistakeScenarios,
+  ...questionScenarios,
   postgresqlScenario,
   mongodbScenario,
   fencingScenario,

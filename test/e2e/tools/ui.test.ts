@@ -347,6 +347,26 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     await at.sees('There are no unused volumes');
   });
 
+  test('a button that would lose data names the PVC, and needs a confirmation', async () => {
+    await server.apply(
+      manifest('red').replaceAll('db', 'kv').replace('replicas: 2', 'replicas: 1'),
+    );
+    await server.kubectl('rollout', 'status', 'sts/kv');
+    await server.kubectl('delete', 'pvc/data-kv-0', '--wait=false');
+    const before = await uidOf('pvc/data-kv-0');
+    await at.go('StatefulSet/default/kv');
+    await at.button('Restart').click();
+    const dialog = at.page.getByRole('dialog');
+    await at.sees(/PVC data-kv-0 is being deleted/, dialog);
+    await at.isAccessible();
+    const button = dialog.getByRole('button').last();
+    expect(await button.getAttribute('aria-disabled')).toBe('true');
+    await dialog.getByLabel('Type lose data').fill('lose data');
+    await button.click();
+    await expect.poll(() => uidOf('pvc/data-kv-0'), PATIENCE).not.toBeOneOf(['', before]);
+    await server.kubectl('delete', 'sts/kv', 'pvc/data-kv-0');
+  });
+
   test('the audit names the volumes without a backup', async () => {
     await at.go('audit');
     await at.sees(/pvc\/data-db-0 statefulset\/db .*none found.*No backup of the data was found/);
