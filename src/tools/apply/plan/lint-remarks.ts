@@ -3,6 +3,7 @@ import type { Change } from '../../lint/plan/change.ts';
 import type { Finding, RuleName } from '../../lint/plan/finding.ts';
 import { kindAndNameOf } from '../../lint/plan/object-names.ts';
 import { withoutSecrets } from '../../lint/plan/without-secrets.ts';
+import { unmountedClaimTemplates } from '../../../core/api/ordinal/unmounted-templates.ts';
 
 export interface ObjectMessage {
   /** `statefulset/web`. */
@@ -12,20 +13,24 @@ export interface ObjectMessage {
 
 /** An error of these rules means that data is deleted, or that pods start without it. */
 const OF_LOSS = new Set<RuleName>(['pvc-deleted', 'data-left-behind', 'database-removed']);
-/** These find data that the workload loses by itself, so they are printed with their advice. */
-const OF_LATER_LOSS = new Set<RuleName>(['data-not-on-pvc', 'pvc-shared']);
+
+/** These mistakes lose data later, so they are printed with their advice. */
+const isFirstMistake = ({ rule, object }: Finding) =>
+  rule === 'pvc-shared' ||
+  (rule === 'data-not-on-pvc' && unmountedClaimTemplates(object).length > 0);
 
 const isLoss = ({ rule, severity, losesData }: Finding) =>
   losesData === true || (severity === 'error' && OF_LOSS.has(rule));
 
-const isWarning = ({ rule, severity, accepted }: Finding) =>
-  (severity === 'error' || OF_LOSS.has(rule) || OF_LATER_LOSS.has(rule)) &&
-  accepted === undefined &&
+const isWarning = (finding: Finding) =>
+  (finding.severity === 'error' || OF_LOSS.has(finding.rule) || isFirstMistake(finding)) &&
+  finding.accepted === undefined &&
   // The server has accepted the change, whatever the rules expect.
-  rule !== 'upgrade-rejected';
+  finding.rule !== 'upgrade-rejected';
 
-function remarkOf({ object, message, rule, steps }: Finding): ObjectMessage {
-  const advice = OF_LATER_LOSS.has(rule) && steps[0] ? ` ${steps[0].how}` : '';
+function remarkOf(finding: Finding): ObjectMessage {
+  const { object, message, rule, steps } = finding;
+  const advice = isFirstMistake(finding) && steps[0] ? ` ${steps[0].how}` : '';
   return { object: kindAndNameOf(object), message: `${message}${advice} [${rule}]` };
 }
 

@@ -61,8 +61,8 @@ function mountedLater(old: Workload, next: Workload): Problem | undefined {
   return {
     severity: 'warning',
     object: next.object,
-    message: `No container has mounted the claim template ${listText([...unused])} so far. The upgrade replaces the pods, and their files in ${listText([...new Set(paths)])} are lost.`,
-    steps: [{ how: 'Copy the files out of the pods first, and copy them back afterwards.' }],
+    message: `No container has mounted the claim template ${listText([...unused])} so far. The upgrade replaces the pods, and their files in ${listText([...new Set(paths)])} are lost. Copy them out first, and copy them back afterwards.`,
+    steps: [{ how: 'If the files are not needed, accept this finding.' }],
     isUnchanged: false,
     losesData: true,
   };
