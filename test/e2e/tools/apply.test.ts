@@ -186,7 +186,23 @@ test('a scale-down that deletes PVCs needs --allow-data-loss', async () => {
     );
   const replicas = async () =>
     (await plane.client.resource(statefulSets).get(named('db'))).spec?.replicas;
-  await apply(set(3));
+  // No controller runs here, so the members are applied too.
+  const member = (ordinal: number) => `---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: data-db-${ordinal}}
+spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}, volumeName: v${ordinal}}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: db-${ordinal}, labels: {app: db}}
+spec:
+  containers: [{name: c, image: none}]
+  volumes: [{name: data, persistentVolumeClaim: {claimName: data-db-${ordinal}}}]
+`;
+  const account = 'apiVersion: v1\nkind: ServiceAccount\nmetadata: {name: default}\n';
+  await apply(account);
+  await apply(`${set(3)}${[0, 1, 2].map(member).join('')}`);
   expect((await apply(set(2))).stderr).toContain('[ORD_APPLY_DATA_LOSS]');
   expect(await replicas()).toBe(3);
   expect((await apply(set(2), '--allow-data-loss')).code).toBe(0);
