@@ -67,25 +67,7 @@ export function createSetEvents(recorder: EventRecorder, set: AnySet): SetEvents
       );
     },
     failed: ({ reason = '', message = '' }) => record(reason, message),
-    growthFailed: (claimName, error) =>
-      record('FailedResize', `PVC ${claimName} cannot be expanded: ${errorMessage(error)}`),
-    claimEditRefused: (claimName, error) =>
-      record(
-        CLAIM_EDIT_REFUSED,
-        `PVC ${claimName} cannot get the edit of its claim template: ${errorMessage(error)}`,
-      ),
-    claimReplaced: (claimName) =>
-      record(
-        'SuccessfulDelete',
-        `PVC ${claimName} was never bound and is created again from the changed template`,
-      ),
-    volumeRemoved: (template) =>
-      record(
-        'VolumeRemoved',
-        `The members no longer get a volume of claim template ${template}. Its PVCs are kept`,
-      ),
-    memberReplaced: (claimName) =>
-      record('MemberReplaced', `PVC ${claimName} was deleted; its member gets an empty volume`),
+    ...volumeEvents(record),
     resizeRefused: (podName, error) =>
       record(
         'FailedResize',
@@ -111,4 +93,28 @@ export function createSetEvents(recorder: EventRecorder, set: AnySet): SetEvents
       ),
     recreateStarted: () => record('RecreateStarted', 'Deleting all pods for Recreate update'),
   };
+}
+
+function volumeEvents(record: (reason: string, message: string) => void) {
+  return {
+    growthFailed: (claimName, error) =>
+      record('FailedResize', `PVC ${claimName} cannot be expanded: ${errorMessage(error)}`),
+    claimEditRefused: (claimName, error) =>
+      record(
+        CLAIM_EDIT_REFUSED,
+        `PVC ${claimName} cannot get the edit of its claim template: ${errorMessage(error)}`,
+      ),
+    claimReplaced: (claimName) =>
+      record(
+        'SuccessfulDelete',
+        `PVC ${claimName} was never bound and is created again from the changed template`,
+      ),
+    volumeRemoved: (template) =>
+      record(
+        'VolumeRemoved',
+        `The members no longer get a volume of claim template ${template}. Its PVCs are kept`,
+      ),
+    memberReplaced: (claimName) =>
+      record('MemberReplaced', `PVC ${claimName} was deleted; its member gets an empty volume`),
+  } satisfies Partial<SetEvents>;
 }

@@ -90,11 +90,7 @@ export function reportProgress(
   const obstacle = obstacleOf(snapshot, members, held);
   if (obstacle) return reported(obstacle.reason, obstacle.message);
   const areAllDone = members.every(isDone);
-  // `finishStatus` advances the current revision only after this plan.
-  const isUpdated =
-    counted.currentRevision === counted.updateRevision
-      ? members.every(({ revisionName }) => revisionName === update)
-      : areAllDone && mayAdvanceRevision(snapshot, set.status ?? {});
+  const isUpdated = hasReachedAll(snapshot, members, { counted, areAllDone });
   const isOver = isUpdated && areAllDone && !isGrowing;
   // Once the update is complete, losing or replacing a member does not count as an update, so no
   // progress deadline applies.
@@ -121,6 +117,18 @@ export function reportProgress(
     return reported('Waiting', `${ahead.object} of the rollout group comes first`);
   }
   return followDeadline(snapshot, { told, members }, withCondition);
+}
+
+/** `finishStatus` advances the current revision only after this plan, which is no hold. */
+function hasReachedAll(
+  snapshot: Snapshot,
+  members: readonly Member[],
+  { counted, areAllDone }: { counted: AnySetStatus; areAllDone: boolean },
+): boolean {
+  const update = internedNameOf(snapshot.revisions.update);
+  return counted.currentRevision === counted.updateRevision
+    ? members.every(({ revisionName }) => revisionName === update)
+    : areAllDone && mayAdvanceRevision(snapshot, snapshot.set.status ?? {});
 }
 
 /**
