@@ -23,6 +23,7 @@ export function fieldsOfClaim({
     ...under(LABEL, metadata?.labels),
     ...under(ANNOTATION, metadata?.annotations),
     ['metadata.finalizers', finalizers?.length ? finalizers : undefined],
+    ['metadata.ownerReferences', metadata?.ownerReferences],
     ...under('spec.', rest),
     ...under('spec.resources.requests.', resources?.requests),
     ...under('spec.resources.limits.', resources?.limits),

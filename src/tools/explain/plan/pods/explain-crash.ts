@@ -7,7 +7,7 @@ import type {
 import { goDurationMs } from '../../../../core/api/meta/go-duration.ts';
 import { formatTime, parseTime } from '../../../../core/base/pure/time.ts';
 import { LOGGED_CAUSES } from '../../../catalog/plan/log-signs.ts';
-import { possiblyFullClaims } from '../volumes/explain-full-volume.ts';
+import { NO_SPACE, possiblyFullClaims } from '../volumes/explain-full-volume.ts';
 import {
   containerOf,
   killingProbe,
@@ -142,7 +142,7 @@ const OUTSIDE: readonly [RegExp, (suspects: () => string[]) => string][] = [
       'node; see the logs:',
   ],
   [
-    /no space left on device|ENOSPC|disk full|disk is full/i,
+    NO_SPACE,
     (suspects) => {
       const claims = suspects();
       const where = claims.length > 0 ? `the volume of its PVC ${claims.join(' or ')}` : 'its disk';

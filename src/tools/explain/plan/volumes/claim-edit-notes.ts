@@ -1,7 +1,7 @@
 // What the edits of an OrdinalSet's claim templates do to its existing PVCs, and what they do not
 // reach (OS-416 … OS-418). `plan` and `why` take the edits from the controller's planner.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
-import { isObserved, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import { controllerOf, isObserved, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { isClaimOfSet } from '../../../../core/api/ordinal/members.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
@@ -110,7 +110,8 @@ function unreachedText(set: AnySet, lack: Lack): string {
     return `the VolumeAttributesClass was removed from the claim template, but stays on ${where}, because Kubernetes cannot clear it; name another class to change it`;
   const only = `${value === undefined ? `the removal of ${field}` : what} applies only to new PVCs, and not to ${where}`;
   if (field === SIZE) return `${only}, because a PVC cannot shrink`;
-  if (field !== STORAGE_CLASS || value === undefined) return only;
+  // An operator would revert an edit of its set.
+  if (field !== STORAGE_CLASS || value === undefined || controllerOf(set)) return only;
   return set.spec?.volumeMigration
     ? `${only}, because block volumes and sets with OnDelete are not migrated`
     : `${only}; set spec.volumeMigration to migrate the data`;

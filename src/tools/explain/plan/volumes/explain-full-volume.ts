@@ -7,7 +7,7 @@ import { classOf } from '../../../../core/api/storage/match-volume.ts';
 import { sharesFileSystem } from '../../../../core/api/storage/volume-usage.ts';
 import { patchCommand, kubectl } from '../command.ts';
 import { explainBreakage } from '../pods/explain-breakage.ts';
-import type { ClusterFacts, ClaimUsageStats } from '../facts.ts';
+import { logKey, type ClusterFacts, type ClaimUsageStats } from '../facts.ts';
 import { doubledSize, largerVolumeSteps } from './larger-volume.ts';
 import { pendingResize } from './pending-resize.ts';
 import { makeReason, type Reason } from '../reason.ts';
@@ -63,14 +63,7 @@ export function explainFullClaim(
     return [makeReason('VolumeFull', { message, opens: asked, commands })];
   }
   const cleanUp = lacksBytes(fill) ? 'free up space' : 'delete files';
-  if (!canGrow(claim, facts)) {
-    const steps = largerVolumeSteps(claim, facts);
-    const other =
-      steps.length > 0 ? 'follow the steps below' : 'restore a backup to a larger volume';
-    const opens = `${cleanUp}, or ${other}; the StorageClass ${classOf(claim)} does not allow volume expansion`;
-    const reason = makeReason('VolumeFull', { message, opens });
-    return [{ ...reason, opens: [...reason.opens, ...steps] }];
-  }
+  if (!canGrow(claim, facts)) return [explainFixedClaim(claim, { message, cleanUp }, facts)];
   const storage = doubledSize(claim);
   return [
     makeReason('VolumeFull', {
@@ -81,11 +74,45 @@ export function explainFullClaim(
   ];
 }
 
+function explainFixedClaim(
+  claim: PersistentVolumeClaim,
+  { message, cleanUp }: { message: string; cleanUp: string },
+  facts: ClusterFacts,
+): Reason {
+  const steps = largerVolumeSteps(claim, facts);
+  const other = steps.length > 0 ? 'follow the steps below' : 'restore a backup to a larger volume';
+  const opens = `${cleanUp}, or ${other}; the StorageClass ${classOf(claim)} does not allow volume expansion`;
+  const reason = makeReason('VolumeFull', { message, opens });
+  return { ...reason, opens: [...reason.opens, ...steps] };
+}
+
+export const NO_SPACE = /no space left on device|ENOSPC|disk full|disk is full/i;
+
+export const reportsNoSpace = (log: string) => NO_SPACE.test(log);
+
+/**
+ * A volume that cannot be expanded, and that only a crash log shows to be full. Many kubelets
+ * measure no volume, and `df` cannot run in a container that has crashed.
+ */
+function explainUnmeasuredClaim(pod: Pod, facts: ClusterFacts): Reason[] {
+  const { containers = [], initContainers = [] } = pod.spec ?? {};
+  const logs = [...initContainers, ...containers].map(
+    ({ name }) => facts.logs?.get(logKey(pod, name)) ?? '',
+  );
+  const said = logs.find(reportsNoSpace);
+  const names = said === undefined ? [] : possiblyFullClaims(pod, said, facts);
+  const claim = facts.claims?.find((one) => names.length === 1 && nameOf(one) === names[0]);
+  if (!claim || facts.fills?.has(keyOf(claim)) || canGrow(claim, facts)) return [];
+  const message = `the volume of its PVC ${nameOf(claim)} could not be measured, but the log says that no space is left`;
+  return [explainFixedClaim(claim, { message, cleanUp: 'free up space' }, facts)];
+}
+
 export function explainFullClaims(pod: Pod, facts: ClusterFacts): Reason[] {
   const names = claimNames(pod);
-  return (names.length === 0 ? [] : (facts.claims ?? []))
+  const measured = (names.length === 0 ? [] : (facts.claims ?? []))
     .filter((claim) => names.includes(nameOf(claim)))
     .flatMap((claim) => explainFullClaim(claim, `the volume of its PVC ${nameOf(claim)}`, facts));
+  return measured.length > 0 ? measured : explainUnmeasuredClaim(pod, facts);
 }
 
 /**
