@@ -132,9 +132,9 @@ function stillMissing(edit: ClaimEdit, fields: readonly string[]): ClaimEdit[] {
   const { claim, template, values } = edit;
   if (fields.length === 0) return [];
   const present = claim && fieldsOfClaim(claim);
-  // The API server gives a new PVC defaults that its template lacks.
+  // The API server gives a new PVC the default class, which its template does not name.
   const isFromTemplate = claim && recordedTemplateHashOf(claim) === claimTemplateHash(template);
-  const mayDiffer = (field: string) => !isFromTemplate || isMutable(field) || field === SIZE;
+  const mayDiffer = (field: string) => !isFromTemplate || field !== STORAGE_CLASS;
   const missing = fields
     .filter((field) => !present || (mayDiffer(field) && differs(field, present, values)))
     .toSorted();
