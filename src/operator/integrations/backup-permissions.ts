@@ -43,6 +43,9 @@ const CLASS_RULES = [
   rule('groupsnapshot.storage.k8s.io', 'volumegroupsnapshotclasses', READ),
 ];
 
+/** A backup stops no member whose volume is tied to a node that takes no new pods. */
+const PLACEMENT_RULES = [rule('', 'nodes', READ), rule('', 'persistentvolumes', ['get'])];
+
 const RETAINED_RULES = [
   rule('', 'persistentvolumes', [...READ, 'patch']),
   rule('snapshot.storage.k8s.io', 'volumesnapshotcontents', [...READ, 'patch', 'delete']),
@@ -101,6 +104,7 @@ export function permissionsOf(plan: SchedulePlan): object[] {
       rules: [
         ...(isOfCluster ? [...rules, rule('', 'persistentvolumes', READ)] : []),
         ...CLASS_RULES,
+        ...(stops ? PLACEMENT_RULES : []),
         ...(plan.deleteRetained ? RETAINED_RULES : []),
       ],
     },

@@ -69,7 +69,7 @@ export async function readFacts(
   const [nodeList, allPods, volumes, classes, logs] = await Promise.all([
     unplaced ? read(nodes) : readNodes(client, { unread, pods: podList.items }),
     unplaced && namespace !== undefined ? read(pods, true) : podList.items,
-    unplaced ? read(persistentVolumes) : undefined,
+    unplaced || claims?.some(isTerminating) ? read(persistentVolumes) : undefined,
     unplaced || unbound ? read(storageClasses) : undefined,
     readCrashLogs(client, podList.items, context.isWanted),
   ]);

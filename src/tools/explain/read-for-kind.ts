@@ -32,6 +32,7 @@ import type { ClusterFacts } from './plan/facts.ts';
 import { readFacts, readRoles, readServerFacts, unlessForbidden } from './read-facts.ts';
 import { readClaimUsage } from './read-claim-usage.ts';
 import { readExistence } from './read-needed-objects.ts';
+import { withoutLostVolumes } from '../../core/client/lost-volumes.ts';
 
 export interface FactsRequest {
   readonly client: Client;
@@ -128,17 +129,18 @@ const WITH_CLAIMS: readonly (ExplainedKind | undefined)[] = [
 ];
 
 /**
- * Reads the Released volumes that are retained. They only add notes, and few users may list them,
- * so a missing permission is not reported.
+ * Reads the Released volumes that are retained and can be mounted. They only add notes, and few
+ * users may list them, so a missing permission is not reported.
  */
 async function readReleased({ client, kind }: FactsRequest, { claims, volumes }: ClusterFacts) {
   if (!claims?.length || !WITH_CLAIMS.includes(kind)) return undefined;
   const all =
     volumes ?? (await listOf(client, persistentVolumes, {}).catch(ignoring(isNotFoundOrForbidden)));
-  return all?.filter(
+  const released = all?.filter(
     ({ spec, status }) =>
       status?.phase === 'Released' && spec?.persistentVolumeReclaimPolicy === 'Retain',
   );
+  return released && (await withoutLostVolumes(client, released));
 }
 
 /**

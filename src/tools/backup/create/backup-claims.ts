@@ -30,6 +30,7 @@ import { listPods } from '../objects/list-pods.ts';
 import { claimWorkloads } from '../restore/blockers/claim-workloads.ts';
 import { snapshotClasses } from './snapshot-classes.ts';
 import { snapshotError, WITHOUT_SNAPSHOTS_ADVICE, type OnFailure } from './snapshots.ts';
+import { CannotRestart } from './copy-directly.ts';
 
 /** Failures of one volume. Any other failure, such as a full target, ends the backup. */
 const VOLUME_ERRORS = [
@@ -146,6 +147,7 @@ async function dropUnconfirmed(
 const isLasting = (error: unknown) =>
   error instanceof OrdinalError &&
   (error.code === 'ORD_BACKUP_HOOK' ||
+    error instanceof CannotRestart ||
     [WITHOUT_SNAPSHOTS_ADVICE, REPAIR_MEMBER_ADVICE].includes(error.action ?? ''));
 
 function hasValidExclusions(claim: PersistentVolumeClaim, onFailure: OnFailure): boolean {

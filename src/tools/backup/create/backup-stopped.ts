@@ -16,6 +16,8 @@ import {
   copyWhileInUse,
   copyStopped,
   copyIfUnchanged,
+  obstacleToStop,
+  CannotRestart,
 } from './copy-directly.ts';
 import { followLeadership, LeaderChanged, type Leadership } from './leadership.ts';
 import {
@@ -148,7 +150,7 @@ async function copyMembers(
   work: OperationContext,
 ): Promise<void> {
   const { application, backup, leadership } = wanted;
-  const leftOut = new Map<SetMember, MemberLeftOut>();
+  const leftOut = new Map<SetMember, OrdinalError>();
   for (const user of inCopyOrder(application.members, leadership.leaders)) {
     try {
       await copyMember(cluster, { ...wanted, user }, work);
@@ -156,9 +158,9 @@ async function copyMembers(
       const { pod } = user.member;
       const isOfUnready =
         !(pod && isUp(pod)) && error instanceof OrdinalError && OF_ONE_MEMBER.includes(error.code);
-      if (!backup.continuesAfterFailure || !(isOfUnready || error instanceof MemberLeftOut))
-        throw error;
-      leftOut.set(user, new MemberLeftOut(errorMessage(error)));
+      const isLeftOut = error instanceof MemberLeftOut || error instanceof CannotRestart;
+      if (!backup.continuesAfterFailure || !(isOfUnready || isLeftOut)) throw error;
+      leftOut.set(user, isLeftOut ? error : new MemberLeftOut(errorMessage(error)));
     }
   }
   await leadership.isUnchanged();
@@ -184,13 +186,16 @@ async function copyMember(
     const now = users.find((one) => one.member.name === member.name)!;
     return { ...now, claims, set, output, hooks, leadership };
   };
-  const unready = await awaitOtherMembers(cluster, await current(), work);
-  if (unready.length > 0) {
-    const obstacle = `${member.name} cannot be stopped until ${unready.join(', ')} is ready`;
+  const stranding = await obstacleToStop(cluster, await current(), work);
+  const unready = stranding ? [] : await awaitOtherMembers(cluster, await current(), work);
+  if (stranding || unready.length > 0) {
+    const obstacle =
+      stranding?.reason ?? `${member.name} cannot be stopped until ${unready.join(', ')} is ready`;
     if (await copyIfUnchanged(cluster, await current(), work))
       return work.warn(
         `${obstacle}, so it was copied while it ran; none of its files changed meanwhile`,
       );
+    if (stranding) throw new CannotRestart(stranding);
     // A larger backup skips this member. The backup of a single set would be useless without the
     // member, so that backup keeps waiting.
     if (backup.continuesAfterFailure)
@@ -204,6 +209,9 @@ async function copyMember(
   work.signal.throwIfAborted();
   await leadership.isUnchanged();
   const copying = await current();
+  // The copy in advance may have taken hours.
+  const late = await obstacleToStop(cluster, copying, work);
+  if (late) throw new CannotRestart(late);
   await copyStopped(
     cluster,
     { ...copying, stoppable: stoppableMember(cluster, copying, work) },

@@ -22,6 +22,8 @@ import type { NamespaceBackup } from './backup-snapshots.ts';
 import type { StoppableWorkload } from './stop-member.ts';
 import { watchFileChanges } from './watch-changes.ts';
 import { discardVolumes } from './write-volumes.ts';
+import { restartObstacle } from '../objects/restart-obstacle.ts';
+import type { RestartObstacle } from '../plan/next-pod.ts';
 
 export type DirectCopy = ClaimUser & Pick<NamespaceBackup, 'output' | 'hooks'>;
 
@@ -168,8 +170,31 @@ export async function copyDeployment(
   copying: DirectCopy & { readonly stoppable: StoppableWorkload },
   work: OperationContext,
 ): Promise<void> {
-  if (await copyIfUnchanged(cluster, copying, work)) await warnOfWriters(cluster, copying, work);
-  else await copyStopped(cluster, copying, work);
+  if (await copyIfUnchanged(cluster, copying, work))
+    return void (await warnOfWriters(cluster, copying, work));
+  const obstacle = await obstacleToStop(cluster, copying, work);
+  if (obstacle) throw new CannotRestart(obstacle);
+  await copyStopped(cluster, copying, work);
+}
+
+/** Why the pod must keep running. A pod in which nothing runs has nothing to lose. */
+export async function obstacleToStop(
+  { client }: OpenCluster,
+  { set, member, claims }: ClaimUser,
+  work: OperationContext,
+): Promise<RestartObstacle | undefined> {
+  const { pod } = member;
+  if (!pod?.status?.containerStatuses?.some(({ state }) => state?.running)) return undefined;
+  return await restartObstacle(client, { set, member: { ...member, pod }, claims }, work);
+}
+
+/** Thrown for a pod that changes its files, and could not start again after a copy. */
+export class CannotRestart extends OrdinalError {
+  constructor({ reason, action }: RestartObstacle) {
+    super('ORD_BACKUP_STOP', `${reason}; its volumes cannot be copied while it writes`, {
+      action: `${action}, or use snapshots`,
+    });
+  }
 }
 
 /** Copies the volumes of running pods. Returns false, and stores nothing, if a file has changed. */

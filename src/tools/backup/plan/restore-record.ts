@@ -40,7 +40,7 @@ export const restoreArguments = ({ source, set, flags }: RestoreRecord, namespac
 export const isValidBackupSource = (text: unknown): text is string =>
   typeof text === 'string' && /^[^-\p{Cc}]\P{Cc}*$/u.test(text);
 
-const FLAG = /^--(in-place|suspend|ordinal=\d+|identity=\P{Cc}+)$/u;
+const FLAG = /^--(in-place|suspend|ignore-placement|ordinal=\d+|identity=\P{Cc}+)$/u;
 
 /**
  * Parses and validates the pod's restore record. Any tenant can write that annotation, so unknown

@@ -16,7 +16,7 @@ import { FILE_VARIABLES, type Variables } from './file-variables.ts';
 import { credentialsExpiryError, HelperKeys } from './helper-keys.ts';
 import { helperVariables, proxyVariables, type HelperAccessRequest } from './helper-variables.ts';
 import { checkVersion, lastErrorsOf, RESTIC_EXIT, lineReader, messageOf } from './outcome.ts';
-import { withLockRetries, stdoutOrThrow } from './outcome.ts';
+import { withLockRetries, stdoutOrThrow, untrustedAdviceOf } from './outcome.ts';
 import type { Repositories } from './repositories.ts';
 import { isOrdinalCluster } from '../../../core/client/is-ordinal-cluster.ts';
 
@@ -209,7 +209,9 @@ export async function connectHelper(
   }
   const label = Object.entries(RESTIC_LABELS).flat().join('=');
   const message = `a helper pod in namespace ${access.namespace} cannot open ${variables['RESTIC_REPOSITORY']}: ${lastErrorsOf(outcome)}`;
-  const action = `if a NetworkPolicy is in the way, allow egress from pods with the label ${label}; if pods know the storage by another address, set ORDINAL_RESTIC_IN_PODS; otherwise ${advice}`;
+  const action =
+    untrustedAdviceOf(outcome) ??
+    `if a NetworkPolicy is in the way, allow egress from pods with the label ${label}; if pods know the storage by another address, set ORDINAL_RESTIC_IN_PODS; otherwise ${advice}`;
   throw new OrdinalError('ORD_RESTIC', message, { action });
 }
 

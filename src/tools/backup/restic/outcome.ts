@@ -3,6 +3,7 @@ import { humanDuration } from '../../../core/api/meta/duration.ts';
 import { isJsonObject } from '../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { ExecOutcome } from '../../../core/client/exec.ts';
+import { certificateAdvice } from '../plan/certificate-advice.ts';
 
 export const RESTIC_EXIT = {
   incomplete: 3,
@@ -70,6 +71,9 @@ export function lastErrorsOf({ exitCode, stderr }: ExecOutcome): string {
   return [...new Set(texts)].slice(-3).join('; ') || `exit code ${exitCode}`;
 }
 
+export const untrustedAdviceOf = ({ stderr }: ExecOutcome) =>
+  certificateAdvice(stderr.toString(), 'RESTIC_CACERT');
+
 const ACTIONS: Readonly<Record<number, string>> = {
   [RESTIC_EXIT.noRepository]: 'check the location',
   [RESTIC_EXIT.locked]:
@@ -80,7 +84,7 @@ const ACTIONS: Readonly<Record<number, string>> = {
 /** Returns the standard output. Throws OrdinalError `ORD_RESTIC` if restic has failed. */
 export function stdoutOrThrow(outcome: ExecOutcome, what: string): Buffer {
   if (outcome.exitCode === 0) return outcome.stdout;
-  const action = ACTIONS[outcome.exitCode];
+  const action = ACTIONS[outcome.exitCode] ?? untrustedAdviceOf(outcome);
   const message = `restic cannot ${what}: ${lastErrorsOf(outcome)}`;
   throw new OrdinalError('ORD_RESTIC', message, { ...(action && { action }) });
 }

@@ -8,6 +8,7 @@ import { timeoutOf, type OperationContext } from '../../../core/volume-copy/oper
 import { runRestic, TIMED_OUT, type LocalCall } from './local-restic.ts';
 import { volumeRepository } from './location.ts';
 import { checkVersion, lastErrorsOf, RESTIC_EXIT, stdoutOrThrow, summaryOf } from './outcome.ts';
+import { untrustedAdviceOf } from './outcome.ts';
 
 export type LocalRestic = (
   words: readonly string[],
@@ -74,7 +75,8 @@ export class Repositories {
     if (outcome.exitCode === TIMED_OUT) {
       const message = `restic cannot reach ${this.base}: ${lastErrorsOf(outcome)}`;
       throw new OrdinalError('ORD_RESTIC', message, {
-        action: 'check the location, and the credentials of the storage',
+        action:
+          untrustedAdviceOf(outcome) ?? 'check the location, and the credentials of the storage',
       });
     }
     if (outcome.exitCode === RESTIC_EXIT.wrongPassword) {

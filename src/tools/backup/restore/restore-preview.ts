@@ -63,10 +63,11 @@ export async function previewRestore(
   });
   if (set && options.ordinal !== undefined) {
     const { ordinal } = options;
-    const { members } = await planMember(cluster, backup, {
-      set: setOfMember(backup, set, ordinal),
-      ordinal,
-    });
+    const { members } = await planMember(
+      cluster,
+      { backup, set: setOfMember(backup, set, ordinal), ordinal },
+      work,
+    );
     await checkFreeSpace(cluster, { backup, members }, work);
     return { backup: backup.name, objects: members.flatMap(replacedClaims) };
   }

@@ -45,8 +45,6 @@ export interface RestoreOptions extends ReplaceOptions, Exclusions, PrecautionOp
   readonly storageClass?: string | readonly string[] | undefined;
   /** Replace the data of the running application. */
   readonly inPlace?: boolean | undefined;
-  /** Fill volumes on any node, for a cluster that cannot meet the members' own constraints. */
-  readonly ignorePlacement?: boolean | undefined;
 }
 
 export interface RestoreResult {
@@ -252,7 +250,11 @@ async function restoreMissing(
   );
   const created =
     members.length > 0
-      ? await replaceData(cluster, { backup, members, suspend, kept: kept.map(nameOf) }, work)
+      ? await replaceData(
+          cluster,
+          { backup, members, suspend, ignorePlacement, kept: kept.map(nameOf) },
+          work,
+        )
       : [];
   // A GitOps tool may have applied another manifest while the volumes were filled.
   await refuseUnmountedClaims(cluster.client, selected, 'the restored data is not in use');

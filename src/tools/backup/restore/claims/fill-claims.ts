@@ -65,6 +65,9 @@ import {
   cleanupContextOf,
 } from './new-volumes.ts';
 import { bindingOf } from './restore-class.ts';
+import type { Client } from '../../../../core/client/client.ts';
+import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
+import { liveSet } from '../in-place/restored-members.ts';
 
 /**
  * Which existing volumes a new PVC may bind to. `own-data`: empty volumes, or the PVC's own volume,
@@ -172,7 +175,7 @@ async function fillTogether(
       fill(cluster, { ...restore, ...one, filling }, work),
     );
   } catch (error) {
-    throw withAdvice(error);
+    throw withAdvice(error, restore);
   } finally {
     await Promise.all([...started.values()].map(({ helper }) => helper.remove()));
     for (const [filling, { created }] of started) {
@@ -265,7 +268,8 @@ async function createClaim(
     [RESTORING_ANNOTATION]: backup.name,
     [UNEXAMINED]: helper.owner.name,
   };
-  const binding = await bindingOf(client, claim, work);
+  const template = await liveTemplateOf(client, filling, name);
+  const binding = await bindingOf(client, claim, { ...work, template });
   /**
    * The volume is examined only once for all retries, because a provisioner that reuses directories
    * chooses them by the PVC's name.
@@ -303,6 +307,12 @@ async function createClaim(
     ...waiting,
     what: `PVC ${keyOf(claim)} can be created`,
   });
+}
+
+async function liveTemplateOf(client: Client, { set }: Filling, claim: string) {
+  const live = set && (await liveSet(client, set));
+  const name = live && memberClaimParts(claim, live)?.template;
+  return live?.spec?.volumeClaimTemplates?.find((one) => nameOf(one) === name);
 }
 
 async function fill(
@@ -365,12 +375,12 @@ async function fill(
   }
 }
 
-function withAdvice(error: unknown): unknown {
+function withAdvice(error: unknown, { ignorePlacement }: ClaimsRestore): unknown {
   const isOfPlacement =
     error instanceof OrdinalError &&
     /cannot be scheduled|(Priority|Runtime)Class/.test(error.message);
-  if (!isOfPlacement) return error;
+  if (!isOfPlacement || ignorePlacement) return error;
   const action =
-    'the member could not run here either; to restore its data anyway, use --ignore-placement';
+    'the member could not run here either; add a node that it fits, or restore its data anyway with --ignore-placement';
   return new OrdinalError(error.code, error.message, { action, cause: error });
 }

@@ -1,6 +1,9 @@
 // A PVC that a restore has just created may be bound to any volume. This module checks that volume
 // before the first write, and removes the PVC if nothing is going to be written.
-import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
+import type {
+  PersistentVolume,
+  PersistentVolumeClaim,
+} from '../../../../core/api/generated/types.ts';
 import { keyOf, isTerminating, uidOf, nameOf } from '../../../../core/api/meta/object.ts';
 import {
   ignoring,
@@ -48,12 +51,11 @@ import { archiveFormatOf } from '../../objects/claim-users.ts';
 import { REPLACED_DATA } from '../../plan/restore-record.ts';
 import {
   hasUnfinishedCopy,
-  namedVolumeOf,
   UNFINISHED_COPY_ANNOTATION,
   NAMED_VOLUME_ANNOTATION,
 } from '../plan/own-volume.ts';
 import { rereadClaim, patchClaim } from './claim-identity.ts';
-import { bindingOf, type ClaimBinding } from './restore-class.ts';
+import type { ClaimBinding } from './restore-class.ts';
 import { retryOnConflict } from '../../../../core/client/retry-on-conflict.ts';
 
 /**
@@ -78,23 +80,33 @@ export async function createClaimFromBackup(
   const metadata = { namespace, name, labels, annotations: { ...others, ...marks } };
   const api = client.resource(persistentVolumeClaims);
   const created = await api.create({ ...claim, metadata, spec }).catch(ignoring(isAlreadyExists));
-  const formerUid = own?.spec?.claimRef?.uid;
-  if (!created || !formerUid) return created;
-  // Kubernetes binds no PVC to a Released volume, so the volume is pointed at the new PVC. It stays
-  // reserved if the restore later gives it back.
+  if (created && own) await pointVolumeAt(client, own, { claim: created, keepsMark: true });
+  return created;
+}
+
+/**
+ * Kubernetes binds no PVC to a Released volume, so the volume is pointed at the new PVC. It stays
+ * reserved if the restore later gives it back. With `keepsMark`, a partial copy in the volume still
+ * counts as one.
+ */
+export async function pointVolumeAt(
+  client: Client,
+  own: PersistentVolume,
+  { claim, keepsMark }: { readonly claim: PersistentVolumeClaim; readonly keepsMark: boolean },
+): Promise<void> {
+  const [formerUid, uid] = [own.spec?.claimRef?.uid, uidOf(claim)];
+  if (!formerUid) return;
   await retryOnConflict(VOLUME_TRIES_MAX, async () => {
     const volume = await client.resource(persistentVolumes).get({ name: nameOf(own) });
     if (volume.spec?.claimRef?.uid !== formerUid) return;
-    const uid = uidOf(created);
     await patchVolume(client, volume, {
       annotations: {
         [BOUND_BY_CONTROLLER]: null,
-        ...(hasUnfinishedCopy(volume) && { [UNFINISHED_COPY_ANNOTATION]: uid }),
+        ...(keepsMark && hasUnfinishedCopy(volume) && { [UNFINISHED_COPY_ANNOTATION]: uid }),
       },
       spec: { claimRef: { uid, resourceVersion: null } },
     });
   });
-  return created;
 }
 
 /**
@@ -260,25 +272,3 @@ async function namesVolumeOfOther(client: Client, claim: PersistentVolumeClaim) 
  */
 export const cleanupContextOf = ({ warn, image, timeoutMs = Infinity }: OperationContext) =>
   operationContextOf({ warn, image, timeoutMs: Math.min(timeoutMs, LAST_LOOK_MS_MAX) });
-
-/**
- * Creates those of the missing PVCs that have a volume of their own, without writing to it. Returns
- * true if there was one.
- */
-export async function bindOwnVolumes(
-  client: Client,
-  claims: readonly PersistentVolumeClaim[],
-  work: OperationContext,
-): Promise<boolean> {
-  let hasBound = false;
-  for (const claim of claims.filter(namedVolumeOf)) {
-    const binding = await bindingOf(client, claim, operationContextOf({}));
-    if (!binding.spec.volumeName || (binding.own && hasUnfinishedCopy(binding.own))) continue;
-    if (!(await createClaimFromBackup(client, claim, { ...binding, marks: {} }))) continue;
-    work.warn(
-      `PVC ${keyOf(claim)} is bound to its own PersistentVolume ${binding.spec.volumeName} again`,
-    );
-    hasBound = true;
-  }
-  return hasBound;
-}

@@ -12,12 +12,12 @@ import {
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
 import { ignoring, isForbidden, isNotFound } from '../../../../core/api/meta/status-error.ts';
-import { storageClasses, nodes } from '../../../../core/api/resources.ts';
-import { isPinnedToMissingNode } from '../../../../core/api/storage/lost-volume.ts';
+import { storageClasses } from '../../../../core/api/resources.ts';
+import { bytesOf } from '../../../../core/api/storage/volume-usage.ts';
 import { classOf } from '../../../../core/api/storage/match-volume.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
-import { listAll } from '../../../../core/client/list-all.ts';
+import { withoutLostVolumes } from '../../../../core/client/lost-volumes.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { listVolumes } from '../../../../core/volume-guard/guard.ts';
 import { reserveCommand } from '../../../../core/volume-guard/plan/judge-emptiness.ts';
@@ -43,6 +43,13 @@ export async function provisionsVolumes(
   }
 }
 
+interface BindingContext extends OperationContext {
+  /** For a dry run: the classes that the restore would have created by then. */
+  readonly newClasses?: readonly StorageClass[];
+  /** The claim template of the PVC's set, if that set exists. */
+  readonly template?: Pick<PersistentVolumeClaim, 'spec'> | undefined;
+}
+
 export interface ClaimBinding {
   /** Has a `volumeName` if the PVC gets its own volume. */
   readonly spec: ClaimSpec;
@@ -53,23 +60,25 @@ export interface ClaimBinding {
 /**
  * A PVC gets its own volume if that is free. Otherwise its spec stays as it is if its class
  * provisions volumes, or if it names no volume and a matching one is available. Failing that, it
- * gets a new volume, of the default class if its own cannot provide one. A dry run passes the
- * classes that the restore would have created by then as `newClasses`.
+ * gets a new volume, of the default class if its own cannot provide one. A new volume is at least
+ * as large as `template` asks.
  */
 export async function bindingOf(
   client: Client,
   claim: PersistentVolumeClaim,
-  { warn, newClasses = [] }: OperationContext & { readonly newClasses?: readonly StorageClass[] },
+  { warn, newClasses = [], template }: BindingContext,
 ): Promise<ClaimBinding> {
   const { spec = {} } = claim;
-  const { storageClassName: name, selector: _selector, ...rest } = spec;
+  const grown = withSizeOf(spec, template);
+  const { storageClassName: name, selector: _selector, ...rest } = grown;
   const [named, volumes] = [namedVolumeOf(claim), await listVolumes(client)];
-  refuseTwoReservations(claim, volumes ?? []);
-  const own = volumes && ownVolumeOf(claim, volumes);
-  if (own && !(await isOutOfReach(client, own))) {
+  await refuseTwoReservations(client, claim, volumes);
+  const candidates = (volumes ?? []).filter((one) => ownVolumeOf(claim, [one]));
+  const own = ownVolumeOf(claim, await withoutLostVolumes(client, candidates));
+  if (own) {
     return { own, spec: { ...spec, storageClassName: classOf(own), volumeName: nameOf(own) } };
   }
-  if (name === undefined && !named) return { spec };
+  if (name === undefined && !named) return { spec: grown };
   const newClass = newClasses.find((one) => nameOf(one) === name);
   const isDynamic = newClass
     ? newClass.provisioner !== NO_PROVISIONER
@@ -80,7 +89,7 @@ export async function bindingOf(
   const mayBind = volumes
     ? volumes.some((one) => isOffered(one, claim) && (!named || one.spec?.claimRef))
     : !name || (await isUsable(client, name));
-  if (mayBind) return { spec };
+  if (mayBind) return { spec: !volumes && isDynamic ? grown : spec };
   if (isDynamic) return { spec: { ...rest, storageClassName: name } };
   const lack = named
     ? `its PersistentVolume ${named} is not available`
@@ -95,10 +104,20 @@ export async function bindingOf(
   return { spec: rest };
 }
 
-/** One of them may have newer data, which the application would silently start without. */
-function refuseTwoReservations(claim: PersistentVolumeClaim, volumes: readonly PersistentVolume[]) {
-  const reserved = volumes.filter(
-    (one) => one.spec?.claimRef && !one.spec.claimRef.uid && ownVolumeOf(claim, [one]),
+/**
+ * Throws OrdinalError `ORD_RESTORE` if several volumes are reserved for the PVC. One of them may
+ * have newer data, which the application would silently start without.
+ */
+export async function refuseTwoReservations(
+  client: Client,
+  claim: PersistentVolumeClaim,
+  volumes: readonly PersistentVolume[] = [],
+): Promise<void> {
+  const reserved = await withoutLostVolumes(
+    client,
+    volumes.filter(
+      (one) => one.spec?.claimRef && !one.spec.claimRef.uid && ownVolumeOf(claim, [one]),
+    ),
   );
   if (reserved.length < 2) return;
   const message = `the PersistentVolumes ${reserved.map(nameOf).join(', ')} are all reserved for PVC ${keyOf(claim)}`;
@@ -106,10 +125,12 @@ function refuseTwoReservations(claim: PersistentVolumeClaim, volumes: readonly P
   throw new OrdinalError('ORD_RESTORE', message, { action });
 }
 
-async function isOutOfReach(client: Client, volume: PersistentVolume): Promise<boolean> {
-  if (!volume.spec?.nodeAffinity) return false;
-  const list = await listAll(client.resource(nodes), {}).catch(ignoring(isForbidden));
-  return isPinnedToMissingNode(volume, list?.items ?? []);
+/** A set may ask for more space than its PVC had at the time of the backup. */
+function withSizeOf(spec: ClaimSpec, template: BindingContext['template']): ClaimSpec {
+  const wanted = template?.spec?.resources;
+  return bytesOf(wanted?.requests) > bytesOf(spec.resources?.requests)
+    ? { ...spec, resources: wanted }
+    : spec;
 }
 
 function isOffered({ metadata, spec, status }: PersistentVolume, claim: PersistentVolumeClaim) {

@@ -43,7 +43,7 @@ import { manualStopAdvice, manualStopOf } from '../operators/manual-stop.ts';
 import { isExcluded } from '../../plan/excluded-claims.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { unmountedClaimsProblem } from '../claims/unmounted-claims.ts';
-import { refuseStuckRollouts } from './stuck-rollout.ts';
+import { refuseUnsafeStops } from './unsafe-stops.ts';
 import { reportedStall } from '../../../../core/api/ordinal/accepted-spec.ts';
 
 export interface InPlacePlan {
@@ -109,7 +109,7 @@ export async function planInPlace(
   else if (workloads.some((one) => isSet(one) && (one.spec?.replicas ?? 1) > 1))
     work.warn(`only PVC ${subject.name} is restored; members that replicate undo this or diverge`);
   refuseOtherPods({ ...plan, view, refuse, subject }, stored);
-  await refuseStuckRollouts(client, members, backup);
+  await refuseUnsafeStops(client, { members, backup }, work);
   for (const { member } of added)
     work.warn(
       `the backup has no member ${member.name}, so its PVCs count as replaced data and are deleted; its operator then adds it again`,

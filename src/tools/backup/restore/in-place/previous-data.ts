@@ -62,6 +62,8 @@ export interface PreviousData {
 export interface ReplaceOptions extends BackupSource, PreviousDataOptions, BlockerOptions {
   /** Restores only the member with this ordinal, in place. */
   readonly ordinal?: number | undefined;
+  /** Fill volumes on any node, for a cluster that cannot meet the members' own constraints. */
+  readonly ignorePlacement?: boolean | undefined;
   /** Called when data has been replaced, also if the application then fails to start. */
   readonly onReplaced?: (replaced: ReplacedData) => void;
 }
@@ -155,6 +157,7 @@ export function restoreRecordFor({
   const flags = [
     ordinal === undefined ? '--in-place' : `--ordinal=${ordinal}`,
     ...(suspend ? ['--suspend'] : []),
+    ...(options.ignorePlacement ? ['--ignore-placement'] : []),
     ...(options.shareCredentials ? ['--share-credentials'] : []),
     ...(image ? [`--image=${image}`] : []),
     ...identityFiles.map((file) => `--identity=${resolve(file)}`),

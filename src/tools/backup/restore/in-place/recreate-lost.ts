@@ -57,12 +57,13 @@ interface Recreation {
   readonly backup: ReadBackup;
   readonly steps: readonly StoppedMember[];
   readonly blockers: Blockers;
+  readonly ignorePlacement?: boolean | undefined;
 }
 
 /** Returns the new PVCs. */
 export async function recreateLostClaims(
   cluster: OpenCluster,
-  { backup, steps, blockers }: Recreation,
+  { backup, steps, blockers, ignorePlacement = false }: Recreation,
   work: OperationContext,
 ): Promise<PersistentVolumeClaim[]> {
   const affected = steps.filter(({ target }) => target.volumes.some(({ loss }) => loss));
@@ -80,7 +81,7 @@ export async function recreateLostClaims(
     volumes: new Map(all.map(({ stored, files }) => [stored, files])),
     filled: new Set<PersistentVolumeClaim>(),
     failed: new Map(),
-    ignorePlacement: false,
+    ignorePlacement,
     volumeUse: 'own-data' as const,
   };
   return await restoreClaims(cluster, restore, work);

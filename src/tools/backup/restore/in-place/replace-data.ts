@@ -61,6 +61,7 @@ import {
 } from './recreate-lost.ts';
 import { helperFor, VolumeRefill } from './refill-volumes.ts';
 import type { RestoredMember } from './restored-members.ts';
+import { withoutPlacement } from '../../../../core/volume-copy/plan/placement.ts';
 
 export interface DataReplacement extends BlockerOptions {
   readonly backup: ReadBackup;
@@ -72,6 +73,8 @@ export interface DataReplacement extends BlockerOptions {
   readonly previous?: PreviousData;
   /** The user has named the PVC, so it is replaced whoever its files belong to. */
   readonly isClaimNamed?: boolean;
+  /** New volumes may be on nodes where their members cannot run. */
+  readonly ignorePlacement?: boolean | undefined;
   /** Runs when all data is complete, before any member starts. */
   readonly beforeStart?: () => Promise<void>;
 }
@@ -95,7 +98,8 @@ export async function replaceData(
   wanted: DataReplacement,
   work: OperationContext,
 ) {
-  const { backup, members, suspend, kept, isClaimNamed } = wanted;
+  const { backup, suspend, kept, isClaimNamed } = wanted;
+  const members = wanted.members.map((one) => (wanted.ignorePlacement ? placedAnywhere(one) : one));
   const { client } = cluster;
   for (const { member } of members) await assertNodeResponds(client, member.pod, work);
   const request = helperFor(members[0]!, backup);
@@ -150,6 +154,12 @@ export async function replaceData(
   };
   return await carryOut(cluster, { run, job }, work);
 }
+
+/** The helper of a member that keeps a volume has to run where that volume is. */
+const placedAnywhere = (one: RestoredMember): RestoredMember =>
+  !one.surplus && one.volumes.every(({ loss }) => loss)
+    ? { ...one, member: withoutPlacement(one.member) }
+    : one;
 
 async function carryOut(
   cluster: OpenCluster,

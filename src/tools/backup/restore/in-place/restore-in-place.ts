@@ -15,7 +15,7 @@ import { awaitApplication } from '../await-members.ts';
 import { missingProbeCaveat } from '../await-working.ts';
 import { claimWorkloads } from '../blockers/claim-workloads.ts';
 import { assertClaimsStillExist } from '../claims/claim-identity.ts';
-import { bindOwnVolumes } from '../claims/new-volumes.ts';
+import { bindOwnVolumes } from './bind-own-volumes.ts';
 import { resetCoordinationRecords } from './coordination-records.ts';
 import { planInPlace, storedSubject } from './in-place-plan.ts';
 import { awaitPodsOfDeletedNodes } from './lost-claims.ts';
@@ -29,7 +29,7 @@ import {
   readOperatorManagedObjects,
   type LiveObjectMap,
 } from '../operators/await-operators.ts';
-import { absentClaims, type RestoredMember } from './restored-members.ts';
+import type { RestoredMember } from './restored-members.ts';
 
 interface InPlace {
   readonly backup: ReadBackup;
@@ -99,7 +99,7 @@ async function planAndReplace(
   await awaitPodsOfDeletedNodes(client, { namespace, claims }, work);
   let plan = await planInPlace(cluster, { backup, subject }, work);
   refuseOtherBackup(plan.members, { backup, options });
-  if (await bindOwnVolumes(client, absentClaims(plan.members), work))
+  if (await bindOwnVolumes(client, plan.members, work))
     plan = await planInPlace(cluster, { backup, subject }, { ...work, warn: () => {} });
   const { workloads, members, missing, operated } = plan;
   const sets = workloads.filter(isSet);
@@ -117,13 +117,14 @@ async function planAndReplace(
     if (names.length > 0)
       work.warn(`the application's records in these ConfigMaps were reset: ${names.join(', ')}`);
   };
-  const { suspend } = options;
+  const { suspend, ignorePlacement } = options;
   const written = await replaceData(
     cluster,
     {
       backup,
       members,
       suspend,
+      ignorePlacement,
       previous,
       beforeStart,
       isClaimNamed: subject.kind === CLAIM_SUBJECT,

@@ -6,7 +6,7 @@ import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
-import { bindOwnVolumes } from '../claims/new-volumes.ts';
+import { bindOwnVolumes } from './bind-own-volumes.ts';
 import { checkMember } from '../operators/check-own-databases.ts';
 import { membersWithMissingClaims } from '../plan/claim-state.ts';
 import { awaitPodsOfDeletedNodes } from './lost-claims.ts';
@@ -14,11 +14,11 @@ import { restoreClaimRecords } from './operated-sets.ts';
 import { type ReplaceOptions, previousData } from './previous-data.ts';
 import { replaceData } from './replace-data.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
-import { liveSet, restoredMembers, type RestoredMember, absentClaims } from './restored-members.ts';
+import { liveSet, restoredMembers, type RestoredMember } from './restored-members.ts';
 import type { SetName } from '../../objects/set-name.ts';
 import { isSet } from '../../objects/set-objects.ts';
 import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
-import { refuseStuckRollouts } from './stuck-rollout.ts';
+import { refuseUnsafeStops } from './unsafe-stops.ts';
 
 export interface MemberName {
   readonly set: SetName;
@@ -27,8 +27,8 @@ export interface MemberName {
 
 export async function planMember(
   cluster: OpenCluster,
-  backup: ReadBackup,
-  { set: named, ordinal }: MemberName,
+  { backup, set: named, ordinal }: MemberName & { readonly backup: ReadBackup },
+  work: OperationContext,
 ) {
   const name = `${named.name}-${ordinal}`;
   const kept = backup.objects
@@ -47,7 +47,7 @@ export async function planMember(
   }
   const claims = members.flatMap(({ volumes }) => volumes.map(({ stored }) => stored));
   await checkMember(cluster.client, set, { backup, claims });
-  await refuseStuckRollouts(cluster.client, members, backup);
+  await refuseUnsafeStops(cluster.client, { members, backup }, work);
   return { name, set, members };
 }
 
@@ -62,9 +62,9 @@ export async function restoreMember(
     .map(({ claim }) => claim)
     .filter((claim) => claim.endsWith(`-${subject.name}-${ordinal}`));
   await awaitPodsOfDeletedNodes(cluster.client, { namespace: subject.namespace, claims }, work);
-  let plan = await planMember(cluster, backup, member);
-  if (await bindOwnVolumes(cluster.client, absentClaims(plan.members), work))
-    plan = await planMember(cluster, backup, member);
+  let plan = await planMember(cluster, { backup, ...member }, work);
+  if (await bindOwnVolumes(cluster.client, plan.members, work))
+    plan = await planMember(cluster, { backup, ...member }, work);
   const { name, set, members } = plan;
   if ((set.spec?.replicas ?? 1) > 1) {
     work.warn(
@@ -84,9 +84,10 @@ export async function restoreMember(
   );
   const stored = members.flatMap(({ volumes }) => volumes.map((volume) => volume.stored));
   const beforeStart = () => restoreClaimRecords(cluster.client, set, stored);
+  const { suspend, ignorePlacement } = options;
   const restored = await replaceData(
     cluster,
-    { backup, members, previous, beforeStart, suspend: options.suspend },
+    { backup, members, previous, beforeStart, suspend, ignorePlacement },
     work,
   );
   const replaced = await previous.find();

@@ -31,6 +31,8 @@ import { isClaim } from '../../objects/stored-objects.ts';
 import { claimFacts, viewNamespace } from '../claims/claim-facts.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { isVolumeLost } from './lost-claims.ts';
+import { listVolumes } from '../../../../core/volume-guard/guard.ts';
+import { refuseTwoReservations } from '../claims/restore-class.ts';
 
 export interface RestoredVolume extends ClassifiedClaim {
   readonly files: VolumeFiles;
@@ -106,6 +108,7 @@ export async function restoredMembers(
         const message = `PVC ${keyOf(claim)} has a different volumeMode than the one in the backup`;
         throw new OrdinalError('ORD_RESTORE_MEMBER', message);
       }
+      if (loss) await refuseTwoReservations(client, claim, await listVolumes(client));
       volumes.push({ files, stored: claim, live, state, loss });
     }
     const unfinished = backupBeingWritten(
@@ -116,10 +119,6 @@ export async function restoredMembers(
   }
   return members;
 }
-
-/** The PVCs of the backup that do not exist. */
-export const absentClaims = (members: readonly RestoredMember[]) =>
-  members.flatMap(({ volumes }) => volumes.flatMap(({ live, stored }) => (live ? [] : stored)));
 
 /**
  * Throws if a pod with the member's name does not belong to the set. A pod with the restore

@@ -40,8 +40,6 @@ export async function refuseStuckRollouts(
   members: readonly RestoredMember[],
   backup: ReadBackup,
 ) {
-  // A restore that has begun to write must be able to finish.
-  if (members.some(({ unfinished }) => unfinished)) return;
   const names = new Set(members.map(({ member }) => member.name));
   for (const known of new Set(members.map(({ set }) => set))) {
     if (known?.kind !== 'StatefulSet' || !known.status?.updateRevision) continue;

@@ -23,6 +23,7 @@ import { releasedVolumes, reserveVolumeAdvice, swapVolumeAdvice } from './releas
 import { droppedDataSources } from './data-sources.ts';
 import { refuseUnmountedClaims } from '../claims/unmounted-claims.ts';
 import { isolationChanges } from '../isolated/isolation-changes.ts';
+import { withoutLostVolumes } from '../../../../core/client/lost-volumes.ts';
 
 export interface PrecautionOptions {
   /** Restores a copy into `newNamespace` that cannot affect the original. */
@@ -96,7 +97,11 @@ export async function takePrecautions(
       if (!(await exists(object))) warn(`warning: ${text}`);
     const claims = isCopy ? [] : restoredClaims(wanted, ordinal);
     const volumes = (claims.length > 0 && (await listVolumes(client))) || [];
-    for (const one of releasedVolumes(claims, { volumes, backup: backup.name })) {
+    const released = releasedVolumes(claims, { volumes, backup: backup.name });
+    const isNamed = (volume: KubernetesObject) =>
+      released.some((one) => one.volume === nameOf(volume));
+    const usable = (await withoutLostVolumes(client, volumes.filter(isNamed))).map(nameOf);
+    for (const one of released.filter(({ volume }) => usable.includes(volume))) {
       const swapping = `warning: ${swapVolumeAdvice(one, backup.objects)}`;
       const isMissing = !isReplacing && !(await exists(one.claim));
       warn(isMissing ? `warning: ${reserveVolumeAdvice(one)}` : swapping);

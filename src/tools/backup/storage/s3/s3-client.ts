@@ -17,6 +17,7 @@ import type { S3Settings } from './s3-settings.ts';
 import { encodeS3, signS3, type S3Credentials } from './s3-signature.ts';
 import { operationContextOf } from '../../../../core/volume-copy/operation-context.ts';
 import { digestsOf, type FileContent } from '../../format/content.ts';
+import { certificateAdvice } from '../../plan/certificate-advice.ts';
 
 export interface S3Object {
   readonly key: string;
@@ -147,8 +148,10 @@ export function s3Client(bucket: string, settings: S3Settings, patience?: Outage
     const credentials = { ...(await settings.credentials()), region };
     const answer = await once(wanted, credentials, what).catch((cause: unknown) => {
       if (cause instanceof ResponseTooLarge) throw cause;
+      const message = `${what}: ${errorMessage(cause)}`;
+      const action = certificateAdvice(message, 'NODE_EXTRA_CA_CERTS');
       throw new ServerUnavailableError(
-        new OrdinalError('ORD_S3', `${what}: ${errorMessage(cause)}`, { cause }),
+        new OrdinalError('ORD_S3', message, { cause, ...(action && { action }) }),
       );
     });
     const home = regionIn(answer);

@@ -31,7 +31,7 @@ export const terminatingClaimLosses: typeof terminatingClaimWarnings = (
     pods,
   );
 
-const isRetained = (
+export const isRetained = (
   { spec }: PersistentVolumeClaim,
   volumes: NonNullable<ClusterFacts['volumes']>,
 ) =>

@@ -23,6 +23,7 @@ import { pendingResize } from './pending-resize.ts';
 import { makeReason, type Reason } from '../reason.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
 import { explainOutdatedClass, isReplaceable, recreationOf } from './unbound-claim-steps.ts';
+import { isRetained } from './deleted-claims.ts';
 
 const NO_PROVISIONER = 'kubernetes.io/no-provisioner';
 
@@ -156,11 +157,14 @@ function otherClassStep(claim: PersistentVolumeClaim, facts: ClusterFacts, how: 
       };
 }
 
-function explainDeletion(claim: PersistentVolumeClaim, { pods }: ClusterFacts): Reason {
+function explainDeletion(
+  claim: PersistentVolumeClaim,
+  { pods, volumes = [] }: ClusterFacts,
+): Reason {
   const since = claim.metadata.deletionTimestamp;
   const users = pods.filter((pod) => claimNames(pod).includes(nameOf(claim)));
   const [finalizer = ''] = claim.metadata.finalizers ?? [];
-  if (users.length > 0) return explainUse(claim, users);
+  if (users.length > 0) return explainUse(claim, users, isRetained(claim, volumes));
   return makeReason('Finalizer', {
     message:
       `PVC ${nameOf(claim)} is being ` +
@@ -178,9 +182,9 @@ function explainDeletion(claim: PersistentVolumeClaim, { pods }: ClusterFacts): 
 
 /**
  * Explains a terminating PVC that pods still use. This is the last chance to keep the data: when
- * the pods end, the PVC is deleted, and its volume with it.
+ * the pods end, the PVC is deleted, and its volume with it unless that is retained.
  */
-function explainUse(claim: PersistentVolumeClaim, users: readonly Pod[]): Reason {
+function explainUse(claim: PersistentVolumeClaim, users: readonly Pod[], isSafe: boolean): Reason {
   const name = claim.spec?.volumeName ?? '';
   const volume = { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name } };
   const reason = makeReason('ClaimInUse', {
@@ -188,9 +192,11 @@ function explainUse(claim: PersistentVolumeClaim, users: readonly Pod[]): Reason
       `PVC ${nameOf(claim)} is being deleted, but is still in ` +
       `use by ${users.map(nameOf).join(', ')}`,
     since: claim.metadata.deletionTimestamp,
-    opens: 'its data is deleted with it, unless you retain the volume:',
+    opens: isSafe
+      ? `its volume ${name} is retained, so the data outlives the PVC; the next pod gets an empty volume until you bind that one again`
+      : 'its data is deleted with it, unless you retain the volume:',
     commands:
-      name === ''
+      name === '' || isSafe
         ? []
         : [patchCommand(volume, { spec: { persistentVolumeReclaimPolicy: 'Retain' } })],
   });
@@ -200,7 +206,7 @@ function explainUse(claim: PersistentVolumeClaim, users: readonly Pod[]): Reason
         commands: [],
       }
     : {
-        how: 'to finish the deletion, which loses the data unless the volume is retained, delete what uses the PVC:',
+        how: `to finish the deletion, ${isSafe ? '' : 'which loses the data unless the volume is retained, '}delete what uses the PVC:`,
         commands: users.map((pod) => kubectl('delete', pod)),
       };
   return { ...reason, opens: [...reason.opens, finish] };
