@@ -87,6 +87,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     'ordinal restore /mnt/backups sts/web',
     'ordinal restore /mnt/backups sts/web --in-place --dry-run',
     'ordinal restore /mnt/backups sts/web --new-namespace rehearsal --isolated',
+    'ordinal restore /mnt/backups sts/web -n prod --new-namespace staging --in-place',
     'ordinal restore --abort sts/web',
   ],
   reassign: [

@@ -14,6 +14,7 @@ import { printJson, printUntrusted as print } from '../print-untrusted.ts';
 import { announceChange } from '../chosen-cluster.ts';
 import type { RestoreCommandOptions } from './restore.ts';
 import { backupReadOptionsOf } from './source-options.ts';
+import { parseNonSetSubject } from '../../tools/backup/objects/set-name.ts';
 
 /**
  * Aborts interrupted restores. Users may append `--abort` to their restore command, so `first` is
@@ -25,7 +26,11 @@ export async function abort(
   options: RestoreCommandOptions,
 ) {
   const isSet = /^([a-z][a-z0-9.-]*\/)?[a-z0-9][a-z0-9.-]*$/.test(first) && !existsSync(first);
-  const set = options.newName ?? second ?? (isSet ? first : undefined);
+  const named = options.newName ?? second ?? (isSet ? first : undefined);
+  // The namespace that the command of a copy names is that of the original.
+  const isOriginal =
+    options.newNamespace && parseNonSetSubject(named ?? '', '')?.kind === 'Namespace';
+  const set = isOriginal ? `namespace/${options.newNamespace}` : named;
   const namespace = options.newNamespace ?? options.namespace;
   const cluster = openCluster({ ...options, ...(namespace && { namespace }) });
   announceChange('calling off the restore', cluster);

@@ -51,7 +51,8 @@ export async function restoreFrom(
   if (options.previousTo) refuseRemoteTarget(options.previousTo, warn);
   const [cluster, wanted] = [openCluster(options), backupReadOptionsOf(from, set, options)];
   if (options.dryRun) return await printPlan(cluster, wanted);
-  announceChange(`restoring ${set ?? 'the backup'}`, cluster);
+  const into = options.newNamespace ? ` into namespace ${options.newNamespace}` : '';
+  announceChange(`restoring ${set ?? 'the backup'}${into}`, cluster);
   const write = commandWriter(options);
   let replaced: { source: string; undo: readonly string[] } | undefined;
   const onReplaced = ({ source, undo }: ReplacedData) => {
@@ -75,7 +76,7 @@ export async function restoreFrom(
     const message = `nothing was restored from ${backup}: all its objects and PVCs already exist`;
     const isCopy = options.newName !== undefined || options.newNamespace !== undefined;
     const action = isCopy
-      ? 'for a fresh copy, delete this one or choose another name'
+      ? (result.toRefresh ?? 'for a fresh copy, delete this one or choose another name')
       : 'to replace the data of a running application, use --in-place';
     throw new OrdinalError('ORD_RESTORE_NOTHING', message, { action });
   }

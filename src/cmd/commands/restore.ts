@@ -92,7 +92,7 @@ function addRestoreOptions(command: Command): void {
   command
     .option(
       '--in-place',
-      'stop the pods of the running application, replace their data, and start them',
+      'stop the pods of the running application, replace their data, and start them; with --new-namespace, do that to the copy there',
     )
     .option(
       '--suspend',

@@ -416,7 +416,7 @@ export const ERRORS_BY_TOPIC = {
       cause:
         'A member cannot be stopped safely for the backup, it restarted while its volumes were being copied, or the leader kept changing.',
       remedy:
-        'Let the PodDisruptionBudget and `minAvailable` allow one member to be down, and run the backup again.',
+        'Let the PodDisruptionBudget and `minAvailable` allow one member to be down, remove what would keep it from starting again, and repeat the backup.',
     },
     ORD_BACKUP_WHAT: {
       cause:
@@ -487,7 +487,7 @@ export const ERRORS_BY_TOPIC = {
     ORD_RESTORE_EXISTS: {
       cause: 'PVCs of the backup already exist, and a restore does not overwrite them.',
       remedy:
-        'Replace their data with `--in-place`, or restore a copy with `--new-name` or `--new-namespace`.',
+        'Replace their data by adding `--in-place`, or restore another copy with `--new-name` or `--new-namespace`.',
     },
     ORD_RESTORE_IN_PLACE: {
       cause:
@@ -495,9 +495,10 @@ export const ERRORS_BY_TOPIC = {
       remedy: 'Follow the advice in the message. Nothing has been changed.',
     },
     ORD_RESTORE_REACH: {
-      cause: "A copy could write to the original's files, or `--isolated` cannot isolate it.",
+      cause:
+        "A copy could write to the original's files, share its coordination records or connect to its members, or `--isolated` cannot isolate it.",
       remedy:
-        'Use `--isolated` with an unused namespace, or accept the risk with `--may-reach-original`.',
+        'Follow the steps in the message, use `--isolated` with an unused namespace, or accept the risk with `--may-reach-original`.',
     },
     ORD_RESTORE_DECLINED: {
       cause: 'The restore has asked whether to continue, and the answer was not yes.',

@@ -60,7 +60,9 @@ export function setOf({ kind = 'StatefulSet', spec, pod, claim, isShared }: SetS
   };
 }
 
-export type Faults = Partial<Pick<CommandOptions, 'admit' | 'interfere' | 'interruption'>>;
+export type Faults = Partial<
+  Pick<CommandOptions, 'admit' | 'interfere' | 'interruption' | 'onScript'>
+>;
 
 /** Lets somebody else act once, at the first step of the command that matches. */
 export function onceAt(step: RegExp, act: () => Promise<unknown>): Faults {

@@ -103,6 +103,10 @@ async function describeBackup(place: BackupLocation, name: string): Promise<Desc
   );
 }
 
+/** It belongs to the copy, so it counts for no decision about the backups of the original. */
+export const isReplacedDataOfCopy = ({ info }: Pick<DescribedBackup, 'info'>) =>
+  info?.previous?.isOfCopy === true;
+
 export const isPartial = ({ leftOut = [] }: BackupInfo) => leftOut.length > 0;
 
 /**

@@ -133,6 +133,8 @@ export interface PreviousData {
   readonly replacedBy: string;
   /** True if retention never deletes the replaced data (`--keep-previous`). */
   readonly isKept: boolean;
+  /** A refresh has replaced this data, or the undo of a refresh. */
+  readonly isOfCopy?: boolean;
 }
 
 export interface DividedSet {

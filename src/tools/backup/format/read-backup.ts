@@ -4,7 +4,7 @@ import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { objectsOf } from '../../../core/client/manifest-objects.ts';
 import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
-import { describeBackups, readDescription } from './backup-description.ts';
+import { describeBackups, isReplacedDataOfCopy, readDescription } from './backup-description.ts';
 import type { DescribedBackup, BackupDescription } from './backup-description.ts';
 import {
   damagedBackupError,
@@ -40,6 +40,7 @@ import type { VolumeReader } from './volume-data.ts';
 import { systemClock } from '../../../core/base/clock.ts';
 import { futureWarnings, inOrderOfTime } from './future-backups.ts';
 import { refuseSeveralClusters } from '../retention/several-clusters.ts';
+import type { SetName } from '../objects/set-name.ts';
 
 export interface ReadBackup {
   readonly name: string;
@@ -48,6 +49,13 @@ export interface ReadBackup {
   readonly volumes: readonly VolumeFiles[];
   readonly namespace?: NamespaceFacts | undefined;
   readonly reader: VolumeReader;
+  /** In a refresh, this object describes the copy, and this field what the backup was taken of. */
+  readonly original?: {
+    readonly backup: ReadBackup;
+    readonly subject: SetName;
+    /** The namespace of the copy is isolated. */
+    readonly isIsolated: boolean;
+  };
   /** The archive of a volume in the plain format. Throws OrdinalError `ORD_BACKUP_DAMAGED`. */
   data(volume: VolumeFiles): AsyncIterable<Buffer>;
 }
@@ -56,6 +64,8 @@ export interface ReadOptions
   extends DecryptionOptions, Omit<BackupChoiceOptions, 'here' | 'scope'> {
   /** The backups of this client's cluster are preferred. */
   readonly client?: Client;
+  /** The namespace by which this cluster is identified. Default: that of the scope. */
+  readonly homeNamespace?: string | undefined;
   /** Whether the scope names an operator's object, or a set whose name contains a dot. */
   readonly isOperated?: boolean | undefined;
   /** Narrows the candidates for the last backup, unless the newest is from this cluster. */
@@ -231,7 +241,11 @@ export async function latestBackupName(
     !info.cluster ||
     (info.setKind !== undefined) === isOperated;
   const nowMs = systemClock.now();
-  const related = inOrderOfTime(await describeRelatedBackups(place, scope ?? 'all', names), nowMs);
+  const described = await describeRelatedBackups(place, scope ?? 'all', names);
+  const related = inOrderOfTime(
+    described.filter((one) => !isReplacedDataOfCopy(one)),
+    nowMs,
+  );
   const near = related.filter(({ name }) => isExact(name) || isWider(name));
   const ofKind = near.filter((one) => !isExact(one.name) || isOfKind(one));
   const candidates = scope === undefined ? ofKind : backupViewsWithScope(ofKind, scope);
@@ -241,7 +255,7 @@ export async function latestBackupName(
   );
   for (const warning of times) warn?.(warning);
   const subject = scope === 'all' ? undefined : (scope ?? candidates.at(-1)?.info?.set);
-  const namespace = subject && namespaceIn(subject);
+  const namespace = options.homeNamespace ?? (subject && namespaceIn(subject));
   const here = client ? await identityOf(client, namespace) : {};
   const origins = candidates.map(({ info }) => originOf(info, here));
   const isClear = origins.includes('own') && origins.at(-1) !== 'unknown';
@@ -262,7 +276,9 @@ export async function latestBackupName(
       );
     for (const warning of checkHistoryBreaks(chosen, related, { ...options, scope }))
       warn?.(warning);
-    const others = [...new Set(names.map(scopeOf))].filter((one) => one !== scopeOf(choice.name));
+    const others = [...new Set(related.map(({ name }) => scopeOf(name)))].filter(
+      (one) => one !== scopeOf(choice.name),
+    );
     if (scope === undefined && scopeOf(choice.name) !== 'all' && others.length > 0) {
       warn?.(
         `using ${choice.name}; the backups of ${abbreviatedList(others)} are not restored with it${others.includes('all') ? ' (add --all-namespaces for the whole cluster)' : ''}`,
@@ -270,14 +286,18 @@ export async function latestBackupName(
     }
     return choice.name;
   }
-  if (scope === undefined) throw missing('there is no backup in this location');
+  throw noBackupError(scope, names);
+}
+
+function noBackupError(scope: string | undefined, names: readonly string[]): OrdinalError {
+  if (scope === undefined) return missing('there is no backup in this location');
   const setOf = (one: string) => one.slice(one.indexOf('.'));
   const namesake = names
     .map(scopeOf)
     .findLast((other) => other !== scope && setOf(other) === setOf(scope));
   const action =
     namesake && `use -n ${namesake.split('.')[0]} if you mean the set in that namespace`;
-  throw missing(`there is no backup of ${scopeText(scope)}`, action);
+  return missing(`there is no backup of ${scopeText(scope)}`, action);
 }
 
 function missing(message: string, action = 'see `ordinal backup list SOURCE`'): OrdinalError {

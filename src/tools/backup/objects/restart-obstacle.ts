@@ -1,5 +1,9 @@
 // Finds out whether a running pod could start again, before a backup or a restore stops it.
 import { matchesPodAffinityToNode } from '../../../core/api/core/node/node-affinity.ts';
+import {
+  requiredObjects,
+  type RequiredObject,
+} from '../../../core/api/core/pod/required-objects.ts';
 import type { ConfigMap, PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { ignoring, isForbidden, isNotFound } from '../../../core/api/meta/status-error.ts';
@@ -12,8 +16,6 @@ import {
   canReach,
   nextPodSpec,
   nodeObstacle,
-  requiredObjects,
-  type RequiredObject,
   type RestartObstacle,
   type RunningMember,
 } from '../plan/next-pod.ts';

@@ -2,6 +2,7 @@
 // other commands can explain how to continue it. Earlier versions record only
 // `FILLED_FROM_ANNOTATION`.
 import type { Pod } from '../../../core/api/generated/types.ts';
+import { validateDns1123Label } from '../../../core/api/meta/names.ts';
 
 /**
  * The annotation that names the backup being restored. The volumes are incomplete until that backup
@@ -26,16 +27,22 @@ export interface RestoreRecord {
   readonly source: string;
   readonly set: string;
   readonly flags: readonly string[];
+  /** For a refresh: the namespace of the original. `set` then names the copy. */
+  readonly original?: string | undefined;
 }
 
-export const restoreArguments = ({ source, set, flags }: RestoreRecord, namespace: string) => [
-  'restore',
-  source,
-  set,
-  '-n',
-  namespace,
-  ...flags,
-];
+const NAMESPACE_TYPE = /^(ns|namespaces?)(\.|\/|$)/;
+
+export function restoreArguments(record: RestoreRecord, namespace: string): string[] {
+  const { source, set, flags, original } = record;
+  if (original === undefined) return ['restore', source, set, '-n', namespace, ...flags];
+  const word = set.includes('/') && NAMESPACE_TYPE.test(set) ? `namespace/${original}` : set;
+  return ['restore', source, word, '-n', original, '--new-namespace', namespace, ...flags];
+}
+
+/** The replaced data in `source` is that of `namespace`, also after a refresh. */
+export const undoArguments = (record: RestoreRecord, source: string, namespace: string) =>
+  restoreArguments({ ...record, source, original: undefined }, namespace);
 
 export const isValidBackupSource = (text: unknown): text is string =>
   typeof text === 'string' && /^[^-\p{Cc}]\P{Cc}*$/u.test(text);
@@ -44,17 +51,19 @@ const FLAG = /^--(in-place|suspend|ignore-placement|ordinal=\d+|identity=\P{Cc}+
 
 /**
  * Parses and validates the pod's restore record. Any tenant can write that annotation, so unknown
- * options are dropped, and a record that names another namespace is ignored.
+ * options are dropped, and a record that would write to another namespace is ignored.
  */
 export function recordOf({ metadata }: Pod): RestoreRecord | undefined {
   try {
-    const { source, set, flags } = JSON.parse(
+    const { source, set, flags, original } = JSON.parse(
       metadata.annotations?.[RESTORE_RECORD] ?? '',
     ) as RestoreRecord;
     const [, type = '', name] = set.match(/^(?:([a-z][a-z0-9.-]*)\/)?([a-z0-9][a-z0-9.-]*)$/) ?? [];
-    const isElsewhere = /^(ns|namespaces?)(\.|$)/.test(type) && name !== metadata.namespace;
+    const isElsewhere = NAMESPACE_TYPE.test(type) && name !== metadata.namespace;
     if (!isValidBackupSource(source) || !name || isElsewhere) return undefined;
-    return { source, set, flags: flags.filter((flag) => flag.match(FLAG)) };
+    if (original !== undefined && validateDns1123Label(original).length > 0) return undefined;
+    const known = flags.filter((flag) => flag.match(FLAG));
+    return { source, set, flags: known, ...(original && { original }) };
   } catch {
     return undefined;
   }

@@ -28,6 +28,7 @@ import {
   recordOf,
   REPLACED_DATA,
   restoreArguments,
+  undoArguments,
   type RestoreRecord,
   UNPACKING_ANNOTATION,
   RESTORE_RECORD,
@@ -178,8 +179,12 @@ export function finishOrUndoInstructions(
   restore: UnfinishedRestore,
 ): [RecoveryInstruction, RecoveryInstruction] {
   const { record, namespace } = restore;
+  // A tenant can write the record, so the reader has to know whose data the command hands over.
+  const how = record?.original
+    ? `To finish an interrupted refresh, run it again, if namespace ${namespace} is meant to get the data of namespace ${record.original}:`
+    : 'To finish an interrupted restore, run it again:';
   const forwards = record
-    ? way('To finish an interrupted restore, run it again:', restoreArguments(record, namespace))
+    ? way(how, restoreArguments(record, namespace))
     : {
         how: 'To finish an interrupted restore, run the same `ordinal restore` command again.',
         commands: [],
@@ -224,7 +229,7 @@ function wayBack({
   if (record && source)
     return way(
       'To return to the data that it has replaced:',
-      restoreArguments({ ...record, source }, namespace),
+      undoArguments(record, source, namespace),
     );
   const how = record
     ? 'The replaced data was not stored. To use another backup instead, put its name into that command.'

@@ -11,7 +11,7 @@ import type { WithWritablePath } from '../../../core/volume-copy/volume-archive.
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { writable } from '../../../core/volume-guard/plan/reason.ts';
 import { damagedBackupError, type BackupInfo, type VolumeFiles } from '../format/backup-format.ts';
-import { RAW_FILE, type ResticSnapshot } from '../format/restic-snapshot.ts';
+import { namespaceOfSnapshot, RAW_FILE, type ResticSnapshot } from '../format/restic-snapshot.ts';
 import type { RestoreDestination, VolumeReader, VolumeTarget } from '../format/volume-data.ts';
 import {
   connectHelper,
@@ -35,9 +35,11 @@ export function resticReader(
   { name, info }: { readonly name: string; readonly info: BackupInfo },
 ): VolumeReader {
   const snapshotOf = ({ files }: VolumeFiles) => info.snapshots!.find(({ id }) => id === files[0])!;
+  // In a refresh, `volume.namespace` is that of the copy.
+  const homeOf = (volume: VolumeFiles) => namespaceOfSnapshot(snapshotOf(volume));
   const judge: Judge = async (outcome, volume, what) => {
     if (outcome.exitCode === 0) return;
-    const [restic, { id }] = [repositories.volumes(volume.namespace), snapshotOf(volume)];
+    const [restic, { id }] = [repositories.volumes(homeOf(volume)), snapshotOf(volume)];
     const fault = (text: string) => damagedBackupError(name, id, `(PVC ${volume.claim}) ${text}`);
     if (!(await listSnapshots(restic)).some((one) => one.id === id)) throw fault('is missing');
     if (await isDamaged(restic, id)) throw fault('cannot be read; see `restic check`');
@@ -48,19 +50,19 @@ export function resticReader(
     isFetchedByHelper: true,
     ownerOf: async (volume) => snapshotOf(volume).user,
     async check(volume) {
-      const restic = repositories.volumes(volume.namespace);
+      const restic = repositories.volumes(homeOf(volume));
       const outcome = await restic(dumpSnapshotArguments(snapshotOf(volume).id), {
         onStdout: () => {},
       });
       await judge(outcome, volume, `read PVC ${volume.claim}`);
     },
     async visit(volume, wanted) {
-      const restic = repositories.volumes(volume.namespace);
+      const restic = repositories.volumes(homeOf(volume));
       const check = (outcome: ExecOutcome) => judge(outcome, volume, `read PVC ${volume.claim}`);
       await visitSnapshot({ restic, snapshot: snapshotOf(volume), check }, wanted);
     },
     async open({ client, namespace, shell, volumes }, work) {
-      const owner = volumes[0]?.namespace ?? namespace;
+      const owner = volumes[0] ? homeOf(volumes[0]) : namespace;
       const access = { client, namespace, owner, shell, writes: false };
       const keys = await connectHelper(repositories, access, work);
       const resticIn = (one: Shell) => helperRestic(one, keys, work);

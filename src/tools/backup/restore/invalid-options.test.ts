@@ -2,7 +2,9 @@ import { expect, test } from 'vitest';
 import { refuseInvalidOptions } from './invalid-options.ts';
 
 test.for([
-  { inPlace: true, newNamespace: 'copy' },
+  { inPlace: true, newName: 'copy' },
+  { inPlace: true, newNamespace: 'copy', set: undefined },
+  { ordinal: 1, newNamespace: 'copy' },
   { inPlace: true, ordinal: 1 },
   { inPlace: true, excludeKind: ['Deployment'] },
   { inPlace: true, storageClass: 'fast' },

@@ -38,11 +38,10 @@ export function refuseInvalidOptions(options: Options): void {
 
 function refuseMemberElsewhere(options: Options): void {
   const { set, ordinal, inPlace, newName, newNamespace } = options;
-  const isOfOriginal = set !== undefined && newName === undefined && newNamespace === undefined;
   if ((inPlace || ordinal !== undefined) && options.storageClass !== undefined) {
     const message =
       '--storage-class cannot be used with --in-place or --ordinal, which keep the volumes';
-    const action = 'restore a copy with --new-name or --new-namespace';
+    const action = 'omit --storage-class, or restore a new copy with --new-name or --new-namespace';
     throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
   }
   if (ordinal !== undefined && parseNonSetSubject(set ?? '', '')?.kind === CLAIM_SUBJECT) {
@@ -58,13 +57,22 @@ function refuseMemberElsewhere(options: Options): void {
     const action = 'name the application whose data you want to replace';
     throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
   }
-  if (inPlace && (!isOfOriginal || ordinal !== undefined)) {
-    const message = '--in-place restores all data of an existing application';
-    const action = `name the set, Deployment, release or namespace, without --ordinal, --new-name or --new-namespace: ${quotedCommand('ordinal', 'restore', 'SOURCE', 'sts/web', '--in-place')}`;
+  const example = (...flags: string[]) =>
+    quotedCommand('ordinal', 'restore', 'SOURCE', set ?? 'sts/web', ...flags);
+  // An example for a copy must never act on the original.
+  const forCopy =
+    newName === undefined
+      ? newNamespace &&
+        `to replace all data of the copy, run ${example('--new-namespace', newNamespace, '--in-place')}`
+      : 'for a fresh copy under that name, repeat the command without --in-place and --ordinal';
+  if (inPlace && (set === undefined || newName !== undefined || ordinal !== undefined)) {
+    const message =
+      '--in-place restores all data of the set, Deployment, release or namespace that you name, without --ordinal or --new-name';
+    const action = forCopy ?? `for example: ${example('--in-place')}`;
     throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
   }
-  if (ordinal === undefined || isOfOriginal) return;
-  const message = '--ordinal restores one member of an existing set in place';
-  const action = `name the set, without --new-name or --new-namespace: ${quotedCommand('ordinal', 'restore', 'SOURCE', 'sts/web', '--ordinal', '1')}`;
+  if (ordinal === undefined || (set !== undefined && forCopy === undefined)) return;
+  const message = '--ordinal restores one member of the original set in place';
+  const action = forCopy ?? `name the set: ${example('--ordinal', '1')}`;
   throw new OrdinalError('ORD_RESTORE_MEMBER', message, { action });
 }

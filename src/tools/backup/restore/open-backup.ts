@@ -9,7 +9,11 @@ import {
   operationContextOf,
   type OperationContext,
 } from '../../../core/volume-copy/operation-context.ts';
-import { readDescription, type DescribedBackup } from '../format/backup-description.ts';
+import {
+  isReplacedDataOfCopy,
+  readDescription,
+  type DescribedBackup,
+} from '../format/backup-description.ts';
 import {
   isInFuture,
   scopeName,
@@ -71,9 +75,20 @@ export interface OpenBackup {
 export async function openBackup(
   cluster: OpenCluster,
   source: BackupSource &
-    Pick<ReadOptions, 'isRehearsal' | 'onSmaller'> & { readonly mayContinue?: boolean },
+    Pick<ReadOptions, 'isRehearsal' | 'onSmaller'> & {
+      readonly mayContinue?: boolean;
+      /** The namespace of the copy that is refreshed. No other has to be readable. */
+      readonly refreshed?: string | undefined;
+    },
 ): Promise<OpenBackup> {
+  const { refreshed } = source;
   const set = source.set === undefined ? undefined : await readBackupSubject(source.set, cluster);
+  if (set && set.namespace === refreshed) {
+    const message = `--new-namespace ${refreshed} is the namespace of the original, so there is no copy to refresh`;
+    const action =
+      'name the namespace of the original with -n, and that of the copy with --new-namespace';
+    throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
+  }
   const open = await openLocation(
     source.from,
     source.environment ?? {},
@@ -93,10 +108,14 @@ export async function openBackup(
   }
   const isOfClaim = set?.kind === CLAIM_SUBJECT;
   const scope = set && (await (isOfClaim ? scopeWithClaim(open, set) : scopeIn(open, set)));
-  const begun = source.mayContinue ? await begunBackup(cluster, open, { set, scope }) : undefined;
+  const namespace = refreshed ?? set?.namespace;
+  const begun = source.mayContinue
+    ? await begunBackup(cluster, open, { namespace, scope })
+    : undefined;
   if (begun) source.warn?.(`continuing the unfinished restore of ${begun}`);
   const backup = await readBackup(begun ? { ...open, backup: begun } : open, scope, {
     client: cluster.client,
+    homeNamespace: refreshed,
     identityFiles: source.identityFiles,
     warn: source.warn,
     allowFailed: source.allowFailed,
@@ -115,8 +134,11 @@ export async function openBackup(
 
 async function lastScopeIn({ place }: OpenedLocation): Promise<string> {
   const names = await place.list();
-  const last = names.findLast((name) => !isInFuture(name, systemClock.now())) ?? names.at(-1);
-  return scopeOf(last ?? '');
+  for (const name of names.filter((one) => !isInFuture(one, systemClock.now())).toReversed()) {
+    const { info } = (await readDescription(place, name).catch(ignoreDamaged)) ?? {};
+    if (!isReplacedDataOfCopy({ info })) return scopeOf(name);
+  }
+  return scopeOf(names.at(-1) ?? '');
 }
 
 /**
@@ -126,12 +148,12 @@ async function lastScopeIn({ place }: OpenedLocation): Promise<string> {
 async function begunBackup(
   { client }: OpenCluster,
   { place, backup }: OpenedLocation,
-  wanted: { set: SetName | undefined; scope: string | undefined },
+  wanted: { namespace: string | undefined; scope: string | undefined },
 ): Promise<string | undefined> {
   if (backup !== undefined) return undefined;
   const names = await place.list();
   const scope = wanted.scope ?? (await lastScopeIn({ place }));
-  const restores = await listBlockingRestores(client, wanted.set?.namespace ?? namespaceIn(scope));
+  const restores = await listBlockingRestores(client, wanted.namespace ?? namespaceIn(scope));
   for (const { backup: name, claimNames } of restores) {
     if (!names.includes(name)) continue;
     if (scopeOf(name) === scope) return name;

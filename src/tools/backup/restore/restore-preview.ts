@@ -37,6 +37,7 @@ import { openForRestore, setOfMember, type RestoreOptions } from './restore.ts';
 import type { RestoredMember } from './in-place/restored-members.ts';
 import { prepareForOperators } from './operators/for-operators.ts';
 import { subPathsOf } from './in-place/foreign-entries.ts';
+import { findEarlierCopy } from './copies/earlier-copy.ts';
 
 export interface PlannedObject {
   readonly object: KubernetesObject;
@@ -103,6 +104,13 @@ async function previewMissing(
   );
   const conflicts = await conflictsOf(cluster, all, backup.name);
   const isCopy = options.newName !== undefined || options.newNamespace !== undefined;
+  const earlier = await findEarlierCopy(cluster.client, { backup, wanted: all, options });
+  for (const live of earlier?.abandoned ?? [])
+    conflicts.set(
+      earlier!.claims.find((one) => keyOf(one) === keyOf(live))!,
+      live,
+    );
+  if (earlier && conflicts.size > 0) work.warn(earlier.advice);
   const { claims } = await missingMembers(cluster, { backup, wanted: isCopy ? [] : all });
   for (const claim of conflicts.keys()) if (claims.has(keyOf(claim))) conflicts.delete(claim);
   const kinds = new KindFinder(cluster.client);

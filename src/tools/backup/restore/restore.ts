@@ -37,13 +37,15 @@ import { refuseInvalidOptions } from './invalid-options.ts';
 import { withIsolation, type CopyIsolation } from './isolated/isolate-copy.ts';
 import { takePrecautions, type PrecautionOptions } from './precautions/take-precautions.ts';
 import { refuseUnmountedClaims } from './claims/unmounted-claims.ts';
+import { withEarlierCopy } from './copies/earlier-copy.ts';
+import { openRefresh } from './copies/open-refresh.ts';
 
 export interface RestoreOptions extends ReplaceOptions, Exclusions, PrecautionOptions {
   readonly newName?: string | undefined;
   readonly newNamespace?: string | undefined;
   /** For the PVCs and claim templates that are created: `OLD=NEW`, or a class for all others. */
   readonly storageClass?: string | readonly string[] | undefined;
-  /** Replace the data of the running application. */
+  /** Replace the data of the running application, or with `newNamespace` that of its copy there. */
   readonly inPlace?: boolean | undefined;
 }
 
@@ -64,6 +66,8 @@ export interface RestoreResult {
   readonly toApplyAgain: readonly string[];
   /** In the restore of a cluster, the older backups from which some namespaces have come. */
   readonly olderBackups?: readonly string[];
+  /** If nothing was written to an existing copy: how to give it the data of the backup. */
+  readonly toRefresh?: string;
   /** Present for an isolated copy. */
   readonly isolation?: CopyIsolation;
 }
@@ -168,14 +172,26 @@ export async function openForRestore(cluster: OpenCluster, options: RestoreOptio
 async function openParts(cluster: OpenCluster, options: RestoreOptions, onSmaller: () => void) {
   const work = operationContextOf(options);
   const isOriginal = options.newName === undefined && options.newNamespace === undefined;
+  const refreshed = options.inPlace ? options.newNamespace : undefined;
   const {
     backup: whole,
     set,
     split = (one: ReadBackup) => [one],
     refusals = [],
-  } = await openBackup(cluster, { ...options, mayContinue: isOriginal, onSmaller });
+  } = await openBackup(cluster, {
+    ...options,
+    mayContinue: isOriginal || !!refreshed,
+    refreshed,
+    onSmaller,
+  });
   const backup = { ...whole, objects: withoutExcluded(whole.objects, options, work.warn) };
   for (const part of split(backup)) warnOfLeftOut(part, set, work);
+  if (set && refreshed) {
+    const copy = await openRefresh(cluster, { backup, set, namespace: refreshed, options }, work);
+    await reportOwners(cluster.client, copy, work);
+    await warnOfFewerMembers(cluster.client, { ...copy, subject: copy.set }, work);
+    return { ...copy, parts: [copy.backup], refusals };
+  }
   if (isOriginal) await reportOwners(cluster.client, { backup, set }, work);
   if (isOriginal && options.ordinal === undefined)
     await warnOfFewerMembers(cluster.client, { backup, subject: set, options }, work);
@@ -212,22 +228,27 @@ interface Part {
   readonly backup: ReadBackup;
   readonly set: SetName | undefined;
   readonly options: RestoreOptions;
+  readonly adviceToReplace?: string | undefined;
 }
 
 async function restorePart(cluster: OpenCluster, part: Part, work: OperationContext) {
   const { backup, set, options } = part;
   const { isolated, newNamespace: namespace, mayReachOriginal } = options;
-  if (!isolated || namespace === undefined) return await restoreMissing(cluster, part, work);
+  if (options.newName === undefined && namespace === undefined)
+    return await restoreMissing(cluster, part, work);
   const wanted = objectsToRestore(backup, { ...options, set });
-  const copy = { backup, wanted, namespace, mayReachOriginal };
-  return await withIsolation(cluster, { copy, work }, (source) =>
-    restoreMissing(cluster, { ...part, backup: source }, work),
-  );
+  const create = (source: ReadBackup, adviceToReplace: string | undefined) =>
+    restoreMissing(cluster, { ...part, backup: source, adviceToReplace }, work);
+  return await withEarlierCopy(cluster.client, { backup, wanted, options }, (advice) => {
+    if (!isolated || namespace === undefined) return create(backup, advice);
+    const copy = { backup, wanted, namespace, mayReachOriginal };
+    return withIsolation(cluster, { copy, work }, (source) => create(source, advice));
+  });
 }
 
 async function restoreMissing(
   cluster: OpenCluster,
-  { backup, set, options }: Part,
+  { backup, set, options, adviceToReplace }: Part,
   work: OperationContext,
 ): Promise<Unchecked> {
   const selected = objectsToRestore(backup, { ...options, set });
@@ -245,7 +266,7 @@ async function restoreMissing(
   const before = await readOperatorManagedObjects(cluster.client, objects);
   const counts = await restoreObjects(
     cluster,
-    { backup, wanted, ignorePlacement, suspend, isOriginal: !isCopy },
+    { backup, wanted, ignorePlacement, suspend, adviceToReplace, isOriginal: !isCopy },
     work,
   );
   const created =
@@ -279,6 +300,7 @@ async function restoreMissing(
     claims: [...counts.claims, ...created, ...kept],
     volumes,
     hasWritten,
+    ...(!hasWritten && adviceToReplace && { toRefresh: adviceToReplace }),
     toApplyAgain:
       namespace && facts ? await missingFromNamespace(cluster.client, namespace, facts) : [],
   };

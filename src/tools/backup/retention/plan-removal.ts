@@ -1,7 +1,12 @@
 // Decides which backups retention deletes. Each namespace of a cluster is judged by itself, and a
 // backup stays as long as one of them needs it.
 import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
-import { type DescribedBackup, isVerified, isUsableBackup } from '../format/backup-description.ts';
+import {
+  type DescribedBackup,
+  isReplacedDataOfCopy,
+  isVerified,
+  isUsableBackup,
+} from '../format/backup-description.ts';
 import {
   type ClusterIdentity,
   isInFuture,
@@ -94,7 +99,7 @@ export async function planRemoval(
     keep(name, `it is the last verified one${of(scope)}`);
   for (const [{ name }, claim] of lastBackupsWithData(ours))
     keep(name, `it is the last one of PVC ${claim}`);
-  for (const { info } of related.filter(({ name }) => name > newest))
+  for (const { info } of related.filter((one) => one.name > newest && !isReplacedDataOfCopy(one)))
     keep(info?.previous?.replacedBy, 'no backup has followed its restore yet');
   const staying = ours.filter(({ name }) => !expired.has(name));
   remarks.push(...manyHoldsWarnings(staying, { all: inOrder, policy, source }));

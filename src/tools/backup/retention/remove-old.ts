@@ -6,7 +6,7 @@ import {
   operationContextOf,
   type OperationContext,
 } from '../../../core/volume-copy/operation-context.ts';
-import { readDescription } from '../format/backup-description.ts';
+import { readDescription, type DescribedBackup } from '../format/backup-description.ts';
 import {
   scopeOf,
   storedVolumes,
@@ -27,9 +27,18 @@ export async function removeExpiredBackups(
   retention: RetentionInput & { readonly isDryRun?: boolean | undefined },
   work: OperationContext,
 ) {
-  const [deleted, refused]: [string[], string[]] = [[], []];
   const { policy, isDryRun } = retention;
-  for (const { name, info } of hasRules(policy) ? await removable(place, retention, work) : []) {
+  const backups = hasRules(policy) ? await removable(place, retention, work) : [];
+  return await removeBackups(place, { backups, isDryRun }, work);
+}
+
+export async function removeBackups(
+  place: BackupLocation,
+  { backups, isDryRun }: { backups: readonly DescribedBackup[]; isDryRun?: boolean | undefined },
+  work: OperationContext,
+) {
+  const [deleted, refused]: [string[], string[]] = [[], []];
+  for (const { name, info } of backups) {
     try {
       if (!isDryRun) await place.remove(name);
       deleted.push(name);

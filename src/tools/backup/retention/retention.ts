@@ -1,5 +1,10 @@
 // Which backups of one set a retention policy keeps. Pure.
-import { failureOf, isUsableBackup, type DescribedBackup } from '../format/backup-description.ts';
+import {
+  failureOf,
+  isReplacedDataOfCopy,
+  isUsableBackup,
+  type DescribedBackup,
+} from '../format/backup-description.ts';
 import {
   timeOfName,
   type ClusterIdentity,
@@ -141,7 +146,7 @@ export function expiredReplacedData(
     scopesIn(later).includes(scope) &&
     isUsableBackup(backupViewForScope(later, scope)) &&
     unresolvedBreaks(later, all, scope).length === 0;
-  const untilNewest = all.filter(({ name }) => name <= newest);
+  const untilNewest = all.filter((one) => one.name <= newest && !isReplacedDataOfCopy(one));
   const beforeMs = Math.min(
     nowMs - REPLACED_DATA_RETENTION_DAYS * DAY_MS,
     keptSinceMs(untilNewest, policy),
@@ -155,3 +160,15 @@ export function expiredReplacedData(
       timeOfName(name) < beforeMs,
   );
 }
+
+/**
+ * Returns the replaced data that a successful refresh deletes, because a copy may never be backed
+ * up. `earlier` is what other runs have stored for that copy.
+ */
+export const expiredDataOfCopy = (earlier: readonly DescribedBackup[], nowMs: number) =>
+  earlier.filter(
+    (one) =>
+      isReplacedDataOfCopy(one) &&
+      one.info?.previous?.isKept === false &&
+      timeOfName(one.name) < nowMs - REPLACED_DATA_RETENTION_DAYS * DAY_MS,
+  );

@@ -1,6 +1,6 @@
 // Decides which backups `backup list` shows, and which scopes its age check judges. Pure.
 import { OrdinalError } from '../../../core/base/errors.ts';
-import type { DescribedBackup } from '../format/backup-description.ts';
+import { isReplacedDataOfCopy, type DescribedBackup } from '../format/backup-description.ts';
 import {
   isInFuture,
   scopeOf,
@@ -87,7 +87,10 @@ export function selectForAgeCheck(
   { nowMs, here }: { readonly nowMs: number; readonly here?: ClusterIdentity | undefined },
 ) {
   const counted = all.filter(
-    ({ name, info }) => !isInFuture(name, nowMs) && (!here || originOf(info, here) === 'own'),
+    ({ name, info }) =>
+      !isInFuture(name, nowMs) &&
+      !isReplacedDataOfCopy({ info }) &&
+      (!here || originOf(info, here) === 'own'),
   );
   const { judged, scopes } = selectBackupsToList(counted, question);
   // If no backup counts, what the others contain is reported as having none.

@@ -72,45 +72,59 @@ export interface Isolation {
  * Creates the NetworkPolicy. The pods may reach each other and DNS, and nothing outside the
  * namespace may reach them.
  */
-export async function isolate(
-  client: Client,
-  { scratch, policy: name, apiUsers, fetchers }: Isolation,
-): Promise<void> {
-  const { name: namespace, owner } = scratch;
-  const inside = { matchExpressions: [{ key: OUTSIDE, operator: 'NotIn', values: [owner.uid] }] };
+export async function isolate(client: Client, isolation: Isolation): Promise<void> {
+  const { scratch, policy: name, apiUsers } = isolation;
+  const values = [scratch.owner.uid];
+  const inside = { matchExpressions: [{ key: OUTSIDE, operator: 'NotIn', values }] };
   const api = apiUsers.length > 0 ? await apiServerRules(client) : [];
-  const create = async (metadata: NetworkPolicy['metadata'], spec: NetworkPolicy['spec']) => {
-    const policy: NetworkPolicy = {
-      apiVersion: 'networking.k8s.io/v1',
-      kind: 'NetworkPolicy',
-      metadata: { ...metadata, namespace, labels: { [ISOLATION_LABEL]: name } },
-      spec,
-    };
-    // A restore that is run again finds its policies.
-    await client.resource(networkPolicies).create(policy).catch(ignoring(isAlreadyExists));
-  };
-  await create(
-    { name },
-    {
+  await createPolicy(client, isolation, {
+    metadata: { name },
+    spec: {
       podSelector: inside,
       policyTypes: ['Ingress', 'Egress'],
       ingress: [{ from: [{ podSelector: inside }] }],
       egress: [{ to: [{ podSelector: inside }] }, ...DNS_RULES],
     },
-  );
-  if (fetchers) {
-    await create(
-      { name: `${name}-storage-${digestOf(fetchers)}`, ownerReferences: [owner] },
-      { podSelector: { matchLabels: fetchers }, policyTypes: ['Egress'], egress: [{}] },
-    );
-  }
+  });
+  await allowFetching(client, isolation);
   for (const selector of apiUsers) {
     const matchExpressions = [...(selector.matchExpressions ?? []), ...inside.matchExpressions];
-    await create(
-      { name: `${name}-api-${digestOf(selector)}` },
-      { podSelector: { ...selector, matchExpressions }, policyTypes: ['Egress'], egress: api },
-    );
+    await createPolicy(client, isolation, {
+      metadata: { name: `${name}-api-${digestOf(selector)}` },
+      spec: {
+        podSelector: { ...selector, matchExpressions },
+        policyTypes: ['Egress'],
+        egress: api,
+      },
+    });
   }
+}
+
+type PolicyPlace = Pick<Isolation, 'scratch' | 'policy' | 'fetchers'>;
+
+/** Lets the helper pods reach the storage, for as long as the owner exists. */
+export async function allowFetching(client: Client, place: PolicyPlace): Promise<void> {
+  const { scratch, policy, fetchers } = place;
+  if (!fetchers) return;
+  await createPolicy(client, place, {
+    metadata: { name: `${policy}-storage-${digestOf(fetchers)}`, ownerReferences: [scratch.owner] },
+    spec: { podSelector: { matchLabels: fetchers }, policyTypes: ['Egress'], egress: [{}] },
+  });
+}
+
+async function createPolicy(
+  client: Client,
+  { scratch, policy: name }: PolicyPlace,
+  { metadata, spec }: Pick<NetworkPolicy, 'metadata' | 'spec'>,
+): Promise<void> {
+  const policy: NetworkPolicy = {
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'NetworkPolicy',
+    metadata: { ...metadata, namespace: scratch.name, labels: { [ISOLATION_LABEL]: name } },
+    spec,
+  };
+  // A restore that is run again finds its policies.
+  await client.resource(networkPolicies).create(policy).catch(ignoring(isAlreadyExists));
 }
 
 const digestOf = (value: object) => sha256(JSON.stringify(value)).slice(0, 8);

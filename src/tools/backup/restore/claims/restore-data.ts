@@ -26,13 +26,13 @@ import type { ObjectToRestore } from '../objects/restore-selection.ts';
 const NOT_WRITTEN_AGAIN =
   'no data was written to these PVCs, which were restored from this backup before and may have ' +
   'changed since';
-const TO_REPLACE = 'To replace the data of the original, use --in-place.';
 
 interface DataRestore extends BlockerOptions {
   readonly backup: ReadBackup;
   readonly all: readonly ObjectToRestore[];
   readonly ignorePlacement: boolean;
   readonly volumeUse: ExistingVolumePolicy;
+  readonly adviceToReplace?: string | undefined;
   /**
    * The queue learns of each PVC that was not restored, and holds back the objects that need it.
    */
@@ -49,7 +49,7 @@ interface Outcome {
 
 export async function restoreData(
   cluster: OpenCluster,
-  { backup, all, ignorePlacement, volumeUse, queue, suspend }: DataRestore,
+  { backup, all, ignorePlacement, volumeUse, queue, suspend, adviceToReplace }: DataRestore,
   work: OperationContext,
 ): Promise<Outcome> {
   const objects = all.map(({ object }) => object);
@@ -85,7 +85,8 @@ export async function restoreData(
     .filter((one) => !hasKeptData(one))
     .map(keyOf)
     .filter((key) => !written.has(key));
-  if (earlier.length > 0) work.warn(`${NOT_WRITTEN_AGAIN}: ${earlier.join(', ')}. ${TO_REPLACE}`);
+  const advice = adviceToReplace ?? 'to replace their data, use --in-place';
+  if (earlier.length > 0) work.warn(`${NOT_WRITTEN_AGAIN}: ${earlier.join(', ')}; ${advice}`);
   for (const claim of outcome.restored.filter(hasKeptData)) work.warn(keptDataText(claim));
   return outcome;
 }

@@ -1,6 +1,11 @@
 // A restore leaves an existing workload as it is. If that has other PVCs than in the backup, it
 // would never see the restored data.
-import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import {
+  keyOf,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import type { Client } from '../../../../core/client/client.ts';
@@ -27,7 +32,7 @@ function mounts(workload: KubernetesObject, claim: string): boolean {
 
 /** Says which of the PVCs the workload uses in the backup, but not now. Undefined if none. */
 export function unmountedClaimsProblem(
-  { live, stored }: Record<'live' | 'stored', KubernetesObject>,
+  { live, stored, isCopy }: Record<'live' | 'stored', KubernetesObject> & { isCopy?: boolean },
   claims: readonly string[],
 ) {
   const still = usedClaims(live, claims);
@@ -38,12 +43,15 @@ export function unmountedClaimsProblem(
   const copy = ['restore', 'SOURCE', `pvc/${dropped[0]}`, '--new-name', 'NAME'];
   return {
     reason: `${live.kind} ${nameOf(live)} no longer uses PVC ${dropped.join(', ')}, so it would not see the restored data`,
-    action: `make it use that PVC again, or get a copy with ${quotedCommand('ordinal', ...copy, '-n', namespaceOf(live))}`,
+    action: isCopy
+      ? 'make the copy use a PVC of that name, like the original'
+      : `make it use that PVC again, or get a copy with ${quotedCommand('ordinal', ...copy, '-n', namespaceOf(live))}`,
   };
 }
 
 /** The same for a StatefulSet and the OrdinalSet that it has become. */
-const identityOf = (one: KubernetesObject) => `${isSet(one) ? 'set' : one.kind}/${nameOf(one)}`;
+export const workloadKeyOf = (one: KubernetesObject) =>
+  `${isSet(one) ? 'set' : one.kind}/${nameOf(one)}`;
 
 /** Throws OrdinalError `ORD_RESTORE`, whose message begins with `outcome`. */
 export async function refuseUnmountedClaims(
@@ -51,6 +59,7 @@ export async function refuseUnmountedClaims(
   wanted: readonly ObjectToRestore[],
   outcome: string,
 ): Promise<void> {
+  const isCopy = wanted.some(({ object, original = object }) => keyOf(object) !== keyOf(original));
   const workloads = wanted
     .map(({ object }) => object)
     .filter((one) => isSet(one) || groupKindOf(one) === 'apps/Deployment');
@@ -60,8 +69,9 @@ export async function refuseUnmountedClaims(
     const namespace = namespaceOf(claims[0]!);
     const near = workloads.filter((one) => namespaceOf(one) === namespace);
     for (const live of near.length > 0 ? await listWorkloads(client, namespace) : []) {
-      const stored = near.find((one) => identityOf(one) === identityOf(live));
-      const problem = stored && unmountedClaimsProblem({ live, stored }, claims.map(nameOf));
+      const stored = near.find((one) => workloadKeyOf(one) === workloadKeyOf(live));
+      const problem =
+        stored && unmountedClaimsProblem({ live, stored, isCopy }, claims.map(nameOf));
       if (!problem) continue;
       const message = `${outcome}: in namespace ${namespace}, ${problem.reason}`;
       throw new OrdinalError('ORD_RESTORE', message, { action: problem.action });

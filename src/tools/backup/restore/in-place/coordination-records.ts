@@ -16,6 +16,7 @@ import type { Client } from '../../../../core/client/client.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
 import { groupKindOf } from '../../objects/stored-objects.ts';
 import { objectCreator } from '../objects/create-objects.ts';
+import { isConfigurationRecord, synchronousMembersIn } from '../copies/patroni.ts';
 
 const OF_MANIFESTS = ['kubectl.kubernetes.io/last-applied-configuration', HELM_RELEASE_NAME];
 
@@ -23,7 +24,7 @@ const OF_MANIFESTS = ['kubectl.kubernetes.io/last-applied-configuration', HELM_R
  * A coordination record has a set's labels, annotations and no data, and no manifest or owner
  * manages it.
  */
-function isCoordinationRecord(object: KubernetesObject, sets: readonly AnySet[]): boolean {
+export function isCoordinationRecord(object: KubernetesObject, sets: readonly AnySet[]): boolean {
   const { metadata, data = {}, binaryData = {} } = object as ConfigMap;
   const { labels, annotations = {}, ownerReferences = [] } = metadata;
   const isOfSet = (set: AnySet) =>
@@ -60,5 +61,26 @@ export async function resetCoordinationRecords(
     await client.resource(configMaps).delete(name).catch(ignoring(isNotFound));
   }
   await objectCreator(client).make(stored.filter((one) => isCoordinationRecord(one, sets)));
+  return old.map(nameOf);
+}
+
+/**
+ * Like `resetCoordinationRecords`, for a copy that gets the original's data. The original's records
+ * may have its addresses, so the copy gets only the one that names the members with all writes. It
+ * keeps its own configuration, without the ID and the history of its earlier database.
+ */
+export async function resetRecordsOfCopy(
+  client: Client,
+  { sets, stored }: { sets: readonly AnySet[]; stored: readonly KubernetesObject[] },
+): Promise<string[]> {
+  const [api, old] = [client.resource(configMaps), await coordinationRecords(client, sets)];
+  const body = { metadata: { annotations: { initialize: null, history: null } } };
+  for (const record of old) {
+    const name = namespacedName(record);
+    if (isConfigurationRecord(record)) await api.patch(name, { type: 'merge', body });
+    else await api.delete(name).catch(ignoring(isNotFound));
+  }
+  const records = stored.filter((one) => isCoordinationRecord(one, sets));
+  await objectCreator(client).make(records.filter((one) => synchronousMembersIn(one).length > 0));
   return old.map(nameOf);
 }

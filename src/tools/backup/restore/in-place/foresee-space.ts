@@ -2,7 +2,7 @@
 import { bytesOf } from '../../../../core/api/storage/volume-usage.ts';
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { formatBytes } from '../../../../core/api/meta/byte-size.ts';
-import { keyOf, nameOf } from '../../../../core/api/meta/object.ts';
+import { keyOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import { isReadWriteOncePod } from '../../../../core/volume-copy/plan/helper-pod.ts';
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
@@ -11,6 +11,7 @@ import type { ReadBackup } from '../../format/read-backup.ts';
 import { VolumeRefill } from './refill-volumes.ts';
 import type { RestoredMember, RestoredVolume } from './restored-members.ts';
 import { forbidsSecondMount } from '../../../../core/volume-copy/second-mount.ts';
+import { withStorageAccess } from '../isolated/storage-access.ts';
 
 const sizeOf = ({ spec, status }: PersistentVolumeClaim) =>
   bytesOf(status?.capacity ?? spec?.resources?.requests);
@@ -57,13 +58,17 @@ export async function checkFreeSpace(
       continue;
     }
     work.warn(`a temporary helper pod checks whether the data fits into PVC ${names}`);
-    const refill = new VolumeRefill({ cluster, backup, target: { ...member, volumes } }, work);
-    try {
-      await refill.prepare();
-      if (refill.mounted.some(forbidsSecondMount))
-        work.warn(`PVC ${names} cannot be mounted twice, so only the restore can measure it`);
-    } finally {
-      await refill.close();
-    }
+    const access = { backup, namespace: namespaceOf(volumes[0]!.stored), work };
+    await withStorageAccess(cluster.client, access, async (source) => {
+      const target = { ...member, volumes };
+      const refill = new VolumeRefill({ cluster, backup: source, target }, work);
+      try {
+        await refill.prepare();
+        if (refill.mounted.some(forbidsSecondMount))
+          work.warn(`PVC ${names} cannot be mounted twice, so only the restore can measure it`);
+      } finally {
+        await refill.close();
+      }
+    });
   }
 }

@@ -87,7 +87,7 @@ export async function planInPlace(
   const isOfClaim = subject.kind === CLAIM_SUBJECT;
   const { workloads, missing } = isOfClaim
     ? { workloads: await usersOfClaims(client, { namespace, claims }), missing: [] }
-    : await presentWorkloads(cluster, { stored, claims, refuse });
+    : await presentWorkloads(cluster, { stored, claims, refuse, isCopy: !!backup.original });
   if (isOfClaim) for (const one of workloads) refuseMembersElsewhere(one, refuse);
   const isWanted = (claim: string) => claims.includes(claim);
   const members = await restoredMembers(client, backup, { namespace, workloads, isWanted });
@@ -117,13 +117,18 @@ export async function planInPlace(
   // Objects of an operator that keeps data records need no warning, because it makes the restored
   // data accept the present Secrets.
   const unmanaged = stored.filter((one) => !operated.some(({ objects }) => objects.includes(one)));
-  await warnOfSecrets(cluster, unmanaged, work);
+  await warnOfSecrets(cluster, { stored: unmanaged, isCopy: !!backup.original }, work);
   return plan;
 }
 
 async function presentWorkloads(
   { client }: OpenCluster,
-  { stored, claims, refuse }: { stored: KubernetesObject[]; claims: string[]; refuse: Refuse },
+  {
+    stored,
+    claims,
+    refuse,
+    isCopy,
+  }: { stored: KubernetesObject[]; claims: string[]; refuse: Refuse; isCopy: boolean },
 ) {
   const live = await listWorkloads(client, namespaceOf(stored[0]!));
   const [workloads, missing]: [KubernetesObject[], KubernetesObject[]] = [[], []];
@@ -133,7 +138,8 @@ async function presentWorkloads(
       ? await liveSet(client, object)
       : live.find((one) => one.kind === object.kind && nameOf(one) === nameOf(object));
     if (present) refuseMembersElsewhere(present, refuse);
-    const unmounted = present && unmountedClaimsProblem({ live: present, stored: object }, own);
+    const unmounted =
+      present && unmountedClaimsProblem({ live: present, stored: object, isCopy }, own);
     if (unmounted) throw refuse(unmounted.reason, unmounted.action);
     workloads.push(present ?? object);
     if (!present || present.metadata.annotations?.[RESTORING_ANNOTATION]) missing.push(object);
@@ -272,7 +278,7 @@ function refuseOtherPods(
  */
 async function warnOfSecrets(
   { client }: OpenCluster,
-  stored: KubernetesObject[],
+  { stored, isCopy }: { stored: KubernetesObject[]; isCopy: boolean },
   { warn }: OperationContext,
 ) {
   const changed = new Set<string>();
@@ -283,6 +289,10 @@ async function warnOfSecrets(
       changed.add(name.name);
   }
   if (changed.size === 0) return;
+  if (isCopy)
+    return warn(
+      `warning: Secret ${[...changed].join(', ')} of the copy differs from the original's and stays as it is, but the data may expect the original's passwords or keys; until you set the copy's in its database, its clients and replicas may be unable to log in`,
+    );
   warn(
     `Secret ${[...changed].join(', ')} has changed since the backup and stays as it is, but the restored data may expect the earlier passwords or keys; ` +
       'to get those back too, delete the Secret, restore once more without --in-place, and restart the pods',

@@ -10,10 +10,10 @@ import {
   operationContextOf,
   type OperationContext,
 } from '../../../../core/volume-copy/operation-context.ts';
-import { describeBackups } from '../../format/backup-description.ts';
+import { describeBackups, isReplacedDataOfCopy } from '../../format/backup-description.ts';
 import { scopeName, scopeOf } from '../../format/backup-format.ts';
 import { backupObjects } from '../../create/backup-objects.ts';
-import { type RestoreRecord, restoreArguments } from '../../plan/restore-record.ts';
+import { type RestoreRecord, undoArguments } from '../../plan/restore-record.ts';
 import { replacedDataOf } from '../../plan/unfinished-restore.ts';
 import type { BackupLocation } from '../../storage/backup-location.ts';
 import { identityOf, originOf } from '../../format/cluster-id.ts';
@@ -31,6 +31,9 @@ import { storedSubject } from './in-place-plan.ts';
 import { isSetName, setKeyOf, type SetName } from '../../objects/set-name.ts';
 import { writeBackup } from '../../create/write-backup.ts';
 import type { RestoredMember } from './restored-members.ts';
+import { systemClock } from '../../../../core/base/clock.ts';
+import { removeBackups } from '../../retention/remove-old.ts';
+import { expiredDataOfCopy } from '../../retention/retention.ts';
 
 export interface PreviousDataOptions {
   /** The folder or bucket for the data that is replaced. Default: that of the backup. */
@@ -57,6 +60,8 @@ export interface PreviousData {
   readonly save?: (refills: readonly VolumeRefill[]) => Promise<string>;
   /** Finds the data that this run has stored, or else that of the run that it continues. */
   find(): Promise<ReplacedData | undefined>;
+  /** After a successful refresh: deletes the expired data of earlier runs, but never `own`. */
+  expire?(own: ReplacedData | undefined): Promise<void>;
 }
 
 export interface ReplaceOptions extends BackupSource, PreviousDataOptions, BlockerOptions {
@@ -139,7 +144,12 @@ export async function previousData(
       // would only name the backup that was just restored.
       return source === undefined || source.endsWith(backup.name)
         ? undefined
-        : { source, undo: [restoreArguments({ ...record, source }, subject.namespace)] };
+        : { source, undo: [undoArguments(record, source, subject.namespace)] };
+    },
+    async expire(own) {
+      const stored = await storedFor(cluster, { place, subject });
+      const earlier = stored.filter(({ name }) => !own?.source.endsWith(name));
+      await removeBackups(place, { backups: expiredDataOfCopy(earlier, systemClock.now()) }, work);
     },
   };
 }
@@ -162,7 +172,8 @@ export function restoreRecordFor({
     ...(image ? [`--image=${image}`] : []),
     ...identityFiles.map((file) => `--identity=${resolve(file)}`),
   ];
-  return { source: sourceOf(from, backup.name), set, flags };
+  const original = backup.original?.subject.namespace;
+  return { source: sourceOf(from, backup.name), set, flags, ...(original && { original }) };
 }
 
 /**
@@ -218,6 +229,8 @@ async function collectPrevious(
   const [item] = output.leftOut.values();
   if (item) throw new OrdinalError('ORD_VOLUME_DATA', `it would lack ${item.what}: ${item.reason}`);
   const known = new Set(objects.map(uidOf));
+  const isKept = options.keepPrevious === true;
+  const isOfCopy = !!backup.original || isReplacedDataOfCopy(backup);
   return {
     objects: [
       ...objects.filter((object) => !isClaim(object)),
@@ -225,6 +238,6 @@ async function collectPrevious(
       ...records.filter((record) => !known.has(uidOf(record))),
     ],
     leftOut: [],
-    details: { previous: { replacedBy: backup.name, isKept: options.keepPrevious === true } },
+    details: { previous: { replacedBy: backup.name, isKept, ...(isOfCopy && { isOfCopy }) } },
   };
 }

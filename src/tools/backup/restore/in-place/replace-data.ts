@@ -62,6 +62,7 @@ import {
 import { helperFor, VolumeRefill } from './refill-volumes.ts';
 import type { RestoredMember } from './restored-members.ts';
 import { withoutPlacement } from '../../../../core/volume-copy/plan/placement.ts';
+import { quotedCommand } from '../../../../core/base/pure/command.ts';
 
 export interface DataReplacement extends BlockerOptions {
   readonly backup: ReadBackup;
@@ -81,6 +82,7 @@ export interface DataReplacement extends BlockerOptions {
 
 interface Run extends DataReplacement {
   readonly steps: readonly (StoppedMember & { readonly refill: VolumeRefill })[];
+  readonly namespace: string;
   readonly blockers: Blockers;
   /** Retains the volumes of Terminating PVCs. Undefined with `--discard-previous`. */
   readonly doomed: TerminatingClaimVolumes | undefined;
@@ -138,6 +140,7 @@ export async function replaceData(
   );
   const run = {
     ...wanted,
+    namespace,
     steps,
     blockers,
     doomed:
@@ -296,18 +299,20 @@ async function annotateHeld(
 }
 
 async function letStart(
-  { isIncomplete, hasLeftovers, members, steps, blockers }: Run,
+  { isIncomplete, hasLeftovers, members, steps, blockers, namespace }: Run,
   job: LeasedJob,
   work: OperationContext,
 ) {
   const names = members.map(({ member }) => member.name).join(', ');
+  // In a refresh, the user's -n names the original.
+  const why = quotedCommand('ordinal', 'why', '-n', namespace);
   if (isIncomplete)
     work.warn(
-      `the data of ${names} is incomplete; it stays down until this command succeeds, or until you return to the replaced data as \`ordinal why\` shows`,
+      `the data of ${names} is incomplete; it stays down until this command succeeds, or until you return to the replaced data as ${why} shows`,
     );
   else if (hasLeftovers)
     work.warn(
-      `a restore has left unpacked files beside the data of ${names}; it stays down until this command succeeds, or until you call it off as \`ordinal why\` shows`,
+      `a restore has left unpacked files beside the data of ${names}; it stays down until this command succeeds, or until you call it off as ${why} shows`,
     );
   try {
     if (isIncomplete || hasLeftovers) await blockers.report();

@@ -16,7 +16,11 @@ import { missingProbeCaveat } from '../await-working.ts';
 import { claimWorkloads } from '../blockers/claim-workloads.ts';
 import { assertClaimsStillExist } from '../claims/claim-identity.ts';
 import { bindOwnVolumes } from './bind-own-volumes.ts';
-import { resetCoordinationRecords } from './coordination-records.ts';
+import {
+  isCoordinationRecord,
+  resetCoordinationRecords,
+  resetRecordsOfCopy,
+} from './coordination-records.ts';
 import { planInPlace, storedSubject } from './in-place-plan.ts';
 import { awaitPodsOfDeletedNodes } from './lost-claims.ts';
 import { restoreDataRecords } from './operated-sets.ts';
@@ -30,6 +34,9 @@ import {
   type LiveObjectMap,
 } from '../operators/await-operators.ts';
 import type { RestoredMember } from './restored-members.ts';
+import { markClaimsOfStartedCopy } from '../copies/earlier-copy.ts';
+import { objectsToRestore } from '../isolated/isolated-objects.ts';
+import { withStorageAccess } from '../isolated/storage-access.ts';
 
 interface InPlace {
   readonly backup: ReadBackup;
@@ -49,19 +56,16 @@ export async function restoreInPlace(
   // data, nothing is written again.
   const { members, missing, previous, restored, objects, before } = await retryIfHelperLost(
     work,
-    (attempt) => planAndReplace(cluster, { backup, subject, options, all }, attempt),
+    (attempt) =>
+      withStorageAccess(client, { backup, namespace: subject.namespace, work: attempt }, (source) =>
+        planAndReplace(cluster, { backup: source, subject, options, all }, attempt),
+      ),
   );
   const replaced = await previous.find();
   if (replaced) options.onReplaced?.(replaced);
-  const wanted = all.filter(({ volume }) => !volume);
-  const { made } =
-    missing.length === 0
-      ? { made: 0 }
-      : await restoreObjects(
-          cluster,
-          { backup, wanted, ignorePlacement: false, isOriginal: true },
-          work,
-        );
+  const made =
+    missing.length === 0 ? 0 : await createMissing(cluster, { backup, subject, all }, work);
+  if (backup.original) await markClaimsOfStartedCopy(client, restored);
   const explain = async (cause: unknown) => {
     work.signal.throwIfAborted();
     await assertClaimsStillExist(client, restored, backup.name);
@@ -74,10 +78,38 @@ export async function restoreInPlace(
   };
   const pods = await awaitApplication(cluster, { subject, members }, work).catch(explain);
   await awaitOperators(client, { objects, before }, work).catch(explain);
+  if (backup.original)
+    await previous.expire?.(replaced).catch((cause: unknown) => {
+      work.signal.throwIfAborted();
+      work.warn(`the replaced data of earlier refreshes was not deleted: ${errorMessage(cause)}`);
+    });
   const doubt = missingProbeCaveat(pods);
   if (doubt) work.warn(`${doubt}; check the data yourself`);
   const names = members.filter(({ surplus }) => !surplus).flatMap(userNames);
   return { members: [...new Set(names)], made, claims: restored };
+}
+
+/** A copy gets its objects as a new copy would, so they are isolated if its namespace is. */
+async function createMissing(
+  cluster: OpenCluster,
+  { backup, subject, all }: Omit<InPlace, 'options'> & { readonly all: readonly ObjectToRestore[] },
+  work: OperationContext,
+): Promise<number> {
+  const { original } = backup;
+  const objects = original
+    ? objectsToRestore(original.backup, {
+        set: original.subject,
+        newNamespace: subject.namespace,
+        isolated: original.isIsolated,
+      })
+    : all;
+  // The records of a copy were reset with its data.
+  const sets = objects.map(({ object }) => object).filter(isSet);
+  const wanted = objects.filter(
+    ({ object, volume }) => !volume && !(original && isCoordinationRecord(object, sets)),
+  );
+  const restore = { backup, wanted, ignorePlacement: false, isOriginal: !original };
+  return (await restoreObjects(cluster, restore, work)).made;
 }
 
 /** A PVC is restored with one member, but other workloads may mount it too. */
@@ -113,7 +145,8 @@ async function planAndReplace(
   const beforeStart = async () => {
     before = await readOperatorManagedObjects(client, objects);
     for (const one of operated) await restoreDataRecords(client, one);
-    const names = await resetCoordinationRecords(client, { sets, stored: backup.objects });
+    const reset = backup.original ? resetRecordsOfCopy : resetCoordinationRecords;
+    const names = await reset(client, { sets, stored: backup.objects });
     if (names.length > 0)
       work.warn(`the application's records in these ConfigMaps were reset: ${names.join(', ')}`);
   };

@@ -19,6 +19,7 @@ import type { SetName } from '../../objects/set-name.ts';
 import { isSet } from '../../objects/set-objects.ts';
 import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
 import { refuseUnsafeStops } from './unsafe-stops.ts';
+import { isStopped } from '../../../../core/api/ordinal/any-set.ts';
 
 export interface MemberName {
   readonly set: SetName;
@@ -92,7 +93,11 @@ export async function restoreMember(
   );
   const replaced = await previous.find();
   if (replaced) options.onReplaced?.(replaced);
-  work.warn(`${name} may start now; this command does not check that it becomes ready`);
+  work.warn(
+    isStopped(set)
+      ? `${name} stays stopped with its set`
+      : `${name} may start now; this command does not check that it becomes ready`,
+  );
   return { name, claims: restored };
 }
 

@@ -63,7 +63,7 @@ export class TerminatingClaimVolumes {
     const volume = claim.spec?.volumeName;
     this.#work.warn(
       `PVC ${keyOf(claim)} ${isTerminating(claim) ? 'is being deleted' : 'has lost its node'}, so its data cannot be stored as a backup. It stays in PersistentVolume ${volume}, which now has the reclaim policy Retain; ` +
-        `to read it after the restore, run ${quotedCommand('ordinal', 'reassign', `pv/${volume}`, '--to', `${nameOf(claim)}-previous`, '-n', namespaceOf(claim))}`,
+        `${isTerminating(claim) ? 'to read it after the restore' : 'only if that node returns with its disk'}, run ${quotedCommand('ordinal', 'reassign', `pv/${volume}`, '--to', `${nameOf(claim)}-previous`, '-n', namespaceOf(claim))}`,
     );
   }
 }

@@ -13,7 +13,6 @@ import { namespaces } from '../../../../core/api/resources.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
-import { createLeasedJob, newJobName } from '../../../../core/volume-copy/leased-job.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { withoutPlacement } from '../../../../core/volume-copy/plan/placement.ts';
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
@@ -34,6 +33,7 @@ import {
 } from '../../plan/isolation-policy.ts';
 import { applyCopyQuota } from '../../verify/copy-quota.ts';
 import { isCustom } from '../../../catalog/plan/judge-recovery.ts';
+import { createLease } from './storage-access.ts';
 
 export interface IsolatedCopy {
   readonly backup: ReadBackup;
@@ -116,10 +116,8 @@ export async function withIsolation<T>(
     .resource(namespaces)
     .create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } })
     .catch(ignoring((error) => isAlreadyExists(error) || isNotFoundOrForbidden(error)));
-  // The Job has no pod. It owns the test pods, and the policy for the pods that run restic.
-  const template = { spec: { containers: [{ name: 'lease', image: 'none' }] } };
-  const lease = { namespace, name: newJobName(), template, parallelism: 0 };
-  const job = await createLeasedJob(client, lease, work);
+  // The Job owns the test pods, and the policy for the pods that run restic.
+  const job = await createLease(client, namespace, work);
   try {
     const { backup, fetchers } = labelFetchingHelpers(copy.backup, job.owner);
     const [podTemplate] = objectsOf(wanted).flatMap((one) => podTemplateOf(one) ?? []);

@@ -2,6 +2,8 @@
 import type { Container, CronJob, PodSpec } from '../../../../core/api/generated/types.ts';
 import {
   controllerOf,
+  keyOf,
+  type Json,
   nameOf,
   namespaceOf,
   type KubernetesObject,
@@ -24,15 +26,27 @@ import {
 } from '../objects/restore-selection.ts';
 import { operatorCaText, withDatabaseCaveat, withOperatorCa } from '../operators/own-databases.ts';
 import { isRoute, waysToReachOriginal, servicesByNamespace } from '../precautions/reach.ts';
+import { DATABASES_GROUP } from '../../../../core/api/ordinal/operator-names.ts';
+import { blockingPatch, hostsOfMongodb } from '../copies/mongodb-hosts.ts';
+import { withMergePatches } from '../operators/for-operators.ts';
 
 /** The objects that a restore creates, isolated if that is asked for. */
 export function objectsToRestore(
   backup: ReadBackup,
   choice: RestoreSelection & { readonly isolated?: boolean | undefined },
 ): ObjectToRestore[] {
-  const all = selectObjects(backup, choice);
+  const all = selectObjects(backup, choice).map((one) => withOriginalBlocked(one, backup));
   const { isolated, set } = choice;
   return (isolated ? isolatedObjects(all, { backup, set }) : all).map(withDatabaseCaveat);
+}
+
+function withOriginalBlocked(wanted: ObjectToRestore, { objects }: ReadBackup): ObjectToRestore {
+  const { object, original = object } = wanted;
+  if (groupKindOf(object) !== `${DATABASES_GROUP}/MongoDB` || keyOf(object) === keyOf(original))
+    return wanted;
+  const near = objects.filter((one) => namespaceOf(one) === namespaceOf(original));
+  const patch = blockingPatch(object, hostsOfMongodb(nameOf(original), near));
+  return { ...wanted, object: withMergePatches(object, patch as unknown as Json) };
 }
 
 const OF_RELEASE: SkipReason = {

@@ -48,6 +48,8 @@ export interface ObjectsRestore extends BlockerOptions {
    * owner then counts as that owner.
    */
   readonly isOriginal?: boolean;
+  /** For a copy: how to replace the data of PVCs that were restored before. */
+  readonly adviceToReplace?: string | undefined;
   /** No PVC may take a volume that exists already. */
   readonly provisionsAll?: boolean;
 }

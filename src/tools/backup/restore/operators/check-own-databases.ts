@@ -1,6 +1,5 @@
 // Checks, before anything is stopped, that a running MongoDB or Cassandra can use a backup's data.
 import {
-  controllerOf,
   keyOf,
   nameOf,
   namespacedName,
@@ -9,7 +8,6 @@ import {
 } from '../../../../core/api/meta/object.ts';
 import { ignoring, isNotFoundOrForbidden } from '../../../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { DATABASES_GROUP } from '../../../../core/api/ordinal/operator-names.ts';
 import { configMaps, persistentVolumeClaims } from '../../../../core/api/resources.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
@@ -19,11 +17,23 @@ import type { ReadBackup } from '../../format/read-backup.ts';
 import { isMemberClaim } from '../../objects/set-objects.ts';
 import { isClaim } from '../../objects/stored-objects.ts';
 import type { OperatedSet } from '../in-place/operated-sets.ts';
-import { fcvObstacle, identitiesIn, UNKNOWN_TERM, type OwnDatabase } from './own-databases.ts';
+import {
+  databaseOf,
+  fcvObstacle,
+  identitiesIn,
+  UNKNOWN_TERM,
+  type OwnDatabase,
+} from './own-databases.ts';
+import type { MongoDB } from '../copies/mongodb-hosts.ts';
 
-function databaseOf(set: AnySet) {
-  const owner = controllerOf(set);
-  return owner?.apiVersion.startsWith(`${DATABASES_GROUP}/`) ? owner : undefined;
+/** The owner of a MongoDB's set. Undefined if it is gone, or the user may not read it. */
+export async function readMongodb(client: Client, set: AnySet) {
+  const { apiVersion, name = '' } = databaseOf(set) ?? {};
+  const path = `/apis/${apiVersion}/namespaces/${namespaceOf(set)}/mongodbs/${encodeURIComponent(name)}`;
+  const reading = client.transport.request({ method: 'GET', path });
+  return (await reading.catch(ignoring(isNotFoundOrForbidden))) as
+    | (OwnDatabase & MongoDB)
+    | undefined;
 }
 
 function refuseFcv(set: AnySet, claims: readonly KubernetesObject[]): void {
@@ -42,11 +52,7 @@ export async function checkDatabase(
   if (owner?.kind !== 'MongoDB') return;
   const claims = objects.filter(isClaim).filter((one) => isMemberClaim(one, stored));
   if (live) refuseFcv(live, claims);
-  const path = `/apis/${owner.apiVersion}/namespaces/${namespaceOf(stored)}/mongodbs/${encodeURIComponent(owner.name)}`;
-  const reply = await client.transport
-    .request({ method: 'GET', path })
-    .catch(ignoring(isNotFoundOrForbidden));
-  if ((reply as OwnDatabase | undefined)?.status?.highestTerm === undefined)
+  if ((await readMongodb(client, live ?? stored))?.status?.highestTerm === undefined)
     warn(`MongoDB ${owner.name}: ${UNKNOWN_TERM}`);
 }
 

@@ -1,6 +1,11 @@
 // What a restore has to know about Ordinal's own MongoDB and Cassandra. Pure.
 import type { ConfigMap } from '../../../../core/api/generated/types.ts';
-import { keyOf, nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import {
+  controllerOf,
+  keyOf,
+  nameOf,
+  type KubernetesObject,
+} from '../../../../core/api/meta/object.ts';
 import { DATABASES_GROUP } from '../../../../core/api/ordinal/operator-names.ts';
 import { groupOf } from '../../objects/stored-objects.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
@@ -17,6 +22,12 @@ export interface OwnDatabase extends KubernetesObject {
 
 const isOwnDatabase = (object: KubernetesObject): object is OwnDatabase =>
   groupOf(object) === DATABASES_GROUP;
+
+/** The MongoDB or Cassandra that controls the set. */
+export function databaseOf(set: KubernetesObject) {
+  const owner = controllerOf(set);
+  return owner?.apiVersion.startsWith(`${DATABASES_GROUP}/`) ? owner : undefined;
+}
 
 export const UNKNOWN_TERM =
   'its last election term is unknown, so restart the clients that are still running: drivers refuse a primary with a lower term than they have seen';

@@ -15,8 +15,10 @@ import {
   volumeText,
   writtenVolumesOf,
 } from '../../objects/shared-volumes.ts';
-import { groupKindOf, groupOf, isClaim } from '../../objects/stored-objects.ts';
+import { groupKindOf, groupOf, isClaim, titleOf } from '../../objects/stored-objects.ts';
+import { isBlockingAlias } from '../copies/mongodb-hosts.ts';
 
+const HAS_ADDRESS = "contains the original's address";
 /** A DNS name has at most this many characters. */
 const HOST_LENGTH_MAX = 253;
 /** The custom resources with which Velero, K8up, CloudNativePG and VolSync schedule backups. */
@@ -65,16 +67,47 @@ export function waysToReachOriginal(object: KubernetesObject, around: ReachConte
     .flatMap(sharedVolumesOf)
     .filter(({ hostPath }) => around.isElsewhere && !hostPath);
   return [
-    ...(addresses.length > 0
-      ? [`contains the original's address ${abbreviatedList(addresses)}`]
-      : []),
+    ...(addresses.length > 0 ? [`${HAS_ADDRESS} ${abbreviatedList(addresses)}`] : []),
     ...scheduleReach(object, around),
     ...(isRoute(object) ? routeReach(object) : []),
     ...new Set(shares.map((one) => `can write to the original's ${volumeText(one)}`)),
   ];
 }
 
+/**
+ * What an existing copy has in common with its original. Both lists have sentences: `shared` about
+ * files that the copy can write to, and `reaching` about all other ways.
+ */
+export function reachOfLiveCopy(
+  live: readonly KubernetesObject[],
+  stored: readonly KubernetesObject[],
+) {
+  const [original] = stored;
+  if (!original) return { shared: [], reaching: [] };
+  const services = servicesByNamespace(stored).get(namespaceOf(original)) ?? [];
+  const around = { original, services, isCopy: true, isElsewhere: false };
+  const filesOf = (one: KubernetesObject) =>
+    podSpecsOf(one).flatMap(sharedVolumesOf).map(volumeText);
+  const [files, ways] = [
+    new Set(stored.flatMap(filesOf)),
+    new Set(stored.flatMap((one) => waysToReachOriginal(one, { ...around, isCopy: false }))),
+  ];
+  return {
+    shared: live.flatMap((one) =>
+      [...new Set(filesOf(one))]
+        .filter((text) => files.has(text))
+        .map((text) => `${titleOf(one)} can write to the original's ${text}`),
+    ),
+    reaching: live.flatMap((one) =>
+      waysToReachOriginal(one, around)
+        .filter((text) => text.startsWith(HAS_ADDRESS) || ways.has(text))
+        .map((text) => `${titleOf(one)} ${text}`),
+    ),
+  };
+}
+
 function textsIn(value: unknown): string[] {
+  if (isBlockingAlias(value)) return [];
   if (typeof value === 'string') return [value];
   return typeof value === 'object' && value !== null ? Object.values(value).flatMap(textsIn) : [];
 }

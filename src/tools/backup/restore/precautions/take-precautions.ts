@@ -2,7 +2,12 @@
 // original application or pass over newer data.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { isNotFound, StatusError } from '../../../../core/api/meta/status-error.ts';
+import {
+  ignoring,
+  isForbidden,
+  isNotFound,
+  StatusError,
+} from '../../../../core/api/meta/status-error.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { KindFinder } from '../../../../core/client/kind-finder.ts';
@@ -24,6 +29,11 @@ import { droppedDataSources } from './data-sources.ts';
 import { refuseUnmountedClaims } from '../claims/unmounted-claims.ts';
 import { isolationChanges } from '../isolated/isolation-changes.ts';
 import { withoutLostVolumes } from '../../../../core/client/lost-volumes.ts';
+import { quotedCommand } from '../../../../core/base/pure/command.ts';
+import { isMemberClaim, isSet } from '../../objects/set-objects.ts';
+import { runsPatroni } from '../copies/patroni.ts';
+import { coordinationRecords, isCoordinationRecord } from '../in-place/coordination-records.ts';
+import { restoreRecordFor, type ReplaceOptions } from '../in-place/previous-data.ts';
 
 export interface PrecautionOptions {
   /** Restores a copy into `newNamespace` that cannot affect the original. */
@@ -39,10 +49,12 @@ interface Planned {
   readonly set: SetName | undefined;
   /** A volume is much smaller than in an earlier backup, which a warning has named. */
   readonly isSmaller: boolean;
+  /** A warning has named a way from the copy that is refreshed to its original. */
+  readonly reaches?: boolean;
   readonly options: PrecautionOptions &
+    ReplaceOptions &
     Omit<RestoreSelection, 'set'> & {
       readonly inPlace?: boolean | undefined;
-      readonly ordinal?: number | undefined;
     };
 }
 
@@ -62,7 +74,7 @@ interface Part {
  */
 export async function takePrecautions(
   client: Client,
-  { parts, set, options, isSmaller }: Planned,
+  { parts, set, options, isSmaller, reaches }: Planned,
   { warn }: OperationContext,
 ): Promise<string[]> {
   const { newName, newNamespace, isolated, mayReachOriginal, ordinal } = options;
@@ -70,6 +82,7 @@ export async function takePrecautions(
   const exists = existenceIn(client);
   const [doubts, afterwards]: [string[], string[]] = [[], []];
   if (isSmaller) doubts.push('an earlier backup has much more data');
+  if (reaches) doubts.push('it can reach the original');
   for (const backup of parts.filter(({ objects }) => objects.length > 0)) {
     const subject = set && isReplacing ? storedSubject(backup, set) : set;
     const wanted = objectsToRestore(backup, { ...options, set: subject });
@@ -82,6 +95,9 @@ export async function takePrecautions(
       await planIsolation(client, { ...part, namespace: newNamespace!, mayReachOriginal });
     const shared = isCopy && !isolated ? await sharedFiles(part) : [];
     if (shared.length > 0 && !mayReachOriginal) throw sharesFiles(shared);
+    const records = isCopy ? await sharedRecords(client, part) : [];
+    if (records.length > 0 && !mayReachOriginal)
+      throw sharesRecords(records, { backup, options, set });
     const reaching = isolated || isReplacing ? [] : await reachingObjects(client, part);
     for (const { object, text } of isCopy && !isolated
       ? isolationChanges(wanted, { backup, set })
@@ -90,7 +106,7 @@ export async function takePrecautions(
       if (object.kind === 'NetworkPolicy') warn(`${titleOf(object)} ${text}`);
       else reaching.push(`${titleOf(object)} ${text}`);
     }
-    for (const text of [...shared, ...reaching]) warn(`warning: ${text}`);
+    for (const text of [...shared, ...records, ...reaching]) warn(`warning: ${text}`);
     if (reaching.length > 0) warn(isCopy ? ADVICE_FOR_COPY : ADVICE_FOR_CLUSTER);
     if (reaching.length > 0 && !mayReachOriginal) doubts.push('it can reach the original');
     for (const { object, text } of isCopy ? [] : droppedDataSources(wanted))
@@ -147,6 +163,51 @@ async function sharedFiles({ backup, wanted, exists }: Part): Promise<string[]> 
     texts.push(`${titleOf(object)} can write to the original's ${[...volumes].join(' and ')}`);
   }
   return texts;
+}
+
+/** A set under another name still has the original's configuration, which names those records. */
+async function sharedRecords(client: Client, { backup, wanted, exists }: Part): Promise<string[]> {
+  const texts: string[] = [];
+  for (const { object, original, skipped } of wanted) {
+    if (skipped || !original || !isSet(original) || namespaceOf(object) !== namespaceOf(original))
+      continue;
+    const live = await coordinationRecords(client, [original]).catch(ignoring(isForbidden));
+    const stored = backup.objects.filter((one) => isCoordinationRecord(one, [original]));
+    const names = [...new Set([...(live ?? []), ...stored].map(nameOf))];
+    const claims = backup.objects.filter(
+      (one) =>
+        isClaim(one) && namespaceOf(one) === namespaceOf(original) && isMemberClaim(one, original),
+    );
+    if (names.length === 0 && !runsPatroni(original)) continue;
+    if (!(await someExists([original, ...claims], exists))) continue;
+    const where = names.length > 0 ? `ConfigMap ${names.join(', ')}` : "Patroni's store";
+    texts.push(`${titleOf(object)} would share the original's coordination records in ${where}`);
+  }
+  return texts;
+}
+
+function sharesRecords(
+  texts: readonly string[],
+  { backup, options, set }: Pick<Planned, 'options' | 'set'> & { readonly backup: ReadBackup },
+): OrdinalError {
+  const { source } = restoreRecordFor({ options, backup });
+  const namespace = set?.namespace ?? namespaceOf(backup.objects[0]!);
+  const copy = [
+    '--new-namespace',
+    `${namespace}-${options.newName}`.replaceAll('.', '-'),
+    '--isolated',
+  ];
+  const words = [
+    'restore',
+    source,
+    ...(options.set ? [options.set] : []),
+    '-n',
+    namespace,
+    ...copy,
+  ];
+  const message = `the copy could join the original and take over as its leader: ${texts.join('; ')}`;
+  const action = `restore an isolated copy, from which you can also get single tables back, with ${quotedCommand('ordinal', ...words)}; or add --may-reach-original`;
+  return new OrdinalError('ORD_RESTORE_REACH', message, { action });
 }
 
 async function someExists(objects: readonly KubernetesObject[], exists: Exists) {

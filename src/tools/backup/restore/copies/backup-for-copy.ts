@@ -1,0 +1,149 @@
+// Presents the backup of an application as if it had been taken of its copy in another namespace,
+// so that a refresh is an ordinary restore in place of that copy. Pure.
+import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { dataRecordsOf } from '../../../../core/api/ordinal/data-records.ts';
+import {
+  activeOrdinalsOf,
+  claimNames,
+  isBeyondReplicas,
+  memberClaimParts,
+  podNameOf,
+} from '../../../../core/api/ordinal/members.ts';
+import type { ReadBackup } from '../../format/read-backup.ts';
+import { inNamespace } from '../../objects/renamed-objects.ts';
+import type { SetName } from '../../objects/set-name.ts';
+import { isSet, ordinalInName } from '../../objects/set-objects.ts';
+import { groupKindOf, isClaim } from '../../objects/stored-objects.ts';
+import { claimWorkloads } from '../blockers/claim-workloads.ts';
+import { workloadKeyOf } from '../claims/unmounted-claims.ts';
+import { databaseOf } from '../operators/own-databases.ts';
+import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { isCoordinationRecord } from '../in-place/coordination-records.ts';
+import { synchronousMembersIn } from './patroni.ts';
+
+/** What the namespace of the copy has now. */
+interface PresentCopy {
+  readonly workloads: readonly KubernetesObject[];
+  readonly claims: readonly PersistentVolumeClaim[];
+}
+
+/** The sets and Deployments among `objects` that use one of the PVCs. */
+export const serversUsing = (claims: readonly string[], objects: readonly KubernetesObject[]) =>
+  claimWorkloads(claims, { live: objects, stored: [], pods: [] }).filter(
+    ({ object }) => isSet(object) || groupKindOf(object) === 'apps/Deployment',
+  );
+
+/**
+ * Sorts out the PVCs and workloads of the original that the copy does without. A workload that the
+ * copy lacks is `missing` only if it has left PVCs behind that nothing else uses.
+ */
+export function partsOfCopy(stored: readonly KubernetesObject[], copy: PresentCopy) {
+  const names = stored.filter(isClaim).map(nameOf);
+  const exists = (claim: string) => copy.claims.some((one) => nameOf(one) === claim);
+  const isAbandoned = (claim: string) =>
+    exists(claim) && serversUsing([claim], copy.workloads).length === 0;
+  const liveOf = (object: KubernetesObject) =>
+    copy.workloads.find((one) => workloadKeyOf(one) === workloadKeyOf(object));
+  const users = claimWorkloads(names, { live: [], stored, pods: [] });
+  const missing = serversUsing(names, stored)
+    .filter(({ object, claims }) => !liveOf(object) && claims.some(isAbandoned))
+    .map(({ object }) => object);
+  const isNeeded = (claim: string) =>
+    users.some(({ object, claims }) => {
+      const live = liveOf(object);
+      return claims.includes(claim) && (live ? !isSpare(claim, live) : missing.includes(object));
+    });
+  const absent = users
+    .map(({ object }) => object)
+    .filter((one) => one.kind !== 'Pod' && !liveOf(one) && !missing.includes(one));
+  const unused = stored.filter(
+    (one) => isClaim(one) && !exists(nameOf(one)) && !isNeeded(nameOf(one)),
+  );
+  return { missing, leftOut: [...absent, ...unused] };
+}
+
+/**
+ * True for the PVC of a member that the copy will not start. Operators with data records start all
+ * members of the backup, except that of MongoDB, whose data names only the original's members.
+ */
+function isSpare(claim: string, live: KubernetesObject): boolean {
+  if (!isSet(live) || (dataRecordsOf(live) && databaseOf(live)?.kind !== 'MongoDB')) return false;
+  const parts = memberClaimParts(claim, live);
+  return !!parts && isBeyondReplicas(live, Number(parts.ordinal));
+}
+
+export const subjectIn = (subject: SetName, namespace: string): SetName => ({
+  ...subject,
+  namespace,
+  ...(subject.kind === 'Namespace' && { name: namespace }),
+});
+
+export function backupForCopy(
+  original: NonNullable<ReadBackup['original']>,
+  { namespace, workloads }: Pick<PresentCopy, 'workloads'> & { readonly namespace: string },
+): ReadBackup {
+  const { backup, subject } = original;
+  const { claimsWithoutData = [], volumes = [] } = backup.info;
+  const prefix = `${subject.namespace}/`;
+  const moved = (key: string) =>
+    key.startsWith(prefix) ? [`${namespace}/${key.slice(prefix.length)}`] : [];
+  const near = backup.objects.filter((one) => namespaceOf(one) === subject.namespace);
+  const forCopy: ReadBackup = {
+    ...backup,
+    original,
+    info: {
+      ...backup.info,
+      ...(backup.info.set && { set: moved(backup.info.set)[0] ?? backup.info.set }),
+      claimsWithoutData: claimsWithoutData.flatMap(moved),
+      volumes: volumes.flatMap((one) => moved(one.claim).map((claim) => ({ ...one, claim }))),
+    },
+    objects: inNamespace(near, namespace).map((one) =>
+      isClaim(one) ? withClassOfCopy(one, workloads) : one,
+    ),
+    volumes: backup.volumes
+      .filter((one) => one.namespace === subject.namespace)
+      .map((one) => ({ ...one, namespace })),
+  };
+  return workloads.filter(isSet).reduce(withDataOfLeader, forCopy);
+}
+
+/**
+ * A smaller copy may have none of the members that had every acknowledged write. Its first member
+ * then gets the volumes of the leader, and takes its place in Patroni's record.
+ */
+function withDataOfLeader(backup: ReadBackup, set: AnySet): ReadBackup {
+  const record = backup.objects.find(
+    (one) => synchronousMembersIn(one).length > 0 && isCoordinationRecord(one, [set]),
+  );
+  const current = (record ? synchronousMembersIn(record) : []).map((pod) =>
+    Number(ordinalInName(pod, nameOf(set))),
+  );
+  const running = activeOrdinalsOf(set);
+  const [[leader], [first]] = [current, running];
+  if (!record || leader === undefined || first === undefined) return backup;
+  if (current.some((one) => running.includes(one))) return backup;
+  const [from, to] = [claimNames(set, leader), claimNames(set, first)];
+  const given = backup.volumes.flatMap((one) => {
+    const claim = to[from.indexOf(one.claim)];
+    return claim ? { ...one, claim } : [];
+  });
+  const annotations = { leader: podNameOf(set, first) };
+  const changed = { ...record, metadata: { ...record.metadata, annotations } };
+  return {
+    ...backup,
+    objects: backup.objects.map((one) => (one === record ? changed : one)),
+    volumes: backup.volumes.map((one) => given.find(({ claim }) => claim === one.claim) ?? one),
+  };
+}
+
+/** If the restore has to create the PVC, it belongs in the storage that the copy's set asks for. */
+function withClassOfCopy(claim: PersistentVolumeClaim, workloads: readonly KubernetesObject[]) {
+  for (const set of workloads.filter(isSet)) {
+    const name = memberClaimParts(nameOf(claim), set)?.template;
+    const template = set.spec?.volumeClaimTemplates?.find((one) => nameOf(one) === name);
+    const { storageClassName, selector } = template?.spec ?? {};
+    if (template) return { ...claim, spec: { ...claim.spec, storageClassName, selector } };
+  }
+  return claim;
+}

@@ -1,0 +1,148 @@
+// Refuses the refresh of a MongoDB, a Cassandra or a Patroni cluster that would contact its
+// original, or would not come up with the data.
+import {
+  controllerOf,
+  isControlledBy,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { runningOrdinalsOf } from '../../../../core/api/ordinal/members.ts';
+import { OrdinalError } from '../../../../core/base/errors.ts';
+import { commandOf, quoted, type Command } from '../../../../core/base/pure/command.ts';
+import type { Client } from '../../../../core/client/client.ts';
+import { pollUntilDefined } from '../../../../core/client/poll.ts';
+import {
+  timeoutOf,
+  type OperationContext,
+} from '../../../../core/volume-copy/operation-context.ts';
+import { memberOf } from '../../../../core/volume-copy/plan/member.ts';
+import type { ReadBackup } from '../../format/read-backup.ts';
+import { listPods } from '../../objects/list-pods.ts';
+import { subjectObjects } from '../../objects/named-objects.ts';
+import { CLAIM_SUBJECT, type SetName } from '../../objects/set-name.ts';
+import { isSet } from '../../objects/set-objects.ts';
+import { isClaim, titleOf } from '../../objects/stored-objects.ts';
+import { coordinationRecords } from '../in-place/coordination-records.ts';
+import { storedSubject } from '../in-place/in-place-plan.ts';
+import { liveSet } from '../in-place/restored-members.ts';
+import { readMongodb } from '../operators/check-own-databases.ts';
+import { databaseOf } from '../operators/own-databases.ts';
+import { serversUsing } from './backup-for-copy.ts';
+import { blockingPatch, blocksHosts, hostsOfMongodb } from './mongodb-hosts.ts';
+import { isConfigurationRecord, runsPatroni } from './patroni.ts';
+
+interface CopiedDatabases {
+  /** The backup and the subject for the copy. */
+  readonly backup: ReadBackup;
+  readonly set: SetName;
+  /** All workloads in the namespace of the copy. */
+  readonly workloads: readonly KubernetesObject[];
+  /** The command of this refresh. */
+  readonly again: Command;
+  /** NetworkPolicies keep the copy from the original. */
+  readonly isCutOff: boolean;
+  readonly mayReach: boolean;
+}
+
+/** Throws OrdinalError `ORD_RESTORE_REACH` or `ORD_RESTORE_IN_PLACE`. */
+export async function checkCopiedDatabases(
+  client: Client,
+  copy: CopiedDatabases,
+  work: OperationContext,
+): Promise<void> {
+  const { backup, set: subject, workloads, isCutOff, mayReach } = copy;
+  const claims = subjectObjects(backup.objects, storedSubject(backup, subject)).filter(isClaim);
+  const users = serversUsing(claims.map(nameOf), workloads).map(({ object }) => object);
+  for (const set of users.filter(isSet)) {
+    const { kind } = databaseOf(set) ?? {};
+    if (kind === 'MongoDB' && !mayReach) await checkMongodb(client, { ...copy, live: set }, work);
+    if (kind === 'Cassandra' && !mayReach && !isCutOff) throw cassandraError(set, copy.again);
+    if (runsPatroni(set) && subject.kind !== CLAIM_SUBJECT)
+      await checkPatroni(client, { ...copy, live: set });
+  }
+}
+
+type CopiedSet = CopiedDatabases & { readonly live: AnySet };
+
+const kubectl = (verb: string, object: KubernetesObject, ...rest: string[]) =>
+  commandOf(
+    'kubectl',
+    verb,
+    `${object.kind.toLowerCase()}/${nameOf(object)}`,
+    '-n',
+    namespaceOf(object),
+    ...rest,
+  );
+
+const patchCommand = (object: KubernetesObject, patch: object) =>
+  kubectl('patch', object, '--type', 'merge', '-p', JSON.stringify(patch));
+
+async function checkMongodb(
+  client: Client,
+  { backup, live, again }: CopiedSet,
+  work: OperationContext,
+): Promise<void> {
+  const original = backup.original!;
+  const { namespace } = original.subject;
+  const near = original.backup.objects.filter((one) => namespaceOf(one) === namespace);
+  const hosts = hostsOfMongodb(nameOf(live), near);
+  const mongodb = await readMongodb(client, live);
+  const spec = mongodb?.spec?.template?.spec ?? memberOf(live, 0).template.spec;
+  if (!blocksHosts(spec, hosts)) {
+    const owner = mongodb ?? { ...live, kind: 'MongoDB' };
+    const message = `with the original's data, the members of ${titleOf(owner)} would connect to those of the original, so nothing was changed`;
+    const steps = [
+      patchCommand(owner, blockingPatch(mongodb ?? { ...live, spec: {} }, hosts)),
+      again,
+    ];
+    const action = `make the original's names unreachable for the copy, which restarts its members one at a time, and keep that in its manifest: ${quoted(...steps)}`;
+    throw new OrdinalError('ORD_RESTORE_REACH', message, { action });
+  }
+  // A member that is stopped before its turn returns with its old template.
+  const isRolledOut = async () => {
+    const pods = (await listPods(client, namespaceOf(live))).filter((pod) =>
+      isControlledBy(pod, live),
+    );
+    const set = (await liveSet(client, live)) ?? live;
+    const isOutdated = (set.status?.updatedReplicas ?? 0) < runningOrdinalsOf(set).length;
+    const hasEarlier = set.status?.currentRevision !== set.status?.updateRevision && isOutdated;
+    const specs = [memberOf(set, 0).template.spec, ...pods.map((pod) => pod.spec)];
+    return (!hasEarlier && specs.every((one) => blocksHosts(one, hosts))) || undefined;
+  };
+  if (await isRolledOut()) return;
+  const what = `all members of ${titleOf(live)} have been updated`;
+  work.warn(`waiting until ${what}`);
+  await pollUntilDefined(isRolledOut, { what, signal: work.signal, timeoutMs: timeoutOf(work) });
+}
+
+function cassandraError(set: AnySet, again: Command): OrdinalError {
+  const message = `with the original's data, the nodes of Cassandra ${namespaceOf(set)}/${databaseOf(set)?.name} would try to connect to those of the original, so nothing was changed`;
+  const anyway = { ...again, args: [...again.args, '--may-reach-original'] };
+  const action = `only a copy from --isolated makes no attempt. The original rejects these connections, because the copy has other TLS keys; to accept them, run ${quoted(anyway)}`;
+  return new OrdinalError('ORD_RESTORE_REACH', message, { action });
+}
+
+async function checkPatroni(client: Client, { live, again }: CopiedSet): Promise<void> {
+  if (runningOrdinalsOf(live).length === 0) return;
+  if ((await coordinationRecords(client, [live])).some(isConfigurationRecord)) return;
+  const labels = Object.entries(live.spec?.selector.matchLabels ?? {});
+  const selected = ['-n', namespaceOf(live), '-l', labels.map((one) => one.join('=')).join()];
+  const retain = { spec: { persistentVolumeClaimRetentionPolicy: { whenScaled: 'Retain' } } };
+  const deletes = live.spec?.persistentVolumeClaimRetentionPolicy?.whenScaled === 'Delete';
+  const scale = (count: number) => kubectl('scale', live, `--replicas=${count}`);
+  const steps = [
+    ...(deletes ? [patchCommand(live, retain)] : []),
+    scale(0),
+    commandOf('kubectl', 'wait', 'pods', ...selected, '--for=delete', '--timeout=10m'),
+    commandOf('kubectl', 'delete', 'endpoints', ...selected),
+    again,
+    scale(live.spec?.replicas ?? 1),
+  ];
+  const message = `cannot refresh ${titleOf(live)}: Patroni has no state in its ConfigMaps, and state elsewhere would not fit the new data`;
+  const action = controllerOf(live)
+    ? 'delete the copy with its PVCs and Endpoints, and restore it without --in-place'
+    : `stop the copy and delete its state first; if that is in etcd, Consul or ZooKeeper, delete the copy's keys there instead of Endpoints: ${quoted(...steps)}`;
+  throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
+}

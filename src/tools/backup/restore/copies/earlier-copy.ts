@@ -1,0 +1,157 @@
+// A restore that creates a copy may find the PVCs of an earlier one. This module keeps a new
+// workload from starting on their data, and says how to get the data of the backup instead.
+import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
+import {
+  controllerOf,
+  keyOf,
+  nameOf,
+  namespaceOf,
+  uidOf,
+  type KubernetesObject,
+} from '../../../../core/api/meta/object.ts';
+import { restoredFromOf } from '../../../../core/api/ordinal/restore-marks.ts';
+import { OrdinalError } from '../../../../core/base/errors.ts';
+import { commandOf, quoted } from '../../../../core/base/pure/command.ts';
+import type { Client } from '../../../../core/client/client.ts';
+import { scopeOf } from '../../format/backup-format.ts';
+import type { ReadBackup } from '../../format/read-backup.ts';
+import { byNamespace } from '../../objects/claim-users.ts';
+import { isMemberClaim, isSet } from '../../objects/set-objects.ts';
+import { groupOf } from '../../objects/stored-objects.ts';
+import { REPLACED_DATA, restoreArguments } from '../../plan/restore-record.ts';
+import { listWorkloads } from '../blockers/claim-workloads.ts';
+import { viewNamespace } from '../claims/claim-facts.ts';
+import { patchClaim } from '../claims/claim-identity.ts';
+import { restoreRecordFor, type ReplaceOptions } from '../in-place/previous-data.ts';
+import type { ObjectToRestore } from '../objects/restore-selection.ts';
+import { serversUsing } from './backup-for-copy.ts';
+
+/** On a PVC of a copy: its own UID, once the workload that may change its data has existed. */
+const STARTED_UID = 'ordinal.dev/started-uid';
+
+const wasStarted = (claim: PersistentVolumeClaim) =>
+  claim.metadata.annotations?.[STARTED_UID] === uidOf(claim);
+
+/** Without this mark, a missing workload means that the restore of the copy is unfinished. */
+export async function markClaimsOfStartedCopy(
+  client: Client,
+  claims: readonly KubernetesObject[],
+): Promise<void> {
+  for (const same of byNamespace(claims as PersistentVolumeClaim[])) {
+    const namespace = namespaceOf(same[0]!);
+    const workloads = await listWorkloads(client, namespace);
+    const used = serversUsing(same.map(nameOf), workloads).flatMap((one) => one.claims);
+    for (const claim of (await viewNamespace(client, namespace)).claims) {
+      if (used.includes(nameOf(claim)) && restoredFromOf(claim) && !wasStarted(claim))
+        await patchClaim(client, claim, { annotations: { [STARTED_UID]: uidOf(claim) } });
+    }
+  }
+}
+
+interface WantedCopy {
+  readonly backup: ReadBackup;
+  readonly wanted: readonly ObjectToRestore[];
+  readonly options: ReplaceOptions & { readonly newName?: string | undefined };
+}
+
+interface EarlierCopy {
+  /** The PVCs that the restore would fill. */
+  readonly claims: readonly KubernetesObject[];
+  /** How to give the copy the data of the backup. */
+  readonly advice: string;
+  /** The PVCs on which a new workload would start, although an earlier one has used them. */
+  readonly abandoned: readonly PersistentVolumeClaim[];
+}
+
+/**
+ * Runs the restore of a copy, which gets the advice for PVCs that exist. Throws OrdinalError
+ * `ORD_RESTORE_EXISTS`.
+ */
+export async function withEarlierCopy<T>(
+  client: Client,
+  copy: WantedCopy,
+  restore: (advice: string | undefined) => Promise<T>,
+): Promise<T> {
+  const earlier = await findEarlierCopy(client, copy);
+  if (!earlier) return await restore(undefined);
+  const { claims, advice, abandoned } = earlier;
+  if (abandoned.length > 0) {
+    const message = `the copy would start on the data that an earlier copy has left in PVC ${abandoned.map(keyOf).join(', ')}, so nothing was restored`;
+    throw new OrdinalError('ORD_RESTORE_EXISTS', message, { action: advice });
+  }
+  try {
+    const result = await restore(advice);
+    await markClaimsOfStartedCopy(client, claims);
+    return result;
+  } catch (error) {
+    if (error instanceof OrdinalError && error.code === 'ORD_RESTORE_EXISTS')
+      throw new OrdinalError(error.code, error.message, { action: advice });
+    // The workloads may exist despite the failure. The first error is the one to report.
+    await markClaimsOfStartedCopy(client, claims).catch(() => {});
+    throw error;
+  }
+}
+
+/** Undefined if the objects keep their names and their namespace, or have no data. */
+export async function findEarlierCopy(
+  client: Client,
+  copy: WantedCopy,
+): Promise<EarlierCopy | undefined> {
+  const { backup, wanted, options } = copy;
+  const withData = wanted.filter(({ volume }) => volume);
+  const { object: first, volume } = withData[0] ?? {};
+  if (!first || !volume || keyOf(first) === `${volume.namespace}/${volume.claim}`) return undefined;
+  const namespace = namespaceOf(first);
+  const claims = withData.map(({ object }) => object);
+  const objects = wanted.map(({ object }) => object);
+  const names = claims.map(nameOf);
+  const workloads = await listWorkloads(client, namespace);
+  const present = (await viewNamespace(client, namespace)).claims.filter(
+    (claim) =>
+      names.includes(nameOf(claim)) ||
+      objects.some((one) => isSet(one) && isMemberClaim(claim, one)),
+  );
+  const original = volume.namespace;
+  const record = { ...restoreRecordFor(copy), set: options.set ?? subjectOf(backup, original) };
+  const refresh = restoreArguments({ ...record, original }, namespace);
+  const abandoned = present
+    .filter((claim) => wasStarted(claim) && names.includes(nameOf(claim)))
+    .filter((claim) => serversUsing([nameOf(claim)], workloads).length === 0)
+    .filter((claim) => serversUsing([nameOf(claim)], objects).length > 0);
+  const isRefreshed = (claim: PersistentVolumeClaim) =>
+    restoredFromOf(claim) === backup.name && REPLACED_DATA in (claim.metadata.annotations ?? {});
+  const toRefresh =
+    abandoned.length === 0 && present.every(isRefreshed)
+      ? 'the copy has been refreshed from this backup; to do that once more, add --in-place'
+      : `to replace the data of the copy, run ${quoted(commandOf('ordinal', ...refresh))}`;
+  const advice =
+    options.newName === undefined ? toRefresh : deletionAdvice(present, { backup, workloads });
+  return { claims, advice, abandoned };
+}
+
+/** The word for what the backup was taken of, such as `sts/db` or `mongodb/shop`. */
+function subjectOf({ info, objects }: ReadBackup, namespace: string): string {
+  const set = objects.find((one) => isSet(one) && keyOf(one) === info.set);
+  if (set) return `${set.kind.toLowerCase()}/${nameOf(set)}`;
+  return info.set?.split('/')[1]?.replace('.', '/') ?? `namespace/${namespace}`;
+}
+
+function deletionAdvice(
+  claims: readonly PersistentVolumeClaim[],
+  { backup, workloads }: { backup: ReadBackup; workloads: readonly KubernetesObject[] },
+): string {
+  const isOfCopy = (claim: PersistentVolumeClaim) =>
+    wasStarted(claim) || scopeOf(restoredFromOf(claim) ?? '') === scopeOf(backup.name);
+  // The name may be that of another application, whose deletion nobody should be told.
+  if (!claims.some(isOfCopy)) return 'they are not known to be a copy, so choose another name';
+  const namespace = ['-n', namespaceOf(claims[0]!)];
+  const owners = serversUsing(claims.map(nameOf), workloads).map(({ object }) => {
+    const { apiVersion, kind, name } = controllerOf(object) ?? { ...object, name: nameOf(object) };
+    return `${kind.toLowerCase()}.${groupOf({ ...object, apiVersion })}/${name}`;
+  });
+  const commands = [
+    ...[...new Set(owners)].map((one) => ['delete', one, ...namespace, '--cascade=foreground']),
+    ['delete', 'pvc', ...claims.map(nameOf), ...namespace, '--ignore-not-found'],
+  ];
+  return `for a fresh copy, delete this one with its data, and restore again: ${quoted(...commands.map((args) => commandOf('kubectl', ...args)))}`;
+}
