@@ -27,6 +27,7 @@ import { operatorGuideScenarios } from './operator-guides.ts';
 import { postgresqlScenario } from './postgresql.ts';
 import { NAMED_PROFILES, PROFILES } from './profiles.ts';
 import { recoveryScenarios } from './recoveries.ts';
+import { refreshScenarios } from './refreshes.ts';
 import { refusedChownScenarios } from './refused-chown.ts';
 import { dividedEtcdScenario } from './divided-etcd.ts';
 import { rehearsalScenario } from './rehearsal.ts';
@@ -73,6 +74,7 @@ const written: readonly Scenario[] = [
   fencingScenario,
   ...chartUpgradeScenarios,
   ...databaseRecoveryScenarios,
+  ...refreshScenarios,
   argoCdScenario,
   missingControllerScenario,
   controllerUpgradeScenario,
