@@ -4,6 +4,7 @@ import type { Stage } from '../scenario.ts';
 import { headlessService } from '../test-set.ts';
 import type { Problem } from './situation.ts';
 import { paste, saveManifest, untilWhy, type Answer, type PrintedStep } from './user.ts';
+import { expectAdviceToEnd } from './advice-ends.ts';
 
 export async function followWhy(problem: Problem, stage: Stage): Promise<void> {
   const { db, namespace } = stage;
@@ -47,6 +48,8 @@ export async function followWhy(problem: Problem, stage: Stage): Promise<void> {
   expect(readyBefore - fewestReady(), `members down after:\n${text}`).toBeLessThanOrEqual(
     announcedDown(text),
   );
+  // `solved` of such a row ends the situation, so the rule has to be checked before it too.
+  if (problem.isKept) await expectAdviceToEnd(stage, problem);
   await problem.solved?.(stage);
   await db.expectData(problem.keeps ?? db.written);
 }

@@ -7,11 +7,11 @@ import { runCommand } from '../../e2e/support/kubectl.ts';
 import { outputOf } from '../cluster.ts';
 import type { Scenario, Stage } from '../scenario.ts';
 import { headlessService } from '../test-set.ts';
-import { STS } from './situation.ts';
+import { STS, type Problem } from './situation.ts';
 import { paste, quotedIn, runOrdinal, untilWhy } from './user.ts';
 
 /** Runs a command that must be refused, and then the commands of the refusal. */
-async function followRefusal(stage: Stage, ...args: string[]): Promise<string> {
+export async function followRefusal(stage: Stage, ...args: string[]): Promise<string> {
   const { code, stderr } = await runOrdinal(stage, ...args);
   expect(code, stderr).toBe(1);
   expect(stderr).toMatch(/^.* in context chosen /);
@@ -47,8 +47,10 @@ const restore: Scenario = {
   },
 };
 
-const reassign: Scenario = {
+const reassign: Scenario & Pick<Problem, 'keeps'> = {
   name: 'reassign',
+  // The set is scaled to zero, and gives its PVC away.
+  keeps: [],
   async run(stage) {
     const { db, namespace } = stage;
     await db.start(1, STS);

@@ -12,6 +12,8 @@ import type { Problem } from './situation.ts';
 import { volumeProblems } from './volume-problems.ts';
 import { otherCommands } from './other-commands.ts';
 import { otherKinds } from './other-kinds.ts';
+import { expectAdviceToEnd } from './advice-ends.ts';
+import { restoreRefusals } from './restore-refusals.ts';
 
 export const problems: readonly Problem[] = [
   ...databaseProblems,
@@ -22,7 +24,7 @@ export const problems: readonly Problem[] = [
   ...nodeProblems,
 ];
 
-type Row = Scenario & { readonly isQuick?: true };
+type Row = Scenario & Pick<Problem, 'isQuick' | 'declines' | 'edit' | 'keeps'>;
 
 const rows: readonly Row[] = [
   ...problems.map((one): Row => ({ ...one, run: (stage) => followWhy(one, stage) })),
@@ -35,6 +37,7 @@ const rows: readonly Row[] = [
   changeOfKind,
   renamedTemplate,
   ...otherCommands,
+  ...restoreRefusals,
   ...otherKinds,
 ];
 
@@ -44,4 +47,8 @@ export const adviceScenarios = rows.map((row): Scenario => ({
   name: `advice-${row.name}`,
   profiles: ['plain'],
   ...(!row.isQuick && { onlyInFullRun: true }),
+  async run(stage) {
+    await row.run(stage);
+    await expectAdviceToEnd(stage, row);
+  },
 }));

@@ -45,14 +45,33 @@ export function saveManifest({ db, directory }: Stage, changes: SetOptions): str
 const besideDecoy = <T>({ cluster, directory }: Stage, run: (decoy: Decoy) => Promise<T>) =>
   withDecoy({ kubeconfig: readFileSync(cluster.api.kubeconfig, 'utf8'), directory }, run);
 
+/** What the user has done in one scenario. */
+interface History {
+  readonly pasted: Set<string>;
+  readonly askedAbout: Set<string>;
+  /** The arguments of the commands that have failed. */
+  readonly failed: (readonly string[])[];
+}
+
+const histories = new WeakMap<Stage, History>();
+
+export function historyOf(stage: Stage): History {
+  const history = histories.get(stage) ?? { pasted: new Set(), askedAbout: new Set(), failed: [] };
+  histories.set(stage, history);
+  return history;
+}
+
 /** Runs `ordinal` with the options that choose the cluster and the namespace. */
-export const runOrdinal = (stage: Stage, ...args: readonly string[]) =>
-  besideDecoy(stage, ({ options, env }) =>
+export async function runOrdinal(stage: Stage, ...args: readonly string[]) {
+  const result = await besideDecoy(stage, ({ options, env }) =>
     ordinal([...args, '-n', stage.namespace.name, ...options], {
       env,
       timeoutMs: COMMAND_TIMEOUT_MS,
     }),
   );
+  if (result.code === 1 && args[0] !== 'why') historyOf(stage).failed.push(args);
+  return result;
+}
 
 /** Runs each line unchanged, and returns the output if all succeed. `edit` is a script of sed. */
 export function paste(stage: Stage, lines: readonly string[], edit = ''): Promise<string> {
@@ -62,6 +81,7 @@ export function paste(stage: Stage, lines: readonly string[], edit = ''): Promis
     const options = { cwd: stage.directory, env, timeoutMs: COMMAND_TIMEOUT_MS };
     let output = '';
     for (const line of lines) {
+      historyOf(stage).pasted.add(line);
       output += outputOf(
         [line],
         await runCommand(['bash', '-eo', 'pipefail', '-c', line], options),
@@ -76,6 +96,7 @@ export const quotedIn = (text: string): string[] =>
   Array.from(text.matchAll(/`([^`]+)`/g), ([, command = '']) => command);
 
 export async function askWhy(stage: Stage, about: string): Promise<Answer> {
+  historyOf(stage).askedAbout.add(about);
   const args = ['why', about, '--output=json'];
   const all = JSON.parse(outputOf(args, await runOrdinal(stage, ...args))) as Explanation[];
   const reasons = all.flatMap(({ waits, members }) => [

@@ -45,10 +45,10 @@ async function createClass({ cluster, namespace }: Stage, changes: object = {}) 
 }
 
 /** Creates a volume that has the name of the namespace, also as its class. */
-function createVolume({ cluster, namespace: { name }, directory }: Stage) {
+function createVolume({ cluster, namespace: { name }, directory }: Stage, fields = {}) {
   const hostPath = { path: join(directory, 'volume'), type: 'DirectoryOrCreate' };
   const size = { accessModes: ['ReadWriteOnce'], capacity: { storage: '32Mi' } };
-  const spec = { storageClassName: name, hostPath, ...size };
+  const spec = { storageClassName: name, hostPath, ...size, ...fields };
   return cluster.api.apply([
     { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name }, spec },
   ]);
@@ -261,6 +261,31 @@ const losses: readonly Problem[] = [
       await db.start(2, STS);
       await namespace.ordinal('backup', join(directory, 'SOURCE'), db.word, ...TIMEOUT);
       await loseVolume(stage);
+      await namespace.kubectl('delete', 'pod/db-1');
+    },
+    declines: /^kubectl .* delete /,
+  },
+  {
+    name: 'lost-node-restore',
+    reasons: ['VolumeLost'],
+    says: [/restore the member/],
+    images: ['node'],
+    async cause(stage) {
+      const { cluster, db, namespace, directory } = stage;
+      const [node = ''] = cluster.nodes;
+      // Other scenarios need the node, so it is lost only for this volume, which names it by an ID.
+      const key = `${namespace.name}.example.com/node-id`;
+      const terms = [{ matchExpressions: [{ key, operator: 'In', values: ['1'] }] }];
+      await cluster.api.kubectl(['label', 'node', node, `${key}=1`]);
+      await createVolume(stage, {
+        storageClassName: cluster.localClass,
+        claimRef: { namespace: namespace.name, name: 'data-db-1' },
+        nodeAffinity: { required: { nodeSelectorTerms: terms } },
+      });
+      await db.start(2, { ...STS, claims: { data: { storageClassName: cluster.localClass } } });
+      const source = join(directory, 'SOURCE');
+      await namespace.ordinal('backup', source, db.word, '--without-snapshots', ...TIMEOUT);
+      await cluster.api.kubectl(['label', 'node', node, `${key}-`]);
       await namespace.kubectl('delete', 'pod/db-1');
     },
     declines: /^kubectl .* delete /,
