@@ -26,6 +26,7 @@ import type { Client } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
 import { plannerOptions } from '../../statefulset/controller/engine-options.ts';
 import type { ClusterFacts } from './plan/facts.ts';
+import { reportsNoSpace } from './plan/volumes/explain-full-volume.ts';
 import { readCrashLogs } from './read-logs.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import { retentionPolicy } from '../../statefulset/controller/plan/retention.ts';
@@ -73,6 +74,9 @@ export async function readFacts(
     unplaced || unbound ? read(storageClasses) : undefined,
     readCrashLogs(client, podList.items, context.isWanted),
   ]);
+  // The way out of a full volume depends on whether its class allows an expansion.
+  const isOutOfSpace = !classes && [...logs.values()].some(reportsNoSpace);
+  const knownClasses = isOutOfSpace ? await read(storageClasses) : classes;
   const ofNamespace = {
     claims,
     revisions,
@@ -82,7 +86,7 @@ export async function readFacts(
     services: serviceList,
     logs,
   };
-  const ofCluster = { nodes: nodeList, allPods, volumes, storageClasses: classes };
+  const ofCluster = { nodes: nodeList, allPods, volumes, storageClasses: knownClasses };
   const facts = { nowMs, ...server, pods: podList.items, ...ofNamespace, ...ofCluster };
   return { facts, unread };
 }
