@@ -85,7 +85,8 @@ export class ClaimEditor {
   /** Returns the refusal, if there is one. */
   async #try(claim: PersistentVolumeClaim): Promise<unknown> {
     try {
-      return void (await this.#update(claim));
+      await this.#update(claim);
+      return undefined;
     } catch (error) {
       if (isRefusal(error)) return error;
       throw error;
