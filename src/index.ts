@@ -68,6 +68,7 @@ export {
 export { memoryBytes } from './operator/framework/memory-bytes.ts';
 export { trimCommand } from './operator/framework/trim-command.ts';
 export { withCrashLogs } from './operator/framework/crash-log.ts';
+export { stopFields, stopOrStartSets, type StopState } from './operator/framework/stop-sets.ts';
 export { partialRestoreAdvice, waitForRestore } from './operator/framework/restores.ts';
 export {
   dataRecordAnnotations,

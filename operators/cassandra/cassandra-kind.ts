@@ -1,5 +1,5 @@
 // The custom resource `Cassandra`, which describes one datacenter.
-import { defineCustomKind, field, pendingConditions, tlsField } from 'ordinalset';
+import { defineCustomKind, field, pendingConditions, stopFields, tlsField } from 'ordinalset';
 import type { ObjectOf, ResourceRequirements } from 'ordinalset';
 
 /** Racks are part of pod names. */
@@ -109,7 +109,13 @@ const maintenanceFields = {
 };
 
 const spec = field.object(
-  { ...podFields, ...topologyFields, ...storageFields, ...maintenanceFields },
+  {
+    ...podFields,
+    ...topologyFields,
+    ...storageFields,
+    ...maintenanceFields,
+    stopped: stopFields.stopped,
+  },
   {
     description: 'The desired state of the datacenter.',
     rules: [
@@ -153,6 +159,7 @@ const status = field.object(
       optional: true,
       description: 'When the last scheduled repair of all nodes finished.',
     }),
+    runningSpec: stopFields.runningSpec,
     podTemplateVariant: field.string({
       optional: true,
       description: "Which of the operator's pod templates is in use. v1 lacks the newer defaults.",

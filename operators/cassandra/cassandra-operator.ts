@@ -3,6 +3,8 @@
 import { BlockedError, controllerFor, defineOperator, isConflict, isTerminating } from 'ordinalset';
 import {
   certificateRights,
+  isControlledBy,
+  stopOrStartSets,
   storedData,
   may,
   nameConflict,
@@ -11,7 +13,7 @@ import {
 } from 'ordinalset';
 import { configMaps, ordinalSets, persistentVolumeClaims, podDisruptionBudgets } from 'ordinalset';
 import { lastRestoreOf, pods, services, waitForRestore } from 'ordinalset';
-import type { KubernetesObject, Waiting } from 'ordinalset';
+import type { KubernetesObject, OrdinalSet, Waiting } from 'ordinalset';
 import { runAction, type ActionContext } from './actions.ts';
 import { applyObjects, assertNoNameConflicts, rackSet } from './apply.ts';
 import { cassandras } from './cassandra-kind.ts';
@@ -38,7 +40,7 @@ async function reconcile(context: CassandraContext) {
   // garbage-collected.
   if (isTerminating(context.cassandra)) return undefined;
   const outcome = await takeStep(context).catch((error) => failed(error));
-  if (outcome.failure || outcome.plan) {
+  if (outcome.failure || outcome.plan || outcome.stop) {
     const status = buildStatus(outcome, context);
     context.setGauges(gaugesOf(outcome, status.conditions));
     await context.writeStatus(status);
@@ -48,7 +50,37 @@ async function reconcile(context: CassandraContext) {
 
 type Result = ReconcileOutcome & { readonly pauseMs: number };
 
-async function takeStep(context: CassandraContext): Promise<Result> {
+async function takeStep(given: CassandraContext): Promise<Result> {
+  const { racks, whenDeleted } = given.cassandra.spec;
+  const sets = racks
+    .flatMap((rack) => rackSet(given, rack) ?? [])
+    .filter((set) => isControlledBy(set, given.cassandra));
+  const { object, stopped, starting, ...state } = await stopOrStartSets(
+    given.cassandra,
+    sets,
+    given,
+  );
+  // This field cannot wait for the start, because a stopped Cassandra may be deleted.
+  const runningSpec = { ...state.runningSpec, whenDeleted };
+  const context = { ...given, cassandra: { ...object, spec: { ...object.spec, whenDeleted } } };
+  const step = stopped ? stepOfStopped(context, sets) : stepOfRunning(context);
+  const stop = stopped ?? starting;
+  return { ...(await step.catch((error) => failed(error))), runningSpec, ...(stop && { stop }) };
+}
+
+async function stepOfStopped(context: CassandraContext, sets: readonly OrdinalSet[]) {
+  const { whenDeleted } = context.cassandra.spec;
+  const isOutdated = ({ spec }: OrdinalSet) =>
+    spec?.persistentVolumeClaimRetentionPolicy?.whenDeleted !== whenDeleted;
+  if (sets.some(isOutdated)) {
+    const { credentials, ledger } = await keepObjects(context);
+    await appliedLogin(context, credentials, ledger.stage !== 'new');
+  }
+  return { pauseMs: PAUSE_MS.idle };
+}
+
+/** Writes everything that the Cassandra owns, and returns what was observed for that. */
+async function keepObjects(context: CassandraContext) {
   const { cassandra } = context;
   const mistake = specError(cassandra);
   if (mistake !== undefined) throw new BlockedError(needsAction('InvalidSpec', mistake));
@@ -71,6 +103,13 @@ async function takeStep(context: CassandraContext): Promise<Result> {
     { ledger, reports, pods: objects.pods },
   );
 
+  return { objects, store, credentials, certificates, ledger, reports, sets, variant };
+}
+
+async function stepOfRunning(context: CassandraContext): Promise<Result> {
+  const { cassandra } = context;
+  const { objects, store, credentials, certificates, ledger, reports, sets, variant } =
+    await keepObjects(context);
   const nowMs = context.clock.now();
   const known = { ...objects, cassandra, ledger, reports, sets, nowMs, nodetoolOutput: {} };
   const { facts, next } = await planWithNodetool(known, context);

@@ -15,7 +15,12 @@ export function forecastObjects(wanted: Cassandra, live: Cassandra | undefined) 
   const sets = racks.map((rack) =>
     buildRackSet(wanted, rack, { nodes, variant: variantAfter(wanted, live, rack) }),
   );
-  return { sets, notes: membershipNotes(wanted, live) };
+  const notes = membershipNotes(wanted, live);
+  if (!wanted.spec.stopped) return { sets, notes };
+  return {
+    sets: sets.map((set) => ({ ...set, spec: set.spec && { ...set.spec, stopped: true } })),
+    notes: notes.map((note) => `after the start, ${note}`),
+  };
 }
 
 function variantAfter(wanted: Cassandra, live: Cassandra | undefined, rack: string): string {

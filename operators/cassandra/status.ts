@@ -12,28 +12,37 @@ export interface ReconcileOutcome {
   readonly plan?: RingPlan;
   readonly facts?: ObservedRing;
   readonly failure?: Waiting;
+  /** What to report during a stop or a start, unless there is a problem. */
+  readonly stop?: Waiting;
+  readonly runningSpec?: object;
   readonly variant?: string;
   readonly certificates?: RingCertificates;
 }
 
 export function buildStatus(
-  { plan, failure, variant, certificates }: ReconcileOutcome,
+  { plan, failure, stop, runningSpec, variant, certificates }: ReconcileOutcome,
   context: CassandraContext,
 ) {
   const { cassandra, clock } = context;
-  const wait = failure ?? plan?.wait;
+  const wait = failure ?? plan?.wait ?? stop;
   const states = {
     Ready: wait ?? 'All nodes are ready',
     Maintained: plan && (plan.maintenance ?? 'No snapshot, cleanup or repair is due'),
     CertificatesReady: certificates?.state,
   };
-  const conditions = withKstatus(updateConditions(cassandra, states, context), {
+  // Neither maintenance nor certificates are looked after while no node runs.
+  const current = updateConditions(cassandra, states, context).filter(
+    ({ type }) =>
+      !cassandra.spec.stopped || (type !== 'Maintained' && type !== 'CertificatesReady'),
+  );
+  const conditions = withKstatus(current, {
     isStalled: waitsForUser(cassandra, wait, clock),
     now: new Date(clock.now()),
   });
   return {
     ...cassandra.status,
     ...(plan && ringFields(cassandra, plan.ledger)),
+    ...(runningSpec && { runningSpec }),
     ...(variant && { podTemplateVariant: variant }),
     observedGeneration: cassandra.metadata.generation,
     conditions,

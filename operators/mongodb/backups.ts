@@ -1,8 +1,15 @@
 // Takes the VolumeSnapshots of `spec.backup`, from a member that clients do not depend on.
-import { findCondition, keepSnapshots, type JobTimes, type Waiting } from 'ordinalset';
+import {
+  findCondition,
+  keepSnapshots,
+  type JobTimes,
+  type OrdinalSet,
+  type Waiting,
+} from 'ordinalset';
 import { membersByLastWrite, primaryOf, type ObservedReplicaSet } from './observed-replica-set.ts';
 import { opTimeSeconds } from './member-report.ts';
-import { claimName, labelsOf, memberType } from './names.ts';
+import type { MongoDB } from './mongodb-kind.ts';
+import { claimName, labelsOf, memberType, ordinalInName } from './names.ts';
 import type { MongoDBContext, MemberSessions } from './observe.ts';
 
 const MAX_LAG_SECONDS = 30;
@@ -48,4 +55,20 @@ export async function backUp(
     { ...backup, labels: labelsOf(mongodb), source, onTimes },
     context,
   );
+}
+
+/** No member can be asked, so the PVC of the last primary is used, which has the latest writes. */
+export async function backUpStopped(
+  mongodb: MongoDB,
+  set: OrdinalSet | undefined,
+  context: MongoDBContext,
+): Promise<{ backup?: Waiting | string; snapshot?: JobTimes | undefined }> {
+  if (!mongodb.spec.backup || !set?.status?.stop?.members) return {};
+  const { leader } = set.status;
+  const source = () => Promise.resolve(claimName(mongodb, leader ? ordinalInName(leader.name) : 0));
+  let snapshot: JobTimes | undefined;
+  const onTimes = (times: JobTimes) => (snapshot = times);
+  const options = { ...mongodb.spec.backup, labels: labelsOf(mongodb), source, onTimes };
+  const backup = await keepSnapshots(mongodb, options, context);
+  return { backup, snapshot };
 }

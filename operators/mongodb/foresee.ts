@@ -30,7 +30,10 @@ export function forecastObjects(wanted: MongoDB, live: MongoDB | undefined) {
   ];
   const variant = variantAfter(wanted, live);
   const [stage, fcvs] = [stageAfter(wanted, live), fcvsOfSpec(wanted, wanted.spec.version)];
-  return { sets: [buildSet(wanted, { ordinals, variant, snapshot, stage, fcvs })], notes };
+  const set = buildSet(wanted, { ordinals, variant, snapshot, stage, fcvs });
+  if (!wanted.spec.stopped) return { sets: [set], notes };
+  const sets = [{ ...set, spec: { ...set.spec, stopped: true } }];
+  return { sets, notes: notes.map((note) => `after the start, ${note}`) };
 }
 
 const stageAfter = (wanted: MongoDB, live: MongoDB | undefined) =>

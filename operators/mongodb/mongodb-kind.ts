@@ -1,5 +1,12 @@
 // The custom resource `MongoDB`, which describes one replica set.
-import { defineCustomKind, field, pendingConditions, snapshotsField, tlsField } from 'ordinalset';
+import {
+  defineCustomKind,
+  field,
+  pendingConditions,
+  snapshotsField,
+  stopFields,
+  tlsField,
+} from 'ordinalset';
 import type { ObjectOf, PodTemplateSpec } from 'ordinalset';
 
 const IMMUTABLE = [{ rule: 'self == oldSelf', message: "can't be changed" }];
@@ -127,6 +134,7 @@ const spec = field.object(
     ...podFields,
     ...memberFields,
     ...storageFields,
+    stopped: stopFields.stopped,
     tls: tlsField,
     clientTLS: field.oneOf(['Required', 'Optional'], {
       default: 'Required',
@@ -222,6 +230,7 @@ const status = field.object(
       description:
         'Counts the changes of the keys that the members accept. A new keyfile takes two.',
     }),
+    runningSpec: stopFields.runningSpec,
     readyMembers: field.integer({
       description: 'The number of members in the state PRIMARY, SECONDARY or ARBITER.',
     }),

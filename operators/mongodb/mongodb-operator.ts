@@ -4,6 +4,8 @@ import { setMaxListeners } from 'node:events';
 import { BlockedError, connectToPod, controllerFor, defineOperator, ignoring } from 'ordinalset';
 import {
   isConditionTrue,
+  isControlledBy,
+  stopOrStartSets,
   isNotFound,
   isTerminating,
   may,
@@ -19,9 +21,9 @@ import {
   pods,
 } from 'ordinalset';
 import { resourceQuotas, secrets, services, volumeSnapshots } from 'ordinalset';
-import type { JobTimes, KubernetesObject, ReconcileContext } from 'ordinalset';
+import type { JobTimes, KubernetesObject, OrdinalSet, ReconcileContext } from 'ordinalset';
 import { applyObjects, annotateClaims, syncPodRolesAndReadiness, runAction } from './apply.ts';
-import { backUp } from './backups.ts';
+import { backUp, backUpStopped } from './backups.ts';
 import { syncCertificates } from './certificates.ts';
 import { disownSecrets } from './credentials.ts';
 import { primaryOf, type ReconcileStep } from './observed-replica-set.ts';
@@ -103,7 +105,8 @@ async function reconcile(mongodb: MongoDB, base: Context, watches: IdleWatches):
   });
   if (!isWatched || signal.aborted) {
     const waitsForUser = isConditionTrue(status.conditions, 'Stalled') && !step?.action;
-    return (step && !waitsForUser) || isUnderWay(backup) ? busyIntervalMs : idleIntervalMs;
+    const isBusy = step && !step.isIntended && !waitsForUser;
+    return isBusy || isUnderWay(backup) ? busyIntervalMs : idleIntervalMs;
   }
   const { uid } = mongodb.metadata;
   watches.set(uid, { versions, reports: facts.reports, sessions, end });
@@ -152,6 +155,26 @@ function isIdle({ facts, step, backup, certificates }: ReconcileOutcome): boolea
 async function takeStep(mongodb: MongoDB, context: MongoDBContext): Promise<ReconcileOutcome> {
   await disownSecrets(mongodb, context);
   const set = await readOwnSet(mongodb, context);
+  const own = set && isControlledBy(set, mongodb) ? [set] : [];
+  const { object, runningSpec, stopped, starting } = await stopOrStartSets(mongodb, own, context);
+  if (stopped) {
+    const backup =
+      stopped.isIntended && (await backUpStopped(object, set, context).catch(backupFailure));
+    return { step: stopped, runningSpec, ...backup };
+  }
+  const outcome = await stepOfRunning(object, set, context).catch((error): ReconcileOutcome => ({
+    step: failure(error),
+  }));
+  return { ...outcome, runningSpec, step: outcome.step ?? starting };
+}
+
+const backupFailure = (error: unknown) => ({ backup: failure(error) });
+
+async function stepOfRunning(
+  mongodb: MongoDB,
+  set: OrdinalSet | undefined,
+  context: MongoDBContext,
+): Promise<ReconcileOutcome> {
   const known = {
     mongodb: resetStatusAfterRestore(mongodb, set),
     set,

@@ -30,6 +30,7 @@ export interface ReconcileOutcome {
   readonly certificates?: Certificates | undefined;
   readonly snapshot?: JobTimes | undefined;
   readonly variant?: string | undefined;
+  readonly runningSpec?: object;
 }
 
 export function buildStatus(mongodb: MongoDB, outcome: ReconcileOutcome, context: MongoDBContext) {
@@ -56,6 +57,7 @@ export function buildStatus(mongodb: MongoDB, outcome: ReconcileOutcome, context
     observedRestore: mongodb.status?.observedRestore,
     highestTerm: outcome.facts ? highestTerm(outcome.facts) : mongodb.status?.highestTerm,
     featureCompatibilityVersion: mongodb.status?.featureCompatibilityVersion,
+    runningSpec: outcome.runningSpec ?? mongodb.status?.runningSpec,
     readyMembers: 0,
     members: [],
     ...(outcome.facts && memberFields(outcome.facts)),
@@ -101,7 +103,9 @@ function buildConditions(mongodb: MongoDB, outcome: ReconcileOutcome, context: M
   };
   const conditions = updateConditions(mongodb, states, context)
     .filter(({ type }) => type !== 'Restored' || mongodb.spec.restoreFrom)
-    .filter(({ type }) => type !== 'CertificatesReady' || mongodb.spec.tls);
+    .filter(
+      ({ type }) => type !== 'CertificatesReady' || (mongodb.spec.tls && !mongodb.spec.stopped),
+    );
   const isSetStalled = facts?.set !== undefined && isStalled(facts.set);
   return withKstatus(conditions, {
     isStalled: isSetStalled || waitsForUser(mongodb, step, context.clock),

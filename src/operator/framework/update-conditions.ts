@@ -18,6 +18,8 @@ export interface Waiting {
    * Only the user can end the wait, so `helm --wait` and Flux should give up. See `waitsForUser`.
    */
   readonly isStalled?: boolean;
+  /** The spec asks for this state, so the condition is true, and has this reason. */
+  readonly isIntended?: boolean;
   /** Records no event. Events are rate-limited after a burst of 25 for each object. */
   readonly isQuiet?: boolean;
 }
@@ -74,7 +76,7 @@ export function updateConditions(
     }
     const condition = {
       type,
-      status: isWell ? 'True' : 'False',
+      status: isWell || state.isIntended ? 'True' : 'False',
       reason,
       message,
       observedGeneration,

@@ -62,6 +62,18 @@ export const cases: Readonly<Record<string, Case>> = {
     await expect.poll(async () => (await claimsOf(db)).length, LONG).toBe(1);
   },
 
+  async 'a stop keeps all PVCs, and a scale-down waits until the earlier members are back'(db) {
+    await withRow(db, 3);
+    await db.change({ stopped: true, members: 1 });
+    expect(await db.says(/^Stopped/)).toMatchObject({ primary: '', votes: '' });
+    await expect.poll(() => db.pods()).toEqual([]);
+    expect(await claimsOf(db)).toHaveLength(3);
+    await db.change({ stopped: false });
+    expect((await db.ready()).votes).toBe('0:1');
+    expect(await db.rows()).toEqual([7]);
+    await expect.poll(async () => (await claimsOf(db)).length, LONG).toBe(1);
+  },
+
   async 'votes are odd and at most seven'(db) {
     expect((await (await db.create({ members: 2 })).ready()).votes).toBe('0:1 1:0');
     await db.change({ members: 8 });

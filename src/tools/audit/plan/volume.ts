@@ -17,6 +17,8 @@ import { append } from '../../../core/base/pure/lists.ts';
 import { kindAndNameOf } from '../../lint/plan/object-names.ts';
 import { podWorkloadOf } from '../../lint/plan/workload.ts';
 import { createdMsOf, listOf, WORKLOAD_RESOURCES, type Inventory } from './inventory.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { ordinalsIn, parseOrdinals } from '../../../core/api/ordinal/ordinal-ranges.ts';
 import { operatorFinder, type OperatorResource } from './operators.ts';
 
 export interface Volume {
@@ -60,13 +62,18 @@ export function volumesOf(inventory: Inventory): Volume[] {
       persistent: persistent.get(claim.spec?.volumeName ?? ''),
       pods: pods.get(key) ?? [],
       // A set without replicas is stopped, and will need all its PVCs again.
-      workloads: workloads.get(key) ?? (set && replicas === 0 ? [set] : []),
+      workloads:
+        workloads.get(key) ?? (set && (replicas === 0 || returnsTo(set, key)) ? [set] : []),
       set,
       operators: operatorsOf(claim, set),
       usage: inventory.usage.get(key),
     };
   });
 }
+
+/** OS-210: a member that was removed during a stop runs again before it leaves. */
+const returnsTo = ({ status }: AnySet, claim: string) =>
+  ordinalsIn(parseOrdinals(status?.stop?.members)).some((one) => claim.endsWith(`-${one}`));
 
 function referencesIn(inventory: Inventory) {
   const workloads = new Map<string, KubernetesObject[]>();

@@ -20,6 +20,8 @@ export interface VolumeRow {
   /** The phase, `Terminating`, `hostPath`, `nfs` or `emptyDir`. */
   readonly status: string;
   readonly usedBy: readonly string[];
+  /** Its set has `stopped: true`. */
+  readonly isStopped?: true;
   readonly capacityBytes: number;
   /** The percentages and the reclaim policy are null if they are unknown. */
   readonly usedPercent: number | null;

@@ -98,7 +98,7 @@ function cellsOf(row: VolumeRow, { examined }: AuditReport): string[] {
   return [
     row.namespace,
     status === 'Bound' ? row.object : `${row.object} (${status})`,
-    listText(row.usedBy) || '-',
+    `${listText(row.usedBy) || '-'}${row.isStopped ? ' (stopped)' : ''}`,
     isInline(status) ? '-' : formatBinary(row.capacityBytes),
     hasFewInodes ? `${inodesPercent}% of inodes` : bytes,
     backup === 'found'
@@ -163,7 +163,7 @@ function objectsText(findings: readonly Finding[], list = listText): string {
 
 function unmeasuredNote({ volumes }: AuditReport): string[] {
   const { length } = volumes
-    .filter((row) => hasVolume(row) && row.usedBy.length > 0)
+    .filter((row) => hasVolume(row) && row.usedBy.length > 0 && !row.isStopped)
     .filter((row) => row.usedPercent === null && !row.sharesFileSystem);
   return length === 0
     ? []

@@ -12,6 +12,7 @@ import {
   percentagesOf,
   sharesFileSystem,
 } from '../../../core/api/storage/volume-usage.ts';
+import { isStoppedObject } from '../../../core/api/ordinal/stopped-objects.ts';
 import { append } from '../../../core/base/pure/lists.ts';
 import type { Command } from '../../lint/plan/finding.ts';
 import { identityOf, kindAndNameOf } from '../../lint/plan/object-names.ts';
@@ -133,6 +134,7 @@ function claimRow(volume: AuditedVolume, { search }: AuditInput): Omit<VolumeRow
     namespace: namespaceOf(claim),
     status: isTerminating(claim) ? 'Terminating' : (claim.status?.phase ?? 'Pending'),
     usedBy: usersOf(volume),
+    ...(volume.workloads.some(isStoppedObject) && { isStopped: true }),
     capacityBytes: capacityOf(claim),
     usedPercent: bytes,
     inodesPercent: inodes,

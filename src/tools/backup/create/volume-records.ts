@@ -10,7 +10,7 @@ import {
 import { isDividedSet, type AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { dataOriginOf } from '../../../core/api/ordinal/data-origin.ts';
 import {
-  runningOrdinalsOf,
+  activeOrdinalsOf,
   claimName,
   memberClaimParts,
 } from '../../../core/api/ordinal/members.ts';
@@ -84,13 +84,13 @@ function idsOf(claim: PersistentVolumeClaim): string[] {
 function claimNamesOf(set: AnySet): string[] {
   if (set.kind === 'OrdinalSet' && isDividedSet(set)) return [];
   return (set.spec?.volumeClaimTemplates ?? []).flatMap((template) =>
-    runningOrdinalsOf(set).map((ordinal) => claimName(nameOf(template), set, ordinal)),
+    activeOrdinalsOf(set).map((ordinal) => claimName(nameOf(template), set, ordinal)),
   );
 }
 
 /** Returns a function that finds the group of a PVC, and the applications that it belongs to. */
 function placesIn(namespace: string, near: readonly KubernetesObject[]) {
-  const sets = near.filter(isSet).map((set) => ({ set, active: runningOrdinalsOf(set) }));
+  const sets = near.filter(isSet).map((set) => ({ set, active: activeOrdinalsOf(set) }));
   const workloads = near.flatMap((object) =>
     namedPodTemplatesOf(object).map(([, template]) => ({ object, names: namedClaims(template) })),
   );

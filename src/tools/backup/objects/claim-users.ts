@@ -18,7 +18,7 @@ import { isBlock } from '../../../core/api/storage/volume-disk.ts';
 import {
   memberClaimParts,
   podNameOf,
-  runningOrdinalsOf,
+  activeOrdinalsOf,
 } from '../../../core/api/ordinal/members.ts';
 import { memberOf, type Member } from '../../../core/volume-copy/plan/member.ts';
 import { isTerminal } from '../../../core/workload/plan/pod-state.ts';
@@ -30,7 +30,7 @@ export interface ClaimUser {
   readonly claims: readonly PersistentVolumeClaim[];
   /** Absent: the PVCs belong to no member of a set. */
   readonly set?: AnySet;
-  /** True for a member that its set runs: it is neither offline nor scaled away. */
+  /** True for a member that its set runs unless it is stopped: it is neither offline nor scaled away. */
   readonly isActive: boolean;
 }
 
@@ -48,7 +48,7 @@ export function claimUsers(
   };
   const users: ClaimUser[] = [];
   for (const set of near.filter(isSet)) {
-    const active = runningOrdinalsOf(set);
+    const active = activeOrdinalsOf(set);
     const ordinalOf = (claim: PersistentVolumeClaim) =>
       Number(memberClaimParts(nameOf(claim), set)?.ordinal ?? -1);
     const ordinals = new Set([...active.slice(0, 1), ...[...rest].map(ordinalOf)]);
@@ -117,7 +117,7 @@ export function byNamespace(claims: readonly PersistentVolumeClaim[]): Persisten
 export function isClaimOfActiveMember(claim: PersistentVolumeClaim, set: AnySet): boolean {
   const parts = memberClaimParts(nameOf(claim), set);
   if (!parts || namespaceOf(claim) !== namespaceOf(set)) return false;
-  return runningOrdinalsOf(set).includes(Number(parts.ordinal));
+  return activeOrdinalsOf(set).includes(Number(parts.ordinal));
 }
 
 /** Like `namedPodTemplatesOf`, but also for an OrdinalSet. */

@@ -39,7 +39,7 @@ export async function readRollouts(client: Client, sets: readonly AnySet[]): Pro
     const stall = set.status?.accepted && reportedStall(set);
     if (stall) notes.push({ what: titleOf(set), reason: `${STALLED_NOTE}: ${stall.message}` });
   }
-  for (const set of sets.filter(isRollingOut)) {
+  for (const set of sets.map(asBeforeStop).filter(isRollingOut)) {
     const what = `rollout of ${titleOf(set)}`;
     try {
       // No revision is stored for a set that an operator manages. On restore, the operator would
@@ -57,6 +57,27 @@ export async function readRollouts(client: Client, sets: readonly AnySet[]): Pro
     }
   }
   return { objects, leftOut, notes };
+}
+
+/**
+ * A stopped set is stored with its accepted template, whichever revision its status names for a
+ * waiting edit. Its record of the members' revisions counts as a rollout only if they differ.
+ */
+function asBeforeStop(set: AnySet): AnySet {
+  const { status } = set;
+  if (!status?.stop || !status.accepted) return set;
+  const updateRevision = status.failedRevision ? status.updateRevision : status.accepted.revision;
+  const isMixed = [...revisionsByOrdinal(set, []).values()].some((one) => one !== updateRevision);
+  return {
+    ...set,
+    status: {
+      ...status,
+      observedGeneration: set.metadata.generation,
+      updateRevision,
+      updatedReplicas: status.replicas,
+      rollout: isMixed || status.currentRevision !== updateRevision ? status.rollout : undefined,
+    },
+  };
 }
 
 const STALLED_NOTE =

@@ -1,6 +1,7 @@
 // `ordinal backup verify`: tries a backup, stores the result with it, and applies the retention.
 import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
 import { keyOf, nameOf, namespacedName } from '../../../core/api/meta/object.ts';
+import { started } from '../../../core/api/ordinal/stopped-objects.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { withOutageRetries } from '../../../core/client/outage-retries.ts';
@@ -178,7 +179,9 @@ async function examine(
           set: original,
           warn: () => {},
         });
-  const selected = selectObjects(inClass, { set: original, newNamespace: namespace });
+  // The copy of a stopped set is started, or nothing would look at its data.
+  const startable = { ...inClass, objects: inClass.objects.map(started) };
+  const selected = selectObjects(startable, { set: original, newNamespace: namespace });
   const parts = verificationScopeOf(selected, original, options.runIn);
   report.notExamined =
     parts.notStarted.length > 0 ? [`not started: ${parts.notStarted.join(', ')}`] : [];

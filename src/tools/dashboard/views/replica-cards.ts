@@ -1,12 +1,13 @@
 // A set as a row of replica cards. The ordinals are fixed, while their pods come and go.
 import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
-import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { isStopped, type AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { parseRanges } from '../../../core/api/ordinal/ordinal-ranges.ts';
 import { claimNames as claimsOfPod } from '../../../core/api/core/volume/claims-of-pod.ts';
 import { claimNames, ordinalState, podNameOf } from '../../../core/api/ordinal/members.ts';
 import { clusterByOrdinal } from '../../../statefulset/controller/plan/divided/division.ts';
 import { ordinalOf, parsePodName } from '../../../statefulset/controller/plan/identity.ts';
+import { listedOrdinals } from '../../../statefulset/controller/plan/ordinals.ts';
 import { explainPod, stateOf } from '../../explain/plan/pods/explain-pod.ts';
 import type { MemberReport, Reason } from '../../explain/plan/reason.ts';
 import type { Workload } from '../cluster/workloads.ts';
@@ -52,7 +53,8 @@ export function replicaCardsOf(
   const holes = [...parseRanges(removed), ...parseRanges(offline)].flatMap(({ first, last }) =>
     Array.from({ length: Math.min(last - first + 1, GAP_BOXES_MAX) }, (_, at) => first + at),
   );
-  const ordinals = new Set([...reasons.keys(), ...pods.keys(), ...kept, ...holes]);
+  const earlier = listedOrdinals(set.status?.stop?.members);
+  const ordinals = new Set([...reasons.keys(), ...earlier, ...pods.keys(), ...kept, ...holes]);
   return [...ordinals]
     .toSorted((left, right) => left - right)
     .map((ordinal) => {
@@ -66,8 +68,10 @@ export function replicaCardsOf(
       // A local PVC of a member in another cluster is an old one.
       if (state && !pod && cluster !== undefined && cluster !== here)
         return { ...box, claims: [], ...lookOf(state, waits) };
-      if (ordinalState(set, ordinal) === 'running')
+      if (ordinalState(set, ordinal) === 'running' || (earlier.has(ordinal) && !isStopped(set)))
         return { ...box, ...lookOf(stateOf(pod), waits) };
+      if (isStopped(set) && (pod || earlier.has(ordinal)))
+        return { ...box, tone: pod ? 'wait' : 'rest', state: pod ? 'stopping' : 'stopped' };
       if (pod) return { ...box, tone: waits.some(needsUser) ? 'bad' : 'wait', state: 'leaving' };
       if (ordinalState(set, ordinal) === 'offline')
         return { ...box, tone: 'rest', state: 'offline' };

@@ -2,7 +2,11 @@
 import { podDnsName } from '../../../core/api/core/pod-dns-name.ts';
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
-import { type AnySet, isDividedSet } from '../../../core/api/ordinal/any-set.ts';
+import {
+  type AnySet,
+  isDividedSet,
+  isStoppedOrStarting,
+} from '../../../core/api/ordinal/any-set.ts';
 import { breakagesOf } from '../../../core/api/ordinal/breakage.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
 import { isRunningReady } from '../../../core/workload/plan/pod-state.ts';
@@ -125,6 +129,7 @@ export function remainingRollout(set: AnySet, { pods, facts }: Workload): Rollou
   const isDone = pods.length === set.spec?.replicas && !isUpdating(set, pods);
   const size = Math.max(pods.length, set.spec?.replicas ?? 1);
   const isInvalid = set.status?.conditions?.some(({ reason }) => reason === 'InvalidSpec');
+  if (isStoppedOrStarting(set)) return undefined;
   if (isDone || isInvalid || isDividedSet(set) || size > QUICK_FORECAST_MEMBERS_MAX)
     return undefined;
   const holdsUp = (pod: Pod) =>

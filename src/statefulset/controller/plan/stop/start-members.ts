@@ -4,11 +4,12 @@ import type { ControllerRevision, Pod } from '../../../../core/api/generated/typ
 import { secondsToMs } from '../../../../core/api/meta/duration.ts';
 import { isTerminating } from '../../../../core/api/meta/object.ts';
 import type { AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
-import { claimNames, podNameOf } from '../../../../core/api/ordinal/members.ts';
+import { claimNames, ordinalState, podNameOf } from '../../../../core/api/ordinal/members.ts';
 import { formatTime, isFutureTime, parseTime } from '../../../../core/base/pure/time.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { claimChanges, claimsOf } from '../claim-changes.ts';
 import { withGuard } from '../fencing/fence.ts';
+import { ordinalOf } from '../identity.ts';
 import { noLeaderDueMs } from '../leader/no-leader.ts';
 import { releaseOf } from '../leader/removed-members.ts';
 import { hasWorkingLeader } from '../leader/take-over.ts';
@@ -57,7 +58,7 @@ export function planStart(
   const isAwaited =
     isStopping ||
     (missing.length + copies.tasks.length > 0 && forMs < CREATION_MS) ||
-    mayBecomeReady(earlier, records.stop, forMs) ||
+    mayBecomeReady(snapshot, members, forMs) ||
     (snapshot.lostLeader !== undefined && nowMs < (noLeaderDueMs(counted) ?? 0));
   const releases = isAwaited ? [] : releasesOfLeft(snapshot, records.stop);
   return {
@@ -104,10 +105,18 @@ function creation(earlier: Snapshot, ordinal: number, revision: ControllerRevisi
  * A set that was healthy gets its progress deadline to recover. Any other may need one of the
  * changes that wait, so its start ends as soon as each pod is ready or broken.
  */
-function mayBecomeReady(earlier: Snapshot, { wereReady }: StopRecord, forMs: number): boolean {
-  const { set, pods, nowMs } = earlier;
+function mayBecomeReady(
+  { set, pods, nowMs }: Snapshot,
+  { earlier, records }: EarlierMembers,
+  forMs: number,
+): boolean {
+  const { wereReady } = records.stop;
+  // A member may have been taken offline because it must not run on its volume.
   const isStarting = (pod: Pod) =>
-    !isTerminating(pod) && !isRunningReady(pod) && !joinCall(earlier, pod);
+    !isTerminating(pod) &&
+    !isRunningReady(pod) &&
+    !joinCall(earlier, pod) &&
+    ordinalState(set, ordinalOf(pod)) !== 'offline';
   const starting = pods.filter(isStarting);
   const limitMs = secondsToMs(set.spec?.progressDeadlineSeconds ?? RECOVERY_SECONDS);
   if (wereReady && forMs < limitMs && !starting.some(cannotRun)) return starting.length > 0;

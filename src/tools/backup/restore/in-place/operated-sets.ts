@@ -29,7 +29,7 @@ import { operatedObjects } from '../../objects/operated-objects.ts';
 import type { SetName } from '../../objects/set-name.ts';
 import { isMemberClaim, isSet } from '../../objects/set-objects.ts';
 import {
-  runningOrdinalsOf,
+  activeOrdinalsOf,
   memberClaimParts,
   ordinalsOf,
 } from '../../../../core/api/ordinal/members.ts';
@@ -86,7 +86,7 @@ export function surplusMembers(
   { view, members }: { view: NamespaceView; members: readonly RestoredMember[] },
 ): RestoredMember[] {
   if (!set) return [];
-  const added = runningOrdinalsOf(set).filter((ordinal) => !ordinalsOf(stored).includes(ordinal));
+  const added = activeOrdinalsOf(set).filter((ordinal) => !ordinalsOf(stored).includes(ordinal));
   return added.flatMap((ordinal) => {
     const name = `${nameOf(set)}-${ordinal}`;
     if (members.some(({ member }) => member.name === name)) return [];

@@ -34,6 +34,7 @@ export function withoutMembers(earlier: AnySet): AnySet {
     clusters: _clusters,
     minAvailable: _quorum,
     revisionHistoryLimit: _limit,
+    stopped: _stopped,
     ...spec
   } = earlier.spec;
   const retention = { ...spec.persistentVolumeClaimRetentionPolicy, whenScaled: 'Retain' };

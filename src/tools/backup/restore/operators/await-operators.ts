@@ -26,6 +26,7 @@ import { isDatabaseCustomResource } from '../../objects/operated-objects.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
 import { collectionOf } from '../objects/create-objects.ts';
 import { operatorHealth, type Health } from '../plan/operator-health.ts';
+import { notesOnStoppedSets } from '../stopped-sets.ts';
 
 /**
  * How long to wait for an operator that has reported nothing. A newly started operator waits 15
@@ -134,6 +135,7 @@ export async function awaitOperators(
   });
   const warnings = lines().map((line) => `no operator has confirmed the health of ${line}`);
   for (const warning of warnings) work.warn(warning);
+  for (const note of await notesOnStoppedSets(client, objects)) work.warn(note);
   return warnings;
 }
 
