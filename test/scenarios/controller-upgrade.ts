@@ -1,4 +1,4 @@
-// Installs the controller of version 0.1.0 by that version's guide, and upgrades it by today's.
+// Installs an earlier controller by that version's guide, and upgrades it by today's.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -10,8 +10,6 @@ import { outputOf } from './cluster.ts';
 import type { Scenario, Stage } from './scenario.ts';
 import { TestSet } from './test-set.ts';
 
-/** The last build of version 0.1.0. */
-const PREVIOUS = '870d102d';
 const CHECKOUT = fileURLToPath(new URL('../..', import.meta.url));
 const SYSTEM = 'ordinal-system';
 
@@ -20,10 +18,13 @@ async function shell(script: string, env: Record<string, string>): Promise<void>
   outputOf(argv, await runCommand(argv, { env, timeoutMs: 600_000 }));
 }
 
-async function buildPrevious(directory: string): Promise<string> {
+async function buildPrevious(directory: string, commit: string): Promise<string> {
   const folder = join(directory, 'previous');
-  const script = `mkdir "$FOLDER"; git -C "$CHECKOUT" archive ${PREVIOUS} | tar -x -C "$FOLDER"
-    cd "$FOLDER"; npm ci --silent --no-audit`;
+  const script = `mkdir "$FOLDER"; git -C "$CHECKOUT" archive ${commit} | tar -x -C "$FOLDER"
+    cd "$FOLDER"
+    if cmp -s package-lock.json "$CHECKOUT/package-lock.json"; then
+      cp -a "$CHECKOUT/node_modules" . && npm run --silent build
+    else npm ci --silent --no-audit; fi`;
   await shell(script, { FOLDER: folder, CHECKOUT });
   return folder;
 }
@@ -76,15 +77,20 @@ async function unfinishedRollouts({ namespace }: Stage): Promise<TestSet[]> {
   return [paused, stuck];
 }
 
-export const controllerUpgradeScenario: Scenario = {
-  name: 'controller-upgrade',
+/** The version of each PVC, which every write changes. */
+const claimVersions = ({ namespace }: Stage, names: readonly string[]) =>
+  names.map((name) => `${name} ${namespace.claim(name)?.metadata.resourceVersion}`);
+
+const upgradeFrom = (name: string, commit: string, { keepsClaims = false } = {}): Scenario => ({
+  name,
+  timeoutMs: 1_800_000,
   profiles: ['plain'],
   runsAlone: true,
   needsRealCluster: true,
   withoutController: true,
   async run(stage) {
     const { cluster, db, directory, namespace, afterwards } = stage;
-    const previous = await buildPrevious(directory);
+    const previous = await buildPrevious(directory, commit);
     afterwards(async () => {
       await cluster.api.kubectl(['delete', 'ordinalsets', '--all', '-n', namespace.name]);
       await cluster.api.ordinal(['uninstall', '--crds']);
@@ -95,6 +101,8 @@ export const controllerUpgradeScenario: Scenario = {
     const before = db.identities([0, 1, 2]);
     const unfinished = await unfinishedRollouts(stage);
     const halfway = unfinished.map((set) => set.identities([0, 1]));
+    const claims = namespace.claimNames();
+    const versions = claimVersions(stage, claims);
 
     await followGuide(stage, CHECKOUT, 'Upgrade');
     const { metadata } = await leadingPod(stage);
@@ -116,5 +124,14 @@ export const controllerUpgradeScenario: Scenario = {
       await namespace.kubectl('wait', word, '--for=jsonpath={.status.accepted.revision}');
     expect(unfinished.map((set) => set.identities([0, 1]))).toEqual(halfway);
     expect(unfinished.map(({ stops }) => stops.length)).toEqual([1, 1]);
+    if (keepsClaims) expect(claimVersions(stage, claims)).toEqual(versions);
   },
-};
+});
+
+/** The last build of version 0.1.0, whose PVCs lack annotations that were added later. */
+export const controllerUpgradeScenario = upgradeFrom('controller-upgrade', '870d102d');
+
+/** The last release without `stopped`, and in which no edit of a claim template reached a PVC. */
+export const releaseUpgradeScenario = upgradeFrom('release-upgrade', 'ab5a3c658', {
+  keepsClaims: true,
+});

@@ -3,6 +3,7 @@ import { podDisruptionBudgets, statefulSets } from 'ordinalset';
 import { expect } from 'vitest';
 import { onNode } from './profiles.ts';
 import type { Scenario } from './scenario.ts';
+import { stopScenarios } from './stops.ts';
 import { NEVER_READY, withMemory } from './test-set.ts';
 
 const DELETE_WHEN_SCALED = { persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' } };
@@ -39,6 +40,7 @@ export const memberScenarios: readonly Scenario[] = [
       expect(db.identities([0])).toEqual(other);
     },
   },
+  ...stopScenarios,
   {
     name: 'overrides',
     rows: ['Give some members other nodes or resources'],

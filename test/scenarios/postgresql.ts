@@ -28,7 +28,7 @@ export function placedExample({ profile }: TestNamespace) {
   return { objects, image: pod?.containers[0]?.image };
 }
 
-function writerPod({ profile }: TestNamespace, image: string | undefined) {
+export function writerPod({ profile }: TestNamespace, image: string | undefined) {
   const env = [
     { name: 'PGHOST', value: 'postgresql' },
     { name: 'PGUSER', value: 'postgres' },
@@ -52,7 +52,7 @@ export function primaryOf(namespace: TestNamespace): Promise<string> {
 }
 
 /** Waits until more rows are acknowledged, and returns all of them. */
-async function moreRows(namespace: TestNamespace): Promise<string[]> {
+export async function moreRows(namespace: TestNamespace): Promise<string[]> {
   const acknowledged = async () =>
     (await namespace.kubectl('logs', 'writer')).split('\n').filter((line) => /^\d+$/.test(line));
   const { length } = await acknowledged();

@@ -1,5 +1,5 @@
-// Stories in which a set with an offline member lost its quorum. They are written out, because a seed
-// changes its meaning whenever the simulation gets a new step or field.
+// Stories in which a set with an offline member lost its quorum. They are written out, because a
+// seed changes its meaning whenever the simulation gets a new step or field.
 import type { AnySetSpec } from '../../../src/core/api/ordinal/any-set.ts';
 import type { Scenario } from '../scenario.ts';
 import { overrideOf } from './random-quorum-set.ts';

@@ -86,7 +86,7 @@ function returnsAsItWas(): Check {
   };
 }
 
-/** A set that reports `Stopped` has no member's pod, and loses no PVC that it had during the stop. */
+/** A set that reports `Stopped` has no member's pod, and a stopped set loses no PVC. */
 function watchStops({ world, history }: Cluster, database: Voters): void {
   const kept = new Map<string, string>();
   const isOfMember = (object: KubernetesObject) => /db-\d+$/.test(nameOf(object));

@@ -94,7 +94,7 @@ export const quorumEdits: Readonly<Record<string, Workload>> = {
   },
 };
 
-/** The other steps go on meanwhile. A StatefulSet keeps running, which is the best that can happen. */
+/** The other steps go on meanwhile. A StatefulSet ignores the field, and keeps running. */
 export const stopAndStart: Workload = async (cluster, { durationMs }) => {
   await changeSpec(cluster, { stopped: true });
   await cluster.users.pause(durationMs);

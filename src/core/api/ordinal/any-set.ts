@@ -71,7 +71,7 @@ export interface AnySet extends Omit<StatefulSet, 'spec' | 'status'> {
 export const isDividedSet = ({ spec, status }: AnySet): boolean =>
   spec?.clusters !== undefined || status?.division !== undefined;
 
-/** OS-208. A set that already runs in several clusters ignores the field, which is invalid there. */
+/** OS-208. A set that runs in several clusters ignores the field, which is invalid there. */
 export const isStopped = ({ spec, status }: AnySet): boolean =>
   spec?.stopped === true && status?.division === undefined;
 

@@ -22,7 +22,7 @@ export function started<T extends KubernetesObject>(object: T): T {
   return { ...object, spec };
 }
 
-/** A stopped MongoDB or Cassandra with the spec from before its stop. Any other object is unchanged. */
+/** Gives a stopped MongoDB or Cassandra the spec from before its stop. */
 export function withRunningSpec<T extends KubernetesObject>(object: T): T {
   const spec = isStoppedDatabase(object) && (object as Stoppable).status?.runningSpec;
   return spec ? { ...object, spec: { ...spec, stopped: true } } : object;

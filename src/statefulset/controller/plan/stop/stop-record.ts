@@ -53,7 +53,9 @@ export function earlierMembers(snapshot: Snapshot): EarlierMembers {
   const isNew = ran.length === 0 && isStopped(set);
   const earlier = isNew ? withSpec(snapshot, set.spec) : before;
   const members = isNew ? membersIn(earlier) : ran;
-  const revisions = new Map(members.map((one) => [one, revisionOfMember(earlier, one)]));
+  const usual = (ordinal: number) =>
+    isNew ? revisionForNewPod(set, ordinal, snapshot.revisions) : snapshot.revisions.current;
+  const revisions = new Map(members.map((one) => [one, knownRevision(earlier, one) ?? usual(one)]));
   const ready = pods.filter((pod) => isRunningReady(pod) && !isTerminating(pod));
   const wereReady = stop ? stop.wereReady : ready.length > 0 && ready.length === members.length;
   return {
@@ -103,18 +105,15 @@ function leftMembers({ set, pods }: Snapshot): NonNullable<StopRecord['left']> {
   return [...recorded, ...seen.filter(({ uid }) => !recorded.some((one) => one.uid === uid))];
 }
 
-function revisionOfMember(snapshot: Snapshot, ordinal: number): ControllerRevision {
-  const { set, pods, revisions } = snapshot;
-  const pod = podsByOrdinal(pods).get(ordinal);
+function knownRevision(snapshot: Snapshot, ordinal: number): ControllerRevision | undefined {
+  const pod = podsByOrdinal(snapshot.pods).get(ordinal);
   const recorded = revisionNamed(snapshot, historyOf(snapshot).revisions.get(ordinal));
   const own = pod && revisionNamed(snapshot, revisionOf(pod));
   // The record of a terminating pod has the revision that the pod was deleted in order to get.
-  const known = pod && isTerminating(pod) ? (recorded ?? own) : (own ?? recorded);
-  const isEmpty = !set.status?.replicas && !set.status?.stop?.members;
-  return known ?? (isEmpty ? revisionForNewPod(set, ordinal, revisions) : revisions.current);
+  return pod && isTerminating(pod) ? (recorded ?? own) : (own ?? recorded);
 }
 
-/** `status.rollout` keeps the revisions, so that backups and the rollout after the start know them. */
+/** `status.rollout` keeps the revisions for the start, for backups and for the next rollout. */
 function rolloutRecord(
   snapshot: Snapshot,
   ofMembers: EarlierMembers['revisions'],

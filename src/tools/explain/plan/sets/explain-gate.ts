@@ -296,27 +296,8 @@ function tellOrdinal(
         message: 'deleting it would leave fewer than minAvailable members ready',
         opens: 'wait for another member to become ready',
       };
-    case 'QuorumOfAll': {
-      const wake = { ordinals: { ...set.spec?.ordinals, offline: null } };
-      if (desiredOrdinals(set).count === 0 && !isDividedSet(set)) {
-        return {
-          message: 'all members are offline, but the quorum keeps this one running',
-          opens: 'to stop the whole set, use spec.stopped instead of ordinals.offline:',
-          byItself: false,
-          commands: [patchCommand(set, { spec: { ...wake, stopped: true } })],
-        };
-      }
-      const lower = { minAvailable: desiredOrdinals(set).count - 1 };
-      const rests = (set.spec?.ordinals?.offline ?? []).length > 0;
-      return {
-        message: noSpareMemberMessage(set) ?? GATES[gate].why,
-        opens: rests
-          ? 'bring the offline members back, and the update continues:'
-          : 'lower minAvailable, so that members can be down one at a time:',
-        byItself: false,
-        commands: [patchCommand(set, { spec: rests ? wake : lower })],
-      };
-    }
+    case 'QuorumOfAll':
+      return tellNoSpareMember(set);
     case 'GroupTurn':
       return {
         message: `it will be updated after the set ${name} of its rollout group`,
@@ -334,6 +315,28 @@ function tellOrdinal(
     default:
       return undefined;
   }
+}
+
+function tellNoSpareMember(set: Snapshot['set']): Explanation {
+      const wake = { ordinals: { ...set.spec?.ordinals, offline: null } };
+      if (desiredOrdinals(set).count === 0 && !isDividedSet(set)) {
+        return {
+          message: 'all members are offline, but the quorum keeps this one running',
+          opens: 'to stop the whole set, use spec.stopped instead of ordinals.offline:',
+          byItself: false,
+          commands: [patchCommand(set, { spec: { ...wake, stopped: true } })],
+        };
+      }
+      const lower = { minAvailable: desiredOrdinals(set).count - 1 };
+      const rests = (set.spec?.ordinals?.offline ?? []).length > 0;
+      return {
+        message: noSpareMemberMessage(set) ?? GATES.QuorumOfAll.why,
+        opens: rests
+          ? 'bring the offline members back, and the update continues:'
+          : 'lower minAvailable, so that members can be down one at a time:',
+        byItself: false,
+        commands: [patchCommand(set, { spec: rests ? wake : lower })],
+      };
 }
 
 const partitionOf = ({ spec }: Snapshot['set']) =>
