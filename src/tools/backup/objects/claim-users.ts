@@ -30,7 +30,7 @@ export interface ClaimUser {
   readonly claims: readonly PersistentVolumeClaim[];
   /** Absent: the PVCs belong to no member of a set. */
   readonly set?: AnySet;
-  /** True for a member that its set runs unless it is stopped: it is neither offline nor scaled away. */
+  /** True for a member that is neither offline nor scaled away, also in a stopped set. */
   readonly isActive: boolean;
 }
 

@@ -318,25 +318,25 @@ function tellOrdinal(
 }
 
 function tellNoSpareMember(set: Snapshot['set']): Explanation {
-      const wake = { ordinals: { ...set.spec?.ordinals, offline: null } };
-      if (desiredOrdinals(set).count === 0 && !isDividedSet(set)) {
-        return {
-          message: 'all members are offline, but the quorum keeps this one running',
-          opens: 'to stop the whole set, use spec.stopped instead of ordinals.offline:',
-          byItself: false,
-          commands: [patchCommand(set, { spec: { ...wake, stopped: true } })],
-        };
-      }
-      const lower = { minAvailable: desiredOrdinals(set).count - 1 };
-      const rests = (set.spec?.ordinals?.offline ?? []).length > 0;
-      return {
-        message: noSpareMemberMessage(set) ?? GATES.QuorumOfAll.why,
-        opens: rests
-          ? 'bring the offline members back, and the update continues:'
-          : 'lower minAvailable, so that members can be down one at a time:',
-        byItself: false,
-        commands: [patchCommand(set, { spec: rests ? wake : lower })],
-      };
+  const wake = { ordinals: { ...set.spec?.ordinals, offline: null } };
+  if (desiredOrdinals(set).count === 0 && !isDividedSet(set)) {
+    return {
+      message: 'all members are offline, but the quorum keeps this one running',
+      opens: 'to stop the whole set, use spec.stopped instead of ordinals.offline:',
+      byItself: false,
+      commands: [patchCommand(set, { spec: { ...wake, stopped: true } })],
+    };
+  }
+  const lower = { minAvailable: desiredOrdinals(set).count - 1 };
+  const rests = (set.spec?.ordinals?.offline ?? []).length > 0;
+  return {
+    message: noSpareMemberMessage(set) ?? GATES.QuorumOfAll.why,
+    opens: rests
+      ? 'bring the offline members back, and the update continues:'
+      : 'lower minAvailable, so that members can be down one at a time:',
+    byItself: false,
+    commands: [patchCommand(set, { spec: rests ? wake : lower })],
+  };
 }
 
 const partitionOf = ({ spec }: Snapshot['set']) =>
