@@ -146,7 +146,12 @@ function dataCommands(sets: ReplicaSets, server: Mongod): Commands {
   };
   return {
     buildInfo: () => ({ version: '8.0.0' }),
-    getParameter: () => ({ featureCompatibilityVersion: { version: '8.0' } }),
+    getParameter: () => ({
+      featureCompatibilityVersion: { version: server.disk.data?.fcv ?? '8.0' },
+    }),
+    setFeatureCompatibilityVersion: write(
+      (data, command) => (data.fcv = String(command['setFeatureCompatibilityVersion'])),
+    ),
     fsync: () => ({}),
     insert: write((data, { documents }) => data.rows.push(...(documents as unknown[]))),
     find({ find, filter }) {

@@ -19,6 +19,7 @@ interface Data {
   rows: unknown[];
   users: Document[];
   concern?: unknown;
+  fcv?: string;
 }
 
 /** What a member has on its volume. */

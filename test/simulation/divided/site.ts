@@ -1,7 +1,7 @@
 // One of several simulated clusters: the real API server, controllers, a node, and its connections
 // to the others.
 import type { Pod } from '../../../src/core/api/generated/types.ts';
-import { type AnySet, ordinalSets } from '../../../src/core/api/ordinal/any-set.ts';
+import { type AnySet, ordinalSets, type SetHook } from '../../../src/core/api/ordinal/any-set.ts';
 import { pods } from '../../../src/core/api/resources.ts';
 import { type Random, seededRandom } from '../../../src/core/base/random.ts';
 import { createClient } from '../../../src/core/client/create-client.ts';
@@ -37,7 +37,7 @@ export interface SiteOptions {
   readonly random: Random;
   readonly sites: ReadonlyMap<string, Site>;
   /** A command in a pod of the site; true: it has succeeded. */
-  readonly run: (site: Site, pod: Pod, command: readonly string[]) => boolean;
+  readonly run: (site: Site, pod: Pod, hook: SetHook) => boolean;
   /** May change what the controller sends to another cluster: for planted bugs. */
   readonly onSend?: ((request: TransportRequest) => TransportRequest) | undefined;
 }
@@ -150,10 +150,10 @@ export class Site {
   }
 
   #runIn(site: Site, process: SimulatedProcess): RunInPod {
-    return async (pod, { command }) => {
+    return async (pod, hook) => {
       await new Promise<void>((resolve) => process.deliver(HOOK_MS, resolve));
       if (!site.isOn || this.cuts.has(site.name)) throw new ConnectionError('no route to host');
-      return { exitCode: this.#options.run(site, pod, command) ? 0 : 1, output: '' };
+      return { exitCode: this.#options.run(site, pod, hook) ? 0 : 1, output: '' };
     };
   }
 

@@ -7,6 +7,7 @@ import {
   type AnySet,
   type AnySetSpec,
   ordinalSets,
+  type SetHook,
 } from '../../../src/core/api/ordinal/any-set.ts';
 import { persistentVolumeClaims, pods } from '../../../src/core/api/resources.ts';
 import { loadSchemaCompilers } from '../../../src/cluster/apiserver/custom-resources/load-schema-compilers.ts';
@@ -46,8 +47,10 @@ export class Sites {
 
   constructor({ seed, names, fenceLies, onSend }: SitesOptions) {
     const { world } = this;
-    const run = (site: Site, pod: Pod, command: readonly string[]) => {
-      this.hooks.push([site.name, nameOf(pod), ...command].join(' '));
+    const run = (site: Site, pod: Pod, { command, container }: SetHook) => {
+      this.hooks.push(
+        [site.name, nameOf(pod), ...(container ? [container] : []), ...command].join(' '),
+      );
       if (command[0] === 'fence' && !fenceLies) this.switchOff(command[1] ?? '');
       return true;
     };
