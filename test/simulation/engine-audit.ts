@@ -204,7 +204,7 @@ export class EngineAudit {
   }
 }
 
-/** OS-303: `Held` needs a pause, a partition or a strategy that holds it, or must name its cause. */
+/** OS-303: `Held` needs a pause, a partition or `OnDelete`, or must name its cause. */
 function isHeldByNothing({ spec }: AnySet, { status }: Plan): boolean {
   const { reason, message } = findCondition(status.conditions, 'Progressing') ?? {};
   const { type, rollingUpdate } = spec?.updateStrategy ?? {};
