@@ -114,7 +114,8 @@ const members: Row[] = [
         { namespace, name: 'other' },
         { clusterIP: 'None', selector: labels },
       ];
-      return applyManifests(client, [{ apiVersion: 'v1', kind: 'Service', metadata, spec }]);
+      const service = { apiVersion: 'v1', kind: 'Service', metadata, spec };
+      return applyManifests(client, [service]);
     },
     edit: { serviceName: 'other' },
     planAndWhySay: /DNS names?.* until (it|they) restart/,

@@ -179,7 +179,7 @@ async function tryRow(table: Table, row: Row, namespace: string): Promise<void> 
       apiVersion,
       kind,
       metadata: { namespace, name: 'db' },
-      spec: applyMergePatch(spec as Json, row.edit as Json),
+      spec: applyMergePatch(spec as unknown as Json, row.edit as Json),
     };
     // The commands reach the cluster as they do for a user.
     const { client } = openCluster({ kubeconfig: table.plane().kubeconfig });
