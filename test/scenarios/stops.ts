@@ -133,7 +133,7 @@ const stoppedMongodb: Scenario = {
   changing: /./,
   profiles: ['hardened'],
   runsAlone: true,
-  needsRealCluster: true,
+  needsImages: true,
   images: ['mongodb', 'node'],
   timeoutMs: 1_800_000,
   async run(stage) {

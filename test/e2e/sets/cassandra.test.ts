@@ -137,6 +137,29 @@ describeWithPods('a Cassandra, with the permissions that `ordinal install` gives
     ]);
   });
 
+  test('a stopped ring is backed up, follows whenDeleted, and starts with the same nodes', async () => {
+    const ids = () => server.field('cassandra shop', '{.status.hostIDs}');
+    const before = await ids();
+    await change({ stopped: true, nodes: 1 });
+    await untilSays('Stopped');
+    expect(await server.kubectl('get', 'pods', '-o=name')).toBe('');
+    const backup = await command('backup', join(folder, 'stopped'), 'cassandra/shop');
+    expect(backup, backup.stderr).toMatchObject({ code: 0 });
+    for (const [whenDeleted, is] of [
+      ['Delete', /^OrdinalSet$/],
+      ['Retain', /^$/],
+    ] as const) {
+      await change({ whenDeleted });
+      const owner = '{.metadata.ownerReferences[*].kind}';
+      await server.untilField('pvc data-shop-b-0', owner, { is, seconds: 60 });
+    }
+    expect(await server.kubectl('get', 'pods', '-o=name')).toBe('');
+    await change({ stopped: false, nodes: 2 });
+    await untilSays('Ready Maintained');
+    expect(await ids()).toBe(before);
+    expect(calls().join()).not.toMatch(/decommission|without data|fetches/);
+  });
+
   test('`plan` shows what the operator and its sets would do', async () => {
     const plan = (fields: object) =>
       ordinal(['plan', '-f', '-'], {
