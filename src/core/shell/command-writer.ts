@@ -88,7 +88,7 @@ const namesNamespace = ({ args }: Command) =>
 function isComplete(command: Command): boolean {
   const { program, args } = command;
   if (namesNamespace(command)) return true;
-  if (program === 'kubectl') return args.length > (args[0] === 'get' ? 1 : 2);
+  if (program === 'kubectl') return args.length > (/^(get|uncordon)$/.test(args[0] ?? '') ? 1 : 2);
   if (program === 'helm') return false;
   return /^(why|audit)$|^link [^-]|\/|\bSOURCE\b/.test(args.join(' '));
 }
