@@ -7,7 +7,7 @@ import { askWhy, historyOf, paste, quotedIn, runOrdinal, untilWhy } from './user
 
 const IS_COMMAND = /^\S*(kubectl|ordinal|helm|node)\S* \S+ \S/;
 /** Looking at something again is no step. */
-const ONLY_SHOWS = /^\S+( --\S+ \S+)* (get|describe|logs|top|why|backup list) /;
+const ONLY_SHOWS = /^\S+( --\S+ ('[^']*'|\S+))* (get|describe|logs|top|why|backup list) /;
 
 type Row = Pick<Problem, 'declines' | 'edit' | 'keeps'>;
 
@@ -29,26 +29,32 @@ async function adviceOfWhy(stage: Stage, { declines }: Row): Promise<string[]> {
 export async function expectAdviceToEnd(stage: Stage, row: Row): Promise<void> {
   const { db } = stage;
   const { pasted, failed } = historyOf(stage);
-  const printed: string[] = [];
+  const taken = new Set(pasted);
   let hasChanged = false;
+  const follow = async (printed: readonly string[]) => {
+    const steps = [...new Set(printed)].filter(
+      (line) => IS_COMMAND.test(line) && !ONLY_SHOWS.test(line) && !row.declines?.test(line),
+    );
+    const repeated = steps.filter((line) => taken.has(line));
+    expect(repeated, 'the steps that are advised again').toEqual([]);
+    const remaining = steps.filter((line) => !pasted.has(line));
+    await paste(stage, remaining, row.edit);
+    hasChanged ||= remaining.length > 0;
+  };
   for (const args of failed.splice(0)) {
     const { code, stderr } = await runOrdinal(stage, ...args);
-    printed.push(...quotedIn(stderr), ...(stderr.match(/(?<=^ {2}).*/gm) ?? []));
     hasChanged ||= code === 0;
+    await follow([...quotedIn(stderr), ...(stderr.match(/(?<=^ {2}).*/gm) ?? [])]);
   }
-  printed.push(...(await adviceOfWhy(stage, row)));
-  const steps = [...new Set(printed)].filter(
-    (line) => IS_COMMAND.test(line) && !ONLY_SHOWS.test(line) && !row.declines?.test(line),
-  );
-  expect(
-    steps.filter((line) => pasted.has(line)),
-    'the steps that are advised again',
-  ).toEqual([]);
-  await paste(stage, steps, row.edit);
-  if ((steps.length === 0 && !hasChanged) || !(await exists(stage, db.word))) return;
+  await follow(await adviceOfWhy(stage, row));
+  if (!hasChanged || !(await exists(stage, db.word))) return;
+  // `why` reports some problems only when nothing else is pending.
   await untilWhy(stage, db.word, [
-    `nothing is pending after the remaining advice:\n${steps.join('\n')}`,
-    ({ reasons }) => reasons.length === 0,
+    'nothing is pending after the remaining advice',
+    async ({ reasons }) => {
+      await follow(await adviceOfWhy(stage, row));
+      return reasons.length === 0;
+    },
   ]);
   await db.expectData(row.keeps ?? db.written);
 }
