@@ -220,6 +220,15 @@ describe('a stopped OrdinalSet', () => {
     expect(images()).toEqual(['v2']);
   });
 
+  it('OS-211: is not Stopped while the StatefulSet that it replaces still has a pod', async () => {
+    const owner = { apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'web', uid: 'earlier' };
+    await kit.createOrphan('web-0', { ownerReferences: [{ ...owner, controller: true }] });
+    await kit.create({ stopped: true });
+    expect(condition('Ready')?.status).not.toBe('True');
+    await kit.patchPod('web-0', { metadata: { ownerReferences: null } });
+    expect([kit.podNames(), condition('Ready')?.reason]).toEqual([[], 'Stopped']);
+  });
+
   it('OS-212: is invalid together with clusters', () => {
     const { read, faultsOf } = ordinalSetKind(gates);
     const clusters = [{ context: 'a', ordinals: '0-2' }];
