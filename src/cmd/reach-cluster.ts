@@ -7,6 +7,11 @@ import { withRepeatedReads } from '../core/client/repeated-reads.ts';
 import { openCluster } from '../cluster/host/connection/open-cluster.ts';
 import { contextText } from './chosen-cluster.ts';
 
+const NO_CLUSTER =
+  'start a local cluster with `ordinal up --detach`, or choose another with --context';
+const UNTRUSTED =
+  "check the server and the certificate-authority in the kubeconfig; if it names no CA, add the cluster's CA to this machine's store, or set SSL_CERT_FILE to its file";
+
 /** Throws an OrdinalError with `code` if nothing answers. */
 export async function reachCluster(
   { namespace, ...options }: ClusterOptions,
@@ -19,8 +24,7 @@ export async function reachCluster(
     .catch((cause: unknown) => {
       if (cause instanceof StatusError) return;
       if (!(cause instanceof OrdinalError) || cause.code !== 'ORD_CONNECTION') throw cause;
-      const action =
-        'start a local cluster with `ordinal up --detach`, or choose another with --context';
+      const action = /certificate|altnames/i.test(cause.message) ? UNTRUSTED : NO_CLUSTER;
       throw new OrdinalError(code, `cannot reach ${contextText(cluster)}: ${cause.message}`, {
         action,
         cause,

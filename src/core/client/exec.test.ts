@@ -1,8 +1,11 @@
 // Commands in pods of clusters that are reached in other ways than directly.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import { connect, type AddressInfo, type Socket } from 'node:net';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { WebSocketServer } from 'ws';
 import { issueServer, makeAuthority } from '../pki/certificate-authority.ts';
 import { systemClock } from '../base/clock.ts';
@@ -56,4 +59,21 @@ test('exec finds a server behind a proxy, at an address with a path', async () =
     `CONNECT api.lan:443 Basic ${btoa('me:geheim')}`,
     '/k8s/clusters/c-1/api/v1/namespaces/default/pods/web-0/exec',
   ]);
+});
+
+test('without a CA in the connection, that of SSL_CERT_FILE is trusted', async ({
+  onTestFinished,
+}) => {
+  const { port } = api.address() as AddressInfo;
+  const connection = { server: `https://127.0.0.1:${port}`, tlsServerName: 'api.lan' };
+  const command = { namespace: 'default', pod: 'web-0', command: ['date'] };
+  await expect(execInPod(connection, command)).rejects.toThrow('certificate');
+  const folder = mkdtempSync(join(tmpdir(), 'ordinal-ca-'));
+  onTestFinished(() => {
+    vi.unstubAllEnvs();
+    rmSync(folder, { recursive: true });
+  });
+  writeFileSync(join(folder, 'ca.crt'), authority.certificate);
+  vi.stubEnv('SSL_CERT_FILE', join(folder, 'ca.crt'));
+  expect((await execInPod(connection, command)).exitCode).toBe(0);
 });

@@ -1,5 +1,6 @@
 // Finds the API server and credentials for a command, as controllers and kubectl do.
 import { delimiter } from 'node:path';
+import { isatty } from 'node:tty';
 import { systemClock } from '../../../core/base/clock.ts';
 import {
   homeSelectsCluster,
@@ -12,7 +13,10 @@ import { runCredentialProgram } from './credential-program.ts';
 
 interface Choice {
   readonly context?: string | undefined;
-  /** In a pod, a controller uses the ServiceAccount even if `~/.kube/config` selects a cluster. */
+  /**
+   * In a pod, a controller uses the ServiceAccount even if `~/.kube/config` selects a cluster. It
+   * never lets a credential plugin ask a question.
+   */
   readonly isController?: boolean | undefined;
 }
 
@@ -36,7 +40,8 @@ function loadConnection(
   env: NodeJS.ProcessEnv,
   { context, isController }: Choice,
 ): KubeconfigConnection {
-  const exec = { run: runCredentialProgram, clock: systemClock };
+  const hasTerminal = !isController && isatty(0);
+  const exec = { run: runCredentialProgram, clock: systemClock, hasTerminal };
   const chosen = { exec, ...(context === undefined ? {} : { context }) };
   if (kubeconfig !== undefined) return loadKubeconfig({ path: kubeconfig, ...chosen });
   const listed = (env['KUBECONFIG'] ?? '').split(delimiter).filter((path) => path !== '');

@@ -10,10 +10,10 @@ const OUTPUT_LENGTH_MAX = 1024 * 1024;
 
 /** Returns the plugin's stdout and passes its stderr through. Throws OrdinalError. */
 export async function runCredentialProgram(program: CredentialProgram): Promise<string> {
-  const { command, args, env, installHint } = program;
+  const { command, args, env, installHint, isInteractive } = program;
   const child = spawn(command, args, {
     env: { ...process.env, ...env },
-    stdio: ['ignore', 'pipe', 'inherit'],
+    stdio: [isInteractive ? 'inherit' : 'ignore', 'pipe', 'inherit'],
     timeout: TIMEOUT_MINUTES * 60_000,
     killSignal: 'SIGKILL',
   });

@@ -20,6 +20,8 @@ interface ExecConfigContext {
   readonly cluster: Readonly<Record<string, unknown>>;
   /** The CA certificate in base64, even if the kubeconfig refers to it as a file. */
   readonly ca: string | undefined;
+  /** Standard input is a terminal at which a person can answer. */
+  readonly hasTerminal?: boolean | undefined;
 }
 
 /** Throws OrdinalError `ORD_KUBECONFIG`. */
@@ -30,20 +32,29 @@ export function readExecConfig(exec: unknown, surroundings: ExecConfigContext): 
     throw fault(`has an unsupported apiVersion (supported: ${VERSIONS.join(', ')})`);
   }
   if (typeof command !== 'string' || command === '') throw fault('does not specify a command');
-  if (interactiveMode === 'Always') throw fault('requires a terminal (interactiveMode: Always)');
-  const info = { apiVersion, kind: 'ExecCredential', spec: specOf(exec, surroundings) };
+  const isInteractive = surroundings.hasTerminal === true && interactiveMode !== 'Never';
+  if (interactiveMode === 'Always' && !isInteractive) {
+    const message = 'user.exec of the kubeconfig requires a terminal (interactiveMode: Always)';
+    throw new OrdinalError('ORD_KUBECONFIG', message, {
+      action:
+        'Run the command with a terminal as its input. Controllers and scripts need credentials that ask nothing.',
+    });
+  }
+  const spec = { interactive: isInteractive, ...clusterInfo(exec, surroundings) };
+  const info = { apiVersion, kind: 'ExecCredential', spec };
   const isRelative = command.includes('/') && !command.startsWith('/');
   return {
     apiVersion,
     command: isRelative ? join(surroundings.folder, command) : command,
     args: listOf(exec['args']).map(String),
     env: { ...variablesOf(exec['env']), KUBERNETES_EXEC_INFO: JSON.stringify(info) },
+    isInteractive,
     installHint: typeof exec['installHint'] === 'string' ? exec['installHint'] : '',
   };
 }
 
-function specOf(exec: JsonObject, { cluster, ca }: ExecConfigContext): object {
-  if (exec['provideClusterInfo'] !== true) return { interactive: false };
+function clusterInfo(exec: JsonObject, { cluster, ca }: ExecConfigContext): object {
+  if (exec['provideClusterInfo'] !== true) return {};
   const known = Object.fromEntries(
     CLUSTER_FIELDS.flatMap((name) => (cluster[name] === undefined ? [] : [[name, cluster[name]]])),
   );
@@ -51,7 +62,7 @@ function specOf(exec: JsonObject, { cluster, ca }: ExecConfigContext): object {
   const config = extensions.find(({ name }) => name === `${GROUP}/exec`)?.['extension'];
   const authority = ca === undefined ? {} : { 'certificate-authority-data': ca };
   const own = { ...known, ...authority, ...(config === undefined ? {} : { config }) };
-  return { interactive: false, cluster: own };
+  return { cluster: own };
 }
 
 function variablesOf(list: Json | undefined): Record<string, string> {

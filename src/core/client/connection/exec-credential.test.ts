@@ -92,3 +92,20 @@ test('a relative command path is resolved against the directory of the kubeconfi
     'login',
   ]);
 });
+
+test.each([
+  [undefined, true, true],
+  ['Always', true, true],
+  ['Never', true, false],
+  ['IfAvailable', false, false],
+])(
+  'with interactiveMode %s and a terminal: %s, the plugin may ask: %s',
+  (mode, hasTerminal, mayAsk) => {
+    const exec = { apiVersion: V1, command: 'login', ...(mode && { interactiveMode: mode }) };
+    const { isInteractive, env } = readExecConfig(exec, { ...surroundings, hasTerminal });
+    expect([isInteractive, JSON.parse(env['KUBERNETES_EXEC_INFO']!).spec.interactive]).toEqual([
+      mayAsk,
+      mayAsk,
+    ]);
+  },
+);

@@ -13,6 +13,8 @@ export interface CredentialProgram {
   readonly env: Readonly<Record<string, string>>;
   /** Shown if the program is not installed. */
   readonly installHint: string;
+  /** The program may read from the terminal. */
+  readonly isInteractive?: boolean;
 }
 
 /** Runs a program and returns its output. Throws OrdinalError. */
@@ -21,6 +23,8 @@ export type RunProgram = (program: CredentialProgram) => Promise<string>;
 export interface ExecTools {
   readonly run: RunProgram;
   readonly clock: Clock;
+  /** Standard input is a terminal at which a person can answer. */
+  readonly hasTerminal?: boolean;
 }
 
 export interface ExecConfig extends CredentialProgram {

@@ -4,11 +4,8 @@ import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { buildConnector, Dispatcher } from 'undici';
 import { canonicalJson } from '../../api/meta/canonical-json.ts';
-import { jsonText, parseExact } from '../../api/meta/exact-json.ts';
-import type { Json, JsonObject } from '../../api/meta/object.ts';
-import { isJsonObject } from '../../api/meta/object.ts';
-import type { Status } from '../../api/generated/types.ts';
-import { StatusError, statusError } from '../../api/meta/status-error.ts';
+import { jsonText } from '../../api/meta/exact-json.ts';
+import type { Json } from '../../api/meta/object.ts';
 import type { Clock } from '../../base/clock.ts';
 import { sleep, keepAlive } from '../../base/clock.ts';
 import { errorMessage, OrdinalError, systemErrorCode } from '../../base/errors.ts';
@@ -17,6 +14,8 @@ import type { RequestHeaders } from './impersonation.ts';
 import { LineSplitter } from './line-splitter.ts';
 import { ListParser } from './list-parser.ts';
 import { proxyFor, type Environment } from './proxy.ts';
+import { parseObject, refusalFrom } from './refusal.ts';
+import { tlsOptions } from './tls-options.ts';
 import { renewableAgent, type ClientIdentity } from './renewed-agent.ts';
 import type { Transport, TransportRequest, WatchEvent, WatchHandler } from '../transport.ts';
 import type { WatchStream } from '../transport.ts';
@@ -25,7 +24,7 @@ import type { WatchStream } from '../transport.ts';
 export interface HttpConnection {
   /** `https://host:port`, possibly with a path prefix. */
   readonly server: string;
-  /** PEM. Absent: the certificate authorities that Node trusts. */
+  /** PEM. Absent: the certificate authorities that Node.js or the machine trusts. */
   readonly ca?: string | Buffer;
   /** PEM of the client certificate and its key. */
   readonly cert?: string | Buffer;
@@ -192,16 +191,7 @@ function bodyText(body: unknown): string {
 }
 
 async function createAgent(options: HttpTransportOptions): Promise<Dispatcher> {
-  const { ca, cert, key, insecureSkipTlsVerify, tlsServerName } = options;
-  const connect = {
-    timeout: CONNECT_TIMEOUT_MS,
-    rejectUnauthorized: insecureSkipTlsVerify !== true,
-    // As in Go, any of these certificates is a trust anchor, even the server's own.
-    ...(ca === undefined ? {} : { ca, allowPartialTrustChain: true }),
-    ...(cert === undefined ? {} : { cert }),
-    ...(key === undefined ? {} : { key }),
-    ...(tlsServerName === undefined ? {} : { servername: tlsServerName }),
-  };
+  const connect = { timeout: CONNECT_TIMEOUT_MS, ...(await tlsOptions(options)) };
   const { server, proxyUrl, dial, environment = {} } = options;
   if (dial) {
     const { Agent, buildConnector } = await import('undici');
@@ -298,47 +288,8 @@ async function readBody(response: Response, { trimItem }: TransportRequest): Pro
   }
 }
 
-/**
- * Returns an error with the Status that the server sent, or else with a Status built from the HTTP
- * code and the response body.
- */
-async function failureOf(response: Response): Promise<StatusError> {
-  const { statusCode } = response;
-  const text = await response.body.text().catch(() => '');
-  if (isJsonResponse(response)) {
-    const status = parseObject(text);
-    if (status?.['kind'] === 'Status') {
-      return new StatusError({ ...(status as unknown as Status), code: statusCode });
-    }
-  }
-  const message = text.trim().slice(0, 1000) || `the server responded with status ${statusCode}`;
-  return statusError(REASONS[statusCode] ?? '', message, { code: statusCode });
-}
-
-const REASONS: Record<number, Parameters<typeof statusError>[0]> = {
-  400: 'BadRequest',
-  401: 'Unauthorized',
-  403: 'Forbidden',
-  404: 'NotFound',
-  405: 'MethodNotAllowed',
-  406: 'NotAcceptable',
-  410: 'Gone',
-  413: 'RequestEntityTooLarge',
-  415: 'UnsupportedMediaType',
-  429: 'TooManyRequests',
-  500: 'InternalError',
-  503: 'ServiceUnavailable',
-  504: 'Timeout',
-};
-
-function parseObject(text: string): JsonObject | undefined {
-  try {
-    const value: unknown = parseExact(text);
-    return isJsonObject(value) ? value : undefined;
-  } catch {
-    return undefined;
-  }
-}
+const failureOf = async ({ statusCode, body }: Response) =>
+  refusalFrom(statusCode, await body.text().catch(() => ''));
 
 /** Passes one event per line to the handler (API-508) until end, stop or abort. */
 function readWatch(

@@ -216,7 +216,8 @@ function userConnection(
   refuse(user, [...(exec ? [] : ['exec']), ...UNSUPPORTED_USER_FIELDS]);
   if (exec && user.fields['exec'] !== undefined) {
     const ca = dataOrFile(cluster, 'certificate-authority')?.toString('base64');
-    const surroundings = { folder: user.folder, cluster: cluster.fields, ca };
+    const { hasTerminal } = exec;
+    const surroundings = { folder: user.folder, cluster: cluster.fields, ca, hasTerminal };
     const credentials = execCredentials(readExecConfig(user.fields['exec'], surroundings), exec);
     return { ...credentials, ...impersonation(user) };
   }

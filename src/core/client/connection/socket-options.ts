@@ -1,21 +1,18 @@
 // The options for a dedicated connection to an API server, for `ws` or `node:https`.
 import type { ClientOptions } from 'ws';
 import type { HttpConnection } from './http-transport.ts';
+import { tlsOptions } from './tls-options.ts';
 
 export async function socketOptions(connection: HttpConnection): Promise<ClientOptions> {
-  const { ca, token, headers, insecureSkipTlsVerify, tlsServerName, server } = connection;
-  const { cert, key } = (await connection.identity?.()) ?? connection;
+  const { token, headers, server } = connection;
+  const identity = await connection.identity?.();
   const bearer = typeof token === 'function' ? await token() : (token ?? '');
   return {
-    ...(ca === undefined ? {} : { ca, allowPartialTrustChain: true }),
-    ...(cert === undefined ? {} : { cert }),
-    ...(key === undefined ? {} : { key }),
-    ...(tlsServerName === undefined ? {} : { servername: tlsServerName }),
+    ...(await tlsOptions({ ...connection, ...identity })),
     headers: {
       ...(headers as Record<string, string>),
       ...(bearer === '' ? {} : { authorization: `Bearer ${bearer}` }),
     },
-    rejectUnauthorized: insecureSkipTlsVerify !== true,
     perMessageDeflate: false,
     ...(await routeOptions(connection, server.startsWith('https:'))),
   };

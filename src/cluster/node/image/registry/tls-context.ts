@@ -1,10 +1,9 @@
 // The CAs and client certificates of TLS connections: the CAs of Node.js, the files that the user
 // names for a host, and if necessary the machine's own CAs.
 import { readFile } from 'node:fs/promises';
-import { createSecureContext, rootCertificates, type SecureContext } from 'node:tls';
+import { createSecureContext, type SecureContext } from 'node:tls';
 import { decodePemFile } from '../../../../core/api/meta/text-encoding.ts';
 import { errorMessage, systemErrorCode } from '../../../../core/base/errors.ts';
-import type { Environment } from '../../../../core/client/connection/proxy.ts';
 import { RegistryFailure } from './registry-failure.ts';
 
 /** `tls` of a host in registries.yaml. */
@@ -14,15 +13,6 @@ export interface TlsFiles {
   readonly keyFile?: string | undefined;
   readonly insecureSkipVerify?: boolean | undefined;
 }
-
-/** Where distributions keep the CAs that a machine trusts. */
-const MACHINE_AUTHORITIES = [
-  '/etc/ssl/certs/ca-certificates.crt',
-  '/etc/pki/tls/certs/ca-bundle.crt',
-  '/etc/ssl/ca-bundle.pem',
-  '/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem',
-  '/etc/ssl/cert.pem',
-];
 
 /**
  * Creates the TLS context for a host. It trusts the host's CA file and `authorities`, or the CAs of
@@ -46,21 +36,6 @@ export async function createTlsContext(
     const names = [caFile, certFile, keyFile].filter((name) => name !== undefined).join(', ');
     throw fileFault(`cannot use the certificates of ${names}: ${errorMessage(cause)}`, cause);
   }
-}
-
-/** All CA certificates that Node.js, the machine and the user's environment trust. Never fails. */
-export async function trustedCaCertificates(env: Environment): Promise<string[]> {
-  const read = (file: string) => readFile(file, 'utf8').catch(() => '');
-  const texts: string[] = [];
-  for (const file of [env['SSL_CERT_FILE'], env['NODE_EXTRA_CA_CERTS']]) {
-    if (file) texts.push(await read(file));
-  }
-  for (const file of MACHINE_AUTHORITIES) {
-    const text = await read(file);
-    texts.push(text);
-    if (text !== '') break;
-  }
-  return [...rootCertificates, ...texts.filter((text) => text !== '')];
 }
 
 async function readPem(field: string, file: string): Promise<string> {
