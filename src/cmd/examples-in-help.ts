@@ -39,7 +39,11 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   ],
   scale: ['ordinal scale sts/web --replicas 5'],
   exec: ['ordinal exec web-0 -- hostname', 'ordinal exec -it web-0 -- sh'],
-  logs: ['ordinal logs web-0 --previous', 'ordinal logs --follow --tail 100'],
+  logs: [
+    'ordinal logs web-0 --previous',
+    'ordinal logs -l app=nginx --follow',
+    'ordinal logs --follow --tail 100',
+  ],
   run: ['ordinal run -- getent hosts pg-0.pg', 'ordinal run -- psql -h ADDRESS -U postgres'],
   kubeconfig: ['ordinal kubeconfig --name two >two.yaml'],
   doctor: ['ordinal doctor', 'ordinal doctor --apparmor | sudo sh'],

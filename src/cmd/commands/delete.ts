@@ -20,6 +20,9 @@ export function deleteCommand(): Command {
     )
     .addOption(selectorOption())
     .addOption(
+      new Option('--all', 'delete all objects of these types in the namespace').conflicts(['selector', 'filename']),
+    )
+    .addOption(
       new Option(
         '--cascade <mode>',
         "when dependent objects, such as a set's pods, are deleted; orphan keeps them",

@@ -1,6 +1,6 @@
 // Declares the arguments and options of `ordinal logs`.
 import { Option, type Command } from 'commander';
-import { containerOption, exitAfterOutput, KubectlCommand } from '../kubectl-command.ts';
+import { containerOption, exitAfterOutput, KubectlCommand, selectorOption } from '../kubectl-command.ts';
 import type { PodLogOptions } from '../objects/pod-logs.ts';
 import { dataDirOption, nameOption, wholeNumber } from '../options.ts';
 import {
@@ -22,9 +22,10 @@ export function logsCommand(): Command {
     .description("print the log of a pod, or the embedded cluster's server log")
     .argument(
       '[pod]',
-      'a pod, or a workload such as sts/web; without it, the server log of a cluster that was started with --detach',
+      'a pod, or a workload such as sts/web; without it or -l, the server log of a cluster that was started with --detach',
     )
     .addOption(containerOption())
+    .addOption(selectorOption())
     .option('-f, --follow', 'keep printing new lines', false)
     .addOption(new Option('--tail <n>', 'print only the last n lines').argParser(lines))
     .option('-p, --previous', 'print the log of the container before its last restart')
@@ -38,14 +39,19 @@ export function logsCommand(): Command {
       ) => {
         const options = tail === ALL_LINES ? rest : { ...rest, tail };
         const isGiven = (name: string) => command.getOptionValueSource(name) === 'cli';
-        if (pod === undefined) {
+        const { selector } = options;
+        if (pod === undefined && selector === undefined) {
           if (OF_POD.some(isGiven)) command.error('error: these options need the name of a pod');
           return await printServerLog(options);
         }
         if (OF_SERVER.some(isGiven))
           command.error('error: choose the cluster of a pod with --context or --kubeconfig');
-        const { printPodLog } = await import('../objects/pod-logs.ts');
-        await printPodLog(pod, options);
+        if (selector !== undefined && (pod !== undefined || selector.trim() === ''))
+          command.error('error: give either the name of a pod, or -l with a label');
+        const { printPodLog, printSelectedLogs } = await import('../objects/pod-logs.ts');
+        await (pod === undefined
+          ? printSelectedLogs(selector ?? '', options)
+          : printPodLog(pod, options));
         await exitAfterOutput();
       },
     );

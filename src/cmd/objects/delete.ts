@@ -1,9 +1,14 @@
 // `ordinal delete`: deletes objects as kubectl does, and says what happens to their data.
 import { matches, parseLabelSelector } from '../../core/api/meta/labels.ts';
 import { nameOf, namespacedName, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
-import { ignoring, isNotFound, type StatusError } from '../../core/api/meta/status-error.ts';
+import {
+  ignoring,
+  isNotFound,
+  isNotFoundOrForbidden,
+  type StatusError,
+} from '../../core/api/meta/status-error.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
-import { quotedCommand } from '../../core/base/pure/command.ts';
+import { commandOf, quotedCommand } from '../../core/base/pure/command.ts';
 import type { Client } from '../../core/client/client.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import { poll } from '../../core/client/poll.ts';
@@ -19,18 +24,22 @@ import {
   selectByArguments,
   selectByManifests,
   type SelectedObject,
+  type Selection,
 } from '../../tools/objects/select-objects.ts';
 import { readGivenManifests } from '../apply/given-manifests.ts';
 import { announceChange } from '../chosen-cluster.ts';
 import { reachCluster } from '../reach-cluster.ts';
 import { confirmRisks, printKeptClaims, type DataLossOptions } from './about-data.ts';
 import { printLine, printNote, reportRefusal } from './output.ts';
+import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
+import { commandWriter } from '../../core/shell/command-writer.ts';
 
 const POLICIES = { background: 'Background', foreground: 'Foreground', orphan: 'Orphan' } as const;
 
 export interface DeleteCommandOptions extends DataLossOptions {
   readonly filename?: readonly string[];
   readonly selector?: string;
+  readonly all?: boolean;
   readonly cascade: keyof typeof POLICIES;
   readonly wait: boolean;
   readonly ignoreNotFound?: boolean;
@@ -53,8 +62,10 @@ export async function deleteObjects(
   };
   const selections = await select(cluster, { ...options, words }, onError);
   const found = await readSelected(client, selections, onError);
+  await tellOfConvertedSets(client, selections, options);
   if (found.length === 0) {
-    if (options.selector && !process.exitCode) await printLine('No resources found');
+    if ((options.selector || options.all) && !process.exitCode)
+      await printLine('No resources found');
     return;
   }
   const orphans = options.cascade === 'orphan';
@@ -86,14 +97,17 @@ async function select(
     words,
     filename,
     selector = '',
+    all = false,
     namespace,
   }: DeleteCommandOptions & { words: readonly string[] },
   onError: (error: StatusError) => void,
 ) {
   if (!filename) {
-    const selections = await selectByArguments(cluster, words, { selector });
-    if (selector.trim() !== '' || selections.every(({ name }) => name)) return selections;
-    throw argumentError('no name was given', 'name the objects, or select them with -l');
+    const selections = await selectByArguments(cluster, words, { selector, isChange: true });
+    if (all && selections.some(({ name }) => name))
+      throw argumentError('a name cannot be combined with --all', 'omit one of the two');
+    if (all || selector.trim() !== '' || selections.every(({ name }) => name)) return selections;
+    throw argumentError('no name was given', 'name the objects, or select them with -l or --all');
   }
   if (words.length > 0)
     throw argumentError('-f cannot be combined with types or names', 'repeat -f for each file');
@@ -108,6 +122,25 @@ async function select(
     `${qualifiedKind(other.resource)}/${other.name} is in the namespace ${other.namespace}, not in ${namespace}; nothing was deleted`,
     'omit --namespace, or remove the namespace from the manifest',
   );
+}
+
+/** After `ordinal adopt`, a manifest still names the StatefulSet that the OrdinalSet has replaced. */
+async function tellOfConvertedSets(
+  client: Client,
+  selections: readonly Selection[],
+  options: DeleteCommandOptions,
+): Promise<void> {
+  for (const { resource, namespace, name } of selections) {
+    if (resource.kind !== 'StatefulSet' || resource.group !== 'apps' || !name) continue;
+    const other = await client
+      .resource(ordinalSets)
+      .get({ namespace, name })
+      .catch(ignoring(isNotFoundOrForbidden));
+    if (!other) continue;
+    const deletion = commandOf('ordinal', 'delete', `ordinalset/${name}`, '-n', namespace);
+    printNote(`ordinalset/${name} remains, because it is not a StatefulSet. To delete it:`);
+    printNote(`  ${commandWriter(options).command(deletion)}`);
+  }
 }
 
 const HOLDS: Readonly<Record<string, string>> = {

@@ -1,4 +1,5 @@
 // `ordinal exec`: runs a program in a container.
+import { spawnSync } from 'node:child_process';
 import type { HttpConnection } from '../../core/client/connection/http-transport.ts';
 import { execInPod } from '../../core/client/exec.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
@@ -33,7 +34,7 @@ export async function exec(
     ...program,
     ...(options.stdin && { stdin: process.stdin }),
     onStdout: write,
-    onStderr: (piece) => process.stderr.write(piece),
+    onStderr: (piece) => void write(piece, process.stderr),
     tailBytes: TAIL_BYTES,
   });
   return exitCode;
@@ -49,6 +50,8 @@ async function inTerminal(
   if (stdout.isTTY) resize();
   stdout.on('resize', resize);
   stdin.setRawMode(true).on('data', (keys: Buffer) => terminal.type(keys));
+  // Node.js leaves output processing on, which would add a carriage return to each line feed.
+  spawnSync('stty', ['-opost'], { stdio: ['inherit', 'ignore', 'ignore'] });
   try {
     return await terminal.ended;
   } finally {

@@ -4,10 +4,11 @@ import { jsonText, parseExact } from '../../core/api/meta/exact-json.ts';
 import { nameOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { encodeYaml } from '../../core/archive/yaml-writer.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
+import { systemClock as clock } from '../../core/base/clock.ts';
 import type { Client } from '../../core/client/client.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
 import { tableRows, type Table, type TableLayout } from '../../tools/objects/plan/table-rows.ts';
-import { AS_TABLE, readTable, watchSelection } from '../../tools/objects/read-table.ts';
+import { AS_TABLE, asTable, readTable } from '../../tools/objects/read-table.ts';
 import {
   argumentError,
   passingRefusalsTo,
@@ -19,6 +20,7 @@ import {
   type Selection,
   type SelectionOptions,
 } from '../../tools/objects/select-objects.ts';
+import { watchSelection } from '../../tools/objects/watch-selection.ts';
 import { reachCluster } from '../reach-cluster.ts';
 import { textTable } from '../text-table.ts';
 import { printNote, reportRefusal, write } from './output.ts';
@@ -88,8 +90,8 @@ async function watchTable(client: Client, selection: Selection, options: GetOpti
   // The version of a single object may be too old for a watch, which then sends the object itself.
   const resourceVersion = selection.name ? '' : (first.metadata.resourceVersion ?? '');
   if (resourceVersion) print(first);
-  const onObject = (table: object) => print(table as Table);
-  await watchSelection(client, selection, { resourceVersion, accept: AS_TABLE, onObject });
+  const onObject = (table: object) => print(asTable(table));
+  await watchSelection(client, selection, { resourceVersion, accept: AS_TABLE, onObject, clock });
 }
 
 function withoutManagedFields(object: KubernetesObject): KubernetesObject {
@@ -134,5 +136,5 @@ async function watchObjects(client: Client, selection: Selection, format: Object
     if (format === 'yaml') separator = '---\n';
   };
   if (resourceVersion) for (const object of items) onObject(object);
-  await watchSelection(client, selection, { resourceVersion, onObject });
+  await watchSelection(client, selection, { resourceVersion, onObject, clock });
 }

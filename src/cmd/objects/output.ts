@@ -3,9 +3,9 @@ import type { StatusError } from '../../core/api/meta/status-error.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
 
 /** Resolves when the output is written. Ends the command if its reader, such as `head`, is gone. */
-export const write = (output: string | Buffer) =>
+export const write = (output: string | Buffer, stream: NodeJS.WriteStream = process.stdout) =>
   new Promise<void>((resolve) => {
-    process.stdout.write(output, (error) => (error ? process.exit(1) : resolve()));
+    stream.write(output, (error) => (error ? process.exit(1) : resolve()));
   });
 
 export const printLine = (line: string) => write(`${terminalLine(line)}\n`);

@@ -29,7 +29,7 @@ export async function scale(words: readonly string[], options: ScaleOptions): Pr
   const cluster = await reachCluster(options);
   const { client } = cluster;
   announceChange('scaling', cluster);
-  const selections = await selectByArguments(cluster, words);
+  const selections = await selectByArguments(cluster, words, { isChange: true });
   if (selections.some(({ name }) => !name)) throw argumentError('no name was given');
   const found = await readSelected(client, selections, reportRefusal);
   const changes = await Promise.all(found.map((one) => changeOf(client, one, options.replicas)));

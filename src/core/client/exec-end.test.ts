@@ -25,7 +25,7 @@ function serve(socket: WebSocket, url: URL) {
   if (url.pathname.includes('distroless') && program === 'sh') {
     return end({ status: 'Failure', message: '"sh": executable file not found in $PATH' });
   }
-  const child = spawn(program, words);
+  const child = spawn(program, words, { env: { ...process.env, 'discovery.type': 'a *\nb\n' } });
   child.stdin.on('error', () => {});
   socket.on('message', (frame: Buffer) =>
     frame[0] === 255 ? child.stdin.end() : child.stdin.write(frame.subarray(1)),
@@ -45,7 +45,9 @@ const api = createServer().on('upgrade', (request, socket, head) => {
   if (!url.pathname.includes('two-containers')) {
     return streams.handleUpgrade(request, socket, head, (opened) => serve(opened, url));
   }
-  const body = JSON.stringify({ message: 'a container name must be specified' });
+  const body = url.pathname.includes('two-containers-waiting')
+    ? 'container not found ("db")'
+    : JSON.stringify({ message: 'a container name must be specified' });
   socket.end(`HTTP/1.1 400 Bad Request\r\nContent-Length: ${body.length}\r\n\r\n${body}`);
 });
 beforeAll(() => new Promise<void>((resolve) => void api.listen(0, '127.0.0.1', resolve)));
@@ -93,4 +95,27 @@ test('with `tailBytes`, only the end of each stream is kept', async () => {
   const call = { namespace: 'default', pod: 'db-0', command, tailBytes: 7 };
   const { stdout, stderr } = await execInPod({ server }, call);
   expect([stdout.toString(), stderr.toString()]).toEqual(['100000\n', '200000\n']);
+});
+
+test("a refused exec request fails with a kubelet's plain text", async () => {
+  await expect(run('two-containers-waiting', ['true'])).rejects.toThrow('container not found');
+});
+
+test.runIf(process.platform === 'linux')(
+  'a command with input has the variables that a shell drops',
+  async () => {
+    expect(await run('db-0', ['printenv', 'discovery.type'], '')).toEqual([0, 'a *\nb\n\n', '']);
+  },
+);
+
+test('a command that fails early ends with its message, although input is still to come', async () => {
+  const endless = async function* () {
+    yield Buffer.alloc(2 ** 20);
+    await new Promise(() => {});
+  };
+  expect(await run('db-0', ['sh', '-c', 'echo no >&2; exit 4'], endless())).toEqual([
+    4,
+    '',
+    'no\n',
+  ]);
 });

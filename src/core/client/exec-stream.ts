@@ -46,7 +46,7 @@ export class StreamFailure extends Error {
 const protocolFor = ({ stdin }: ExecCommand) =>
   stdin === undefined ? 'v4.channel.k8s.io' : 'v5.channel.k8s.io';
 
-const CHANNEL = { stdin: 0, stdout: 1, stderr: 2, status: 3, close: 255 } as const;
+const CHANNEL = { stdin: 0, stdout: 1, stderr: 2, status: 3, size: 4, close: 255 } as const;
 /** Servers refuse much larger messages. */
 const MESSAGE_BYTES = 256 * 1024;
 /**
@@ -55,7 +55,21 @@ const MESSAGE_BYTES = 256 * 1024;
  */
 const STDERR_BYTES_MAX = 256 * 2 ** 20;
 
-export interface ExecStatus {
+export interface TerminalInput {
+  type(keys: string | Buffer): void;
+  resize(size: { readonly columns: number; readonly rows: number }): void;
+}
+
+export interface StreamOptions {
+  /** Sees standard error before the command's own `onStderr` does. */
+  readonly onStderr?: (piece: Buffer) => void;
+  /** Closes standard input, even if more of it is to come. */
+  readonly inputEnd?: Promise<void>;
+  /** Gives the command a terminal (API-737). It is called when that accepts input. */
+  readonly onTerminal?: (input: TerminalInput) => void;
+}
+
+interface ExecStatus {
   status?: string;
   message?: string;
   reason?: string;
@@ -69,9 +83,9 @@ export interface ExecStatus {
 export async function execStream(
   connection: HttpConnection,
   command: ExecCommand,
-  onStderr?: (piece: Buffer) => void,
+  { onStderr, inputEnd, onTerminal }: StreamOptions = {},
 ): Promise<ExecOutcome> {
-  const url = execUrl(connection.server, command);
+  const url = execUrl(connection.server, command, onTerminal !== undefined);
   const socket = await openSocket(connection, url, protocolFor(command));
   const output = { stdout: collector(command.tailBytes), stderr: collector(command.tailBytes) };
   const take = command.onStdout ?? output.stdout.add;
@@ -88,7 +102,9 @@ export async function execStream(
     socket.on('open', () => {
       if (command.signal?.aborted) return abort();
       keepAlive(socket, command);
-      if (command.stdin !== undefined) sendInput(socket, command.stdin, transfer).catch(fail);
+      onTerminal?.(terminalInput(socket));
+      if (command.stdin !== undefined)
+        sendInput(socket, command.stdin, { transfer, inputEnd }).catch(fail);
     });
     socket.on('message', (data) => {
       const frame = data as Buffer;
@@ -198,16 +214,32 @@ function inTurn(
   };
 }
 
+function terminalInput(socket: WebSocket): TerminalInput {
+  const send = (channel: number, text: string | Buffer) =>
+    socket.send(Buffer.concat([Buffer.of(channel), Buffer.from(text)]), () => {});
+  return {
+    type: (keys) => send(CHANNEL.stdin, keys),
+    resize: ({ columns, rows }) =>
+      send(CHANNEL.size, JSON.stringify({ Width: columns, Height: rows })),
+  };
+}
+
 async function sendInput(
   socket: WebSocket,
   stdin: NonNullable<ExecCommand['stdin']>,
-  transfer: BulkTransfer,
+  { transfer, inputEnd }: { transfer: BulkTransfer; inputEnd: Promise<void> | undefined },
 ): Promise<void> {
+  let isClosed = false;
+  const close = () => {
+    if (!isClosed) socket.send(Buffer.of(CHANNEL.close, CHANNEL.stdin), () => {});
+    isClosed = true;
+  };
+  void inputEnd?.then(close);
   // One message is in flight at a time, so they all use this buffer.
   const message = Buffer.allocUnsafe(1 + MESSAGE_BYTES);
-  const send = (channel: number, bytes: Buffer) =>
+  const send = (bytes: Buffer) =>
     new Promise<void>((resolve) => {
-      message[0] = channel;
+      message[0] = CHANNEL.stdin;
       const length = 1 + bytes.copy(message, 1);
       // Connection errors are reported by the socket's events.
       socket.send(message.subarray(0, length), () => resolve());
@@ -216,14 +248,14 @@ async function sendInput(
   for await (const piece of isWhole ? [Buffer.from(stdin)] : stdin) {
     transfer.add(piece);
     for (let at = 0; at < piece.length; at += MESSAGE_BYTES) {
-      if (socket.readyState !== socket.OPEN) return;
-      await send(CHANNEL.stdin, piece.subarray(at, at + MESSAGE_BYTES));
+      if (isClosed || socket.readyState !== socket.OPEN) return;
+      await send(piece.subarray(at, at + MESSAGE_BYTES));
     }
   }
-  await send(CHANNEL.close, Buffer.of(CHANNEL.stdin));
+  close();
 }
 
-function execUrl(server: string, command: ExecCommand): URL {
+function execUrl(server: string, command: ExecCommand, hasTerminal: boolean): URL {
   const { namespace, pod, container, command: argv, stdin } = command;
   const names = [namespace, pod].map(encodeURIComponent);
   const path = `/api/v1/namespaces/${names[0]}/pods/${names[1]}/exec`;
@@ -231,14 +263,14 @@ function execUrl(server: string, command: ExecCommand): URL {
   url.pathname = `${url.pathname.replace(/\/$/, '')}${path}`;
   for (const argument of argv) url.searchParams.append('command', argument);
   if (container !== undefined) url.searchParams.set('container', container);
-  if (stdin !== undefined) url.searchParams.set('stdin', 'true');
+  if (stdin !== undefined || hasTerminal) url.searchParams.set('stdin', 'true');
   url.searchParams.set('stdout', 'true');
-  url.searchParams.set('stderr', 'true');
+  url.searchParams.set(hasTerminal ? 'tty' : 'stderr', 'true');
   return url;
 }
 
 /** Returns the command's exit code (API-734), or undefined if the command could not be run. */
-export function exitCodeOf({ status, reason, details }: ExecStatus): number | undefined {
+function exitCodeOf({ status, reason, details }: ExecStatus): number | undefined {
   if (status === 'Success') return 0;
   if (reason !== 'NonZeroExitCode') return undefined;
   const cause = details?.causes?.find((candidate) => candidate.reason === 'ExitCode');

@@ -22,6 +22,18 @@ export async function execInPod(
   return outcome ?? (await execStream(connection, command));
 }
 
+/**
+ * A shell may drop variables such as `discovery.type`, so `env` gets them from the shell's own
+ * environment. `exec` runs the container's program even if the shell has a builtin of that name.
+ */
+const RUN_PROGRAM = String.raw`count=$#; set -f; IFS='
+'
+for pair in $({ tr '\n\0' '\1\n' </proc/$$/environ | grep -a '^[^=]*[.-][^=]*='; } 2>/dev/null); do
+  pair=$(printf %s. "$pair" | tr '\1' '\n'); set -- "${'$'}{pair%.}" "$@"
+done
+[ $# = $count ] || ! command -v env >/dev/null || exec env -- "$@"
+shift $(($# - count)); exec "$@"`;
+
 /** Returns undefined, without having read the input, if the shell could not be started. */
 async function execUnderShell(
   connection: HttpConnection,
@@ -29,8 +41,10 @@ async function execUnderShell(
   input: NonNullable<ExecCommand['stdin']>,
 ): Promise<ExecOutcome | undefined> {
   const mark = `ordinal-exec-${nameSuffix(systemRandom)}`;
-  // `exec` runs the container's program even if the shell has a builtin of that name.
-  const script = `printf ${mark}: >&2; (exec "$@"); printf ${mark}=%d. $? >&2`;
+  // The shell reads the rest of the input, because a server that closes with unread input resets
+  // the connection, and the last output is then lost.
+  const script = `printf ${mark}: >&2; (${RUN_PROGRAM}); printf ${mark}=%d. $? >&2; cat >/dev/null 2>&1`;
+  const finish = watchFor(`${mark}=`);
   const start = watchFor(`${mark}:`);
   async function* stdin() {
     await start.seen;
@@ -44,7 +58,11 @@ async function execUnderShell(
     stdin: stdin(),
     onStderr: (piece: Buffer) => command.onStderr?.(unmarked(piece)),
   };
-  const outcome = await execStream(connection, { ...command, ...wrapped }, start.take).catch(
+  const stream = {
+    onStderr: (piece: Buffer) => [start, finish].forEach(({ take }) => take(piece)),
+    inputEnd: finish.seen,
+  };
+  const outcome = await execStream(connection, { ...command, ...wrapped }, stream).catch(
     (error: unknown) => {
       if (start.isSeen() || !(error instanceof ExecFailure)) throw error;
     },
@@ -67,7 +85,7 @@ function watchFor(wanted: string) {
     seen: new Promise<void>((resolve) => (onSeen = resolve)),
     isSeen,
     take: (piece: Buffer) => {
-      if (!isSeen()) text += piece.toString('latin1');
+      if (!isSeen()) text = text.slice(-wanted.length) + piece.toString('latin1');
       if (isSeen()) onSeen();
     },
   };

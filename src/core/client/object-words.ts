@@ -1,5 +1,6 @@
 // Parses object arguments in kubectl's syntax: `pod/web-1 pvc/data-web-1`, `node ordinal-1`.
 import type { ResourceDefinition } from '../api/resource-definition.ts';
+import { builtinResources } from '../api/resources.ts';
 import { OrdinalError } from '../base/errors.ts';
 
 export interface NamedObject {
@@ -35,17 +36,44 @@ function unknown(text: string, resources: readonly ResourceDefinition[]): Ordina
   });
 }
 
+/** A kind whose CRD may give it a singular name other than the kind in lowercase. */
+export type NamedResource = ResourceDefinition & { readonly singularName?: string };
+
 /**
  * True if the word names the resource in a form that kubectl accepts: `sts`, `statefulset`,
  * `statefulsets` or `statefulsets.v1.apps`.
  */
 export function namesResource(
-  { group, version, kind, resource, shortNames }: ResourceDefinition,
+  { group, version, kind, resource, shortNames, singularName }: NamedResource,
   type: string,
 ): boolean {
   const [plain = '', ...rest] = type.split('.');
   // kubectl also accepts a prefix of the group, as in `ingresses.networking`.
   const given = rest.join('.').replace(new RegExp(`^${version}\\.`), '');
   const isOfGroup = given === '' || `${group}.`.startsWith(`${given}.`);
-  return isOfGroup && [resource, kind.toLowerCase(), ...shortNames].includes(plain);
+  return isOfGroup && [resource, kind.toLowerCase(), singularName, ...shortNames].includes(plain);
 }
+
+/**
+ * The kinds that a word may mean, beginning with the one that kubectl chooses. A full name wins over
+ * a short one, a whole group over a prefix, and a built-in kind over all others.
+ */
+export function resourcesNamed(served: readonly NamedResource[], type: string): NamedResource[] {
+  const preferences = [
+    (one: NamedResource) => namesResource({ ...one, shortNames: [] }, type),
+    (one: NamedResource) => type.endsWith(`.${one.group}`),
+  ];
+  let fitting = served.filter((one) => namesResource(one, type));
+  for (const isPreferred of preferences)
+    if (fitting.some(isPreferred)) fitting = fitting.filter(isPreferred);
+  const builtin = fitting.find((one) => builtinResources.some(({ group }) => group === one.group));
+  if (builtin) return [builtin];
+  // The best version of each kind comes first.
+  return fitting
+    .filter((one, at) => fitting.findIndex((other) => fullName(other) === fullName(one)) === at)
+    .sort((a, b) => Number(a.group > b.group) - Number(a.group < b.group));
+}
+
+/** `backups.velero.io`. */
+export const fullName = ({ resource, group }: ResourceDefinition) =>
+  [resource, group].filter(Boolean).join('.');

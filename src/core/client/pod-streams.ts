@@ -5,7 +5,7 @@ import { pods } from '../api/resources.ts';
 import type { HttpConnection } from './connection/http-transport.ts';
 import { refusalOf } from './connection/refusal.ts';
 import { socketOptions } from './connection/socket-options.ts';
-import { exitCodeOf, type ExecStatus } from './exec-stream.ts';
+import { execStream, type TerminalInput } from './exec-stream.ts';
 
 export interface ContainerName {
   readonly namespace: string;
@@ -13,9 +13,9 @@ export interface ContainerName {
   readonly container: string;
 }
 
-function urlOf({ server }: HttpConnection, target: ContainerName, subresource: string): URL {
+function logUrl({ server }: HttpConnection, target: ContainerName, ): URL {
   const url = new URL(server);
-  const path = resourcePath(pods, { namespace: target.namespace, name: target.pod, subresource });
+  const path = resourcePath(pods, { namespace: target.namespace, name: target.pod, subresource: 'log' });
   url.pathname = `${url.pathname.replace(/\/$/, '')}${path}`;
   url.searchParams.set('container', target.container);
   return url;
@@ -40,7 +40,7 @@ export async function openLog(
   reading: ContainerName & Pick<ReadLogOptions, 'query'> & { readonly signal?: AbortSignal },
 ): Promise<IncomingMessage> {
   const { query, signal } = reading;
-  const url = urlOf(connection, reading, 'log');
+  const url = logUrl(connection, reading);
   for (const [name, value] of Object.entries(query)) url.searchParams.set(name, value);
   const { get } =
     url.protocol === 'https:' ? await import('node:https') : await import('node:http');
@@ -48,6 +48,10 @@ export async function openLog(
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
     get(url, options, resolve).on('error', reject);
   });
+  if (response.statusCode === 204) {
+    response.resume();
+    throw new Error(`pod ${reading.pod} has no log yet, because it is not scheduled to a node`);
+  }
   if (response.statusCode !== 200) throw await refusalOf(response);
   return response;
 }
@@ -76,57 +80,22 @@ export interface TerminalRequest extends ContainerName {
   readonly signal?: AbortSignal;
 }
 
-export interface PodTerminal {
-  type(keys: string | Buffer): void;
-  resize(size: { readonly columns: number; readonly rows: number }): void;
+export interface PodTerminal extends TerminalInput {
   /** The command's exit code. Rejects if it could not be run, or if the connection fails. */
   readonly ended: Promise<number>;
 }
 
-const CHANNEL = { stdin: 0, stdout: 1, status: 3, size: 4 } as const;
-
-/** Resolves when the terminal accepts input (API-737). Throws the server's error if it refuses. */
-export async function openTerminal(
+/** Resolves when the terminal accepts input. Throws the server's error if it refuses. */
+export function openTerminal(
   connection: HttpConnection,
-  request: TerminalRequest,
+  { onOutput, ...request }: TerminalRequest,
 ): Promise<PodTerminal> {
-  const { default: WebSocket } = await import('ws');
-  const url = urlOf(connection, request, 'exec');
-  for (const word of request.command) url.searchParams.append('command', word);
-  for (const name of ['stdin', 'stdout', 'tty']) url.searchParams.set(name, 'true');
-  const options = await socketOptions(connection);
-  request.signal?.throwIfAborted();
-  const socket = new WebSocket(url, 'v4.channel.k8s.io', options);
-  request.signal?.addEventListener('abort', () => socket.terminate(), { once: true });
-  const ended = new Promise<number>((resolve, reject) => {
-    let status: ExecStatus = { message: 'the connection closed before the command had finished' };
-    socket.on('message', (frame: Buffer) => {
-      if (frame.length === 1) return;
-      if (frame[0] === CHANNEL.status)
-        status = JSON.parse(frame.subarray(1).toString()) as ExecStatus;
-      if (frame[0] !== CHANNEL.stdout) return;
-      socket.pause();
-      void request.onOutput(frame.subarray(1)).then(() => socket.resume());
-    });
-    socket.on('unexpected-response', (_, response) => {
-      void refusalOf(response)
-        .then(reject, reject)
-        .then(() => socket.terminate());
-    });
-    socket.on('error', reject);
-    socket.on('close', () => {
-      const exitCode = exitCodeOf(status);
-      if (exitCode === undefined) reject(new Error(status.message));
-      else resolve(exitCode);
-    });
+  return new Promise((resolve, reject) => {
+    const ended: Promise<number> = execStream(
+      connection,
+      { ...request, onStdout: onOutput },
+      { onTerminal: (input) => resolve({ ...input, ended }) },
+    ).then(({ exitCode }) => exitCode);
+    ended.catch(reject);
   });
-  await Promise.race([new Promise((resolve) => socket.once('open', resolve)), ended]);
-  const send = (channel: number, text: string | Buffer) =>
-    socket.send(Buffer.concat([Buffer.of(channel), Buffer.from(text)]), () => {});
-  return {
-    type: (keys) => send(CHANNEL.stdin, keys),
-    resize: ({ columns, rows }) =>
-      send(CHANNEL.size, JSON.stringify({ Width: columns, Height: rows })),
-    ended,
-  };
 }

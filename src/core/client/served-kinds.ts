@@ -3,7 +3,7 @@ import { defineBuiltinResource } from '../api/define-resource.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
 import { builtinResources } from '../api/resources.ts';
 import type { Client } from './client.ts';
-import { namesResource } from './object-words.ts';
+import { resourcesNamed, type NamedResource } from './object-words.ts';
 
 interface GroupVersion {
   readonly groupVersion: string;
@@ -19,6 +19,7 @@ interface APIGroupList {
 interface APIResourceList {
   readonly resources: readonly {
     readonly name: string;
+    readonly singularName?: string;
     readonly kind: string;
     readonly namespaced: boolean;
     readonly verbs: readonly string[];
@@ -45,20 +46,21 @@ async function kindsOfVersion(
   client: Client,
   version: string,
   needed: readonly string[],
-): Promise<ResourceDefinition[]> {
+): Promise<NamedResource[]> {
   const path = version === 'v1' ? '/api/v1' : `/apis/${version}`;
   const { resources = [] } = await read<APIResourceList>(client, path);
   return resources
     .filter(
       ({ name, verbs }) => !name.includes('/') && needed.every((verb) => verbs.includes(verb)),
     )
-    .map(({ name, kind, namespaced, shortNames = [], categories = [] }) =>
-      defineBuiltinResource(version, [name, kind], {
+    .map(({ name, kind, namespaced, singularName, shortNames = [], categories = [] }) => ({
+      ...defineBuiltinResource(version, [name, kind], {
         cluster: !namespaced,
         shortNames,
         categories,
       }),
-    );
+      ...(singularName && singularName !== kind.toLowerCase() && { singularName }),
+    }));
 }
 
 export interface Discovery {
@@ -106,5 +108,6 @@ export async function findCustomKind(
   const isCustom = (version: string) =>
     version !== 'v1' && !builtinResources.some(({ group }) => version.startsWith(`${group}/`));
   const { kinds } = await discoverKinds(client, isCustom);
-  return kinds.flat().find((kind) => kind.namespaced && namesResource(kind, type.toLowerCase()));
+  const namespaced = kinds.flat().filter((kind) => kind.namespaced);
+  return resourcesNamed(namespaced, type.toLowerCase())[0];
 }

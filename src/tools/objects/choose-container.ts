@@ -5,6 +5,7 @@ import { nameOf, namespaceOf } from '../../core/api/meta/object.ts';
 import { pods } from '../../core/api/resources.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import type { ContainerName } from '../../core/client/pod-streams.ts';
+import { listAll } from '../../core/client/list-all.ts';
 import { isReady } from '../../core/workload/plan/pod-state.ts';
 import { argumentError, readObjects, selectByArguments } from './select-objects.ts';
 
@@ -20,7 +21,23 @@ export async function chooseContainer(
   word: string,
   choice: Choice,
 ): Promise<ContainerName> {
-  const pod = await choosePod(cluster, word, choice);
+  return containerOf(await choosePod(cluster, word, choice), choice);
+}
+
+/** One container of each pod that has these labels. */
+export async function chooseContainers(
+  { client, namespace }: OpenCluster,
+  labelSelector: string,
+  choice: Choice,
+): Promise<ContainerName[]> {
+  const { items } = await listAll(client.resource(pods), { namespace, labelSelector });
+  const notes = new Set<string>();
+  const chosen = items.map((pod) => containerOf(pod, { ...choice, onDefault: (text) => notes.add(text) }));
+  for (const text of notes) choice.onDefault(text);
+  return chosen;
+}
+
+function containerOf(pod: Pod, choice: Choice): ContainerName {
   const { containers = [], initContainers = [], ephemeralContainers = [] } = pod.spec ?? {};
   const names = [...containers, ...initContainers, ...ephemeralContainers].map(({ name }) => name);
   const annotated = pod.metadata.annotations?.['kubectl.kubernetes.io/default-container'];

@@ -8,7 +8,7 @@ import { OrdinalError } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
 import { KindFinder } from '../../core/client/kind-finder.ts';
 import { listAll } from '../../core/client/list-all.ts';
-import { namesResource } from '../../core/client/object-words.ts';
+import { fullName, namesResource, resourcesNamed } from '../../core/client/object-words.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import { discoverKinds, type Discovery } from '../../core/client/served-kinds.ts';
 import { isObjectName, parseArguments } from './plan/object-arguments.ts';
@@ -25,6 +25,8 @@ export interface Selection {
 export interface SelectionOptions {
   readonly selector?: string;
   readonly allNamespaces?: boolean;
+  /** The command changes the objects, so it refuses a type that fits several groups. */
+  readonly isChange?: boolean;
 }
 
 export interface SelectedObject {
@@ -45,11 +47,11 @@ export const qualifiedKind = ({ kind, group }: ResourceDefinition) =>
 export async function selectByArguments(
   cluster: OpenCluster,
   words: readonly string[],
-  { selector, allNamespaces }: SelectionOptions = {},
+  { selector, allNamespaces, isChange = false }: SelectionOptions = {},
 ): Promise<Selection[]> {
   const parsed = parseArguments(words);
   if (typeof parsed === 'string') throw argumentError(parsed);
-  const resourcesOf = resourceFinder(cluster.client);
+  const resourcesOf = resourceFinder(cluster.client, isChange);
   const selections: Selection[] = [];
   for (const { type, ...named } of parsed) {
     for (const resource of await resourcesOf(type.toLowerCase())) {
@@ -74,14 +76,20 @@ export async function selectByArguments(
 /** Every cluster serves these, so the usual commands need no discovery. */
 const EVERYWHERE = builtinResources.filter(({ group }) => group === '' || group === 'apps');
 
-function resourceFinder(client: Client) {
+function resourceFinder(client: Client, isChange: boolean) {
   let discovery: Promise<Discovery> | undefined;
   return async (type: string): Promise<ResourceDefinition[]> => {
     const known = EVERYWHERE.find((one) => namesResource(one, type));
     if (known) return [known];
     const { kinds, failures } = await (discovery ??= discoverKinds(client, undefined, ['list']));
-    const served = kinds.flat().find((one) => namesResource(one, type));
-    if (served) return [served];
+    const fitting = resourcesNamed(kinds.flat(), type);
+    if (isChange && fitting.length > 1) {
+      throw argumentError(
+        `the type "${type}" fits several kinds, so nothing was changed`,
+        `use one of their full names: ${fitting.map(fullName).join(', ')}`,
+      );
+    }
+    if (fitting.length > 0) return fitting.slice(0, 1);
     const inCategory = kinds.flatMap(([best]) => (best?.categories.includes(type) ? [best] : []));
     if (inCategory.length > 0) return inCategory;
     const unread =

@@ -76,7 +76,14 @@ export function fatesAfterDeletion(
   return claims.flatMap((known): ClaimFate[] => {
     const { claim, set, pods } = known;
     const databases = databasesOf(known);
-    if (byUid.has(uidOf(claim))) return [{ claim, loss: 'is deleted' }];
+    if (byUid.has(uidOf(claim))) {
+      const users = pods
+        .filter((pod) => !deleterOf(withOwners(pod, find), [pod]))
+        .map(kindAndNameOf);
+      const when =
+        users.length > 0 ? ` as soon as it is no longer used by ${users.join(', ')}` : '';
+      return [{ claim, loss: `is deleted${when}` }];
+    }
     // An operator deletes PVCs by itself, so orphaning does not save them.
     const deleter = deleterOf(holdersOf(known, find).holders, databases);
     if (deleter) return [{ claim, loss: `is deleted with ${kindAndNameOf(deleter)}` }];
