@@ -32,8 +32,7 @@ spec:
       terminationGracePeriodSeconds: 10
       containers:
         - name: nginx
-          image: registry.k8s.io/nginx-slim:0.24
-          # Without an image, the container runs the host's programs. Here Node.js serves the volume.
+          image: host # runs the programs of this machine: here, Node.js serves the volume
           command: [node, -e]
           args:
             - |

@@ -13,10 +13,10 @@ import { silentLogger } from '../../core/base/logger.ts';
 import { formatTime } from '../../core/base/pure/time.ts';
 import { markStoredPodsForShutdown } from '../host/lifecycle/announce-shutdown.ts';
 import { lockIdentities } from '../host/process/known-process.ts';
-import { HOST_IMAGE } from '../node/plan/choose-root.ts';
 import { createDiskStore } from '../storage/disk-store.ts';
 import type { Store } from '../storage/store.ts';
 import { podMarkedNotReady, workloadNotReady } from './plan/not-ready.ts';
+import { HOST_IMAGE } from '../../core/api/core/pod/host-programs.ts';
 
 const WORKLOADS = [
   statefulSets,

@@ -63,11 +63,11 @@ import type {
   ControllerContext,
   AggregatedApiResources,
 } from '../../core/client/controller-context.ts';
-import { HOST_IMAGE } from '../node/plan/choose-root.ts';
 import type { LinkedClusters } from '../../core/client/linked-clusters.ts';
 import { loadWhenNeeded, type LoadTrigger } from '../../core/client/load-when-needed.ts';
 import type { RunInPod } from '../../core/workload/run-hook.ts';
 import { SEPARATELY_STARTED_CONTROLLERS, type OWN_CONTROLLERS } from './controller-names.ts';
+import { HOST_IMAGE } from '../../core/api/core/pod/host-programs.ts';
 
 export interface ControllerSettings extends Pick<RuleContext, 'featureGates' | 'emulatedVersion'> {
   /** The root CA certificate in PEM, which is published to all namespaces. */

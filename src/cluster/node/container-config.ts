@@ -18,9 +18,9 @@ import type {
   ContainerMount,
   MountPropagation,
 } from './runtime/runtime.ts';
-import { HOST_IMAGE } from './plan/choose-root.ts';
 import { resolveSubPath } from './volume/sub-path.ts';
 import type { MountedVolume, MountedVolumes } from './volume/volume-manager.ts';
+import { HOST_IMAGE } from '../../core/api/core/pod/host-programs.ts';
 
 export interface ContainerConfigInput {
   readonly pod: Pod;

@@ -8,19 +8,21 @@ import { errorMessage } from '../../core/base/errors.ts';
 import { ContainerStartError } from './container-error.ts';
 import {
   ImageFailure,
+  type ImageRun,
   type ImageService,
   type NodeImage,
   type PullProgress,
 } from './image/image-service.ts';
 import {
   chooseRootFileSystem,
-  HOST_IMAGE,
   fallBackToHost,
+  workloadContainerKey,
   type RootChoice,
 } from './plan/choose-root.ts';
 import type { ImageState } from './plan/pod-snapshot.ts';
 import type { PodEvents } from './pod-events.ts';
 import type { ObjectReader } from './volume/object-reader.ts';
+import { HOST_IMAGE } from '../../core/api/core/pod/host-programs.ts';
 
 /**
  * The root file system of a container: an image or, if `image` is undefined, the host's own files.
@@ -52,7 +54,7 @@ export interface ContainerImages {
    * The root file system to fall back to if the image lacks the container's program. Undefined if
    * there is no fallback.
    */
-  rootWithout(container: Container): ContainerRoot | undefined;
+  rootWithout(pod: Pod, container: Container): ContainerRoot | undefined;
   /**
    * Disables the fallback to host programs after the host turned out to lack the command. Returns
    * the error to throw.
@@ -100,7 +102,7 @@ export function createContainerImages(options: ContainerImagesOptions): Containe
   const choose = (pod: Pod, container: Container, pull: Pull | undefined) => {
     const lacksProgram =
       options.isStrict || lacking.get(keyOf(pod, container)) === (container.image ?? '');
-    return chooseNow({ service, noImages, lacksProgram }, container, pull);
+    return chooseNow({ service, noImages, lacksProgram }, { pod, container }, pull);
   };
 
   return {
@@ -131,8 +133,8 @@ export function createContainerImages(options: ContainerImagesOptions): Containe
       return rootOf({ ...options, noImages }, { pod, container, pull }, chosen);
     },
 
-    rootWithout(container) {
-      const hasRun = options.isStrict || service?.hasRun(container.image ?? '') === true;
+    rootWithout(pod, container) {
+      const hasRun = options.isStrict || service?.hasRun(runOf(pod, container)) === true;
       const choice = fallBackToHost({ container, hasRun }, noProgramText(container));
       return choice?.from === 'machine' ? { image: undefined, because: choice.because } : undefined;
     },
@@ -149,16 +151,28 @@ export function createContainerImages(options: ContainerImagesOptions): Containe
 
     started(pod, container, { image }) {
       pulls.delete(keyOf(pod, container));
-      if (image) service?.noteRun(container.image ?? '');
+      if (image) service?.noteRun(runOf(pod, container));
     },
 
     forget(pod) {
+      for (const run of runsOf(pod)) service?.noteRun(run);
       for (const map of [pulls, lacking]) {
         for (const key of map.keys()) if (key.startsWith(`${uidOf(pod)}/`)) map.delete(key);
       }
     },
   };
 }
+
+const runOf = (pod: Pod, { name, image = '' }: Pick<Container, 'name' | 'image'>): ImageRun => ({
+  image,
+  container: workloadContainerKey(pod, name),
+});
+
+/** An earlier release has not recorded the containers that it started, but their status tells. */
+const runsOf = (pod: Pod) =>
+  [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])]
+    .filter(({ imageID }) => imageID?.includes('sha256:'))
+    .map((status) => runOf(pod, status));
 
 const noProgramText = ({ command }: Container) => `it has no program ${command?.[0]}`;
 
@@ -209,7 +223,7 @@ function chooseNow(
     noImages,
     lacksProgram,
   }: Pick<ContainerImagesOptions, 'service' | 'noImages'> & { lacksProgram: boolean },
-  container: Container,
+  { pod, container }: { pod: Pod; container: Container },
   pull: Pull | undefined,
 ) {
   const { image = '' } = container;
@@ -225,7 +239,7 @@ function chooseNow(
     noImages,
     lacksProgram,
     isPresent: found !== undefined,
-    hasRun: isMissing && service?.hasRun(image) === true,
+    hasRun: isMissing && service?.hasRun(runOf(pod, container)) === true,
     pull: failure instanceof ImageFailure ? failure.kind : failure,
   });
   return { choice, failure: lacksProgram ? withoutStandIn(failure) : failure, found };
@@ -292,7 +306,7 @@ async function fetchImage(
     events.normal('Pulled', `${text}. ${size}`);
     return pulled;
   } catch (error) {
-    const failure = withWayAround(error, container);
+    const failure = service.hasRun(runOf(pod, container)) ? error : withWayAround(error, container);
     events.warning('Failed', `Failed to pull image "${image}": ${errorMessage(failure)}`);
     throw failure;
   }

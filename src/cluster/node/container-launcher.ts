@@ -34,6 +34,7 @@ import type { ContainerConfig, ContainerRuntime, ContainerStatus } from './runti
 import type { ObjectReader } from './volume/object-reader.ts';
 import { readVolumeFile } from './volume/volume-file.ts';
 import type { MountedVolumes } from './volume/volume-manager.ts';
+import { HOST_FALLBACK_ID, IMAGE_NOT_USED } from '../../core/api/core/pod/host-programs.ts';
 
 export interface LauncherOptions {
   readonly runtime: ContainerRuntime;
@@ -79,7 +80,10 @@ export function createContainerLauncher(options: LauncherOptions): ContainerLaun
       throw images.giveUpMachine(pod, container);
     }
     tellStandIn(events, container, root);
-    const config = await configOf(options, request, root);
+    const config = {
+      ...(await configOf(options, request, root)),
+      ...(root.because !== undefined && { imageDigest: HOST_FALLBACK_ID }),
+    };
     const anonymous = config.anonymousVolumes ? (config.imageVolumes ?? []) : [];
     for (const message of hiddenClaimWarnings(pod, container, anonymous)) {
       events.warning('ImageVolumeHidesClaim', message);
@@ -94,7 +98,7 @@ export function createContainerLauncher(options: LauncherOptions): ContainerLaun
       return status;
     } catch (error) {
       if (root.isImageMissing && missingProgram(error)) throw images.giveUpMachine(pod, container);
-      const other = root.image && missingProgram(error) && images.rootWithout(container);
+      const other = root.image && missingProgram(error) && images.rootWithout(pod, container);
       if (other) return await launchOn(request, other);
       if (!(error instanceof ContainerStartError)) throw error;
       // The container was created, but its program could not start, so it is recorded as failed.
@@ -132,7 +136,8 @@ function endedWithoutProgram(
   return runtime
     .listContainers(uidOf(pod))
     .filter((last) => last.name === container.name && last.attempt === attempt - 1)
-    .some(({ exitCode, imageDigest }) => exitCode === NOT_FOUND && imageDigest === undefined);
+    .filter(({ imageDigest = HOST_FALLBACK_ID }) => imageDigest === HOST_FALLBACK_ID)
+    .some(({ exitCode }) => exitCode === NOT_FOUND);
 }
 
 function tellStandIn(
@@ -148,7 +153,7 @@ function tellStandIn(
   const cure =
     'Specify `image: host` if you intend this, or see `ordinal image` to load or pull the image';
   const runs = command.length > 0 ? ' The command runs with the programs of this machine.' : '';
-  events.warning('ImageNotUsed', `"${image}" is not used: ${because}.${runs} ${cure}.`);
+  events.warning(IMAGE_NOT_USED, `"${image}" is not used: ${because}.${runs} ${cure}.`);
 }
 
 async function tellClosedFolders(

@@ -10,7 +10,7 @@ import type { AppliedObject } from '../../tools/apply/apply-objects.ts';
 import { awaitRollouts, type RolloutOutcome } from '../../tools/apply/await-rollouts.ts';
 import { hasRollout, isDatabase, mayRunPods } from '../../tools/apply/plan/workload-kinds.ts';
 import { readMembers, type Member } from '../../tools/apply/read-members.ts';
-import { durationText, explanationText } from '../../tools/explain/explanation-text.ts';
+import { durationText, explanationText, noteLine } from '../../tools/explain/explanation-text.ts';
 import type { ClusterEvent } from '../../tools/explain/plan/events/cluster-event.ts';
 import { watch } from '../../tools/explain/watch.ts';
 import type { Explanation, WriteStep } from '../../tools/explain/written.ts';
@@ -107,7 +107,7 @@ async function printOutcome({ client }: OpenCluster, { object, is, explanations 
   write(membersText(await readMembers(client, object)));
   if (is !== 'complete') return;
   for (const note of explanations.flatMap(({ notes = [] }) => notes))
-    write(`note: ${terminalLine(note)}\n`);
+    write(`${terminalLine(noteLine(note))}\n`);
 }
 
 const WITHOUT_RESOLVER =

@@ -23,8 +23,7 @@ function formatExplanation(explanation: Explanation, nowMs: number): string {
   const end = isQuiet ? '; nothing is pending' : '';
   const lines = [`${object.toLowerCase()}${place}: ${summary}${end}`];
   lines.push(...waits.flatMap((reason) => reasonLines(reason, nowMs, '  ')));
-  for (const note of explanation.notes ?? [])
-    lines.push(note.startsWith('warning: ') ? `  ${note}` : `  note: ${note}`);
+  for (const note of explanation.notes ?? []) lines.push(`  ${noteLine(note)}`);
   const width = Math.max(...members.map((member) => nameOf(member).length));
   const printed = new Set<string>();
   for (const member of isQuiet ? [] : members) {
@@ -40,6 +39,8 @@ function formatExplanation(explanation: Explanation, nowMs: number): string {
   }
   return `${lines.map(terminalLine).join('\n')}\n`;
 }
+
+export const noteLine = (note: string) => (note.startsWith('warning: ') ? note : `note: ${note}`);
 
 /** Members may share a step that recreates their set. Repeating it would delete the new PVCs. */
 function unlessPrinted(step: Step, printed: Set<string>): Step {

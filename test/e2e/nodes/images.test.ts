@@ -174,6 +174,13 @@ describeUnless(noPods ?? refusal, 'pods of images', () => {
     await server.kubectl('rollout', 'status', 'statefulset/web', '--timeout=90s');
     await untilEvent('web-0', /Warning .*no registry can be reached/);
     expect(await untilLog('web-0', /serving/)).toBe('serving\n');
+    for (const args of [
+      ['why', 'sts/web'],
+      ['apply', '-f', example, '--wait'],
+    ]) {
+      const { stdout } = await ordinal([...args, '--kubeconfig', server.kubeconfig]);
+      expect(stdout).toMatch(/warning: the image \S+ is not used \(no registry.*image: host/);
+    }
     await server.kubectl('delete', 'statefulset/web', '--wait=false');
   });
 
@@ -188,6 +195,30 @@ describeUnless(noPods ?? refusal, 'pods of images', () => {
     await run('second', container('gone:1', { command: script, imagePullPolicy: 'Never' }));
     await untilWaiting('second', 'ErrImageNeverPull');
     await server.kubectl('delete', 'pod', 'second', '--wait=false');
+  });
+
+  test('an update from an image to a tag that does not exist never runs host programs', async () => {
+    const labels = { app: 'cache' };
+    const command = ['sh', '-c', `echo running; ${IDLE}`];
+    const spec = {
+      terminationGracePeriodSeconds: 1,
+      containers: [container('tell:1', { command })],
+    };
+    await server.apply(
+      JSON.stringify({
+        apiVersion: 'apps/v1',
+        kind: 'StatefulSet',
+        metadata: { name: 'cache' },
+        spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec } },
+      }),
+    );
+    await untilLog('cache-0', /running/);
+    await server.kubectl('set', 'image', 'sts/cache', `main=${registry.host}/tell:99`);
+    await untilWaiting('cache-0', /ErrImagePull|ImagePullBackOff/);
+    await server.kubectl('set', 'image', 'sts/cache', 'main=host');
+    await server.kubectl('delete', 'pod', 'cache-0');
+    await untilLog('cache-0', /running/);
+    await server.kubectl('delete', 'sts/cache', '--wait=false');
   });
 
   test('imagePullSecrets give access to a registry with its own CA certificate', async () => {

@@ -14,7 +14,6 @@ import { systemRandom } from '../../../core/base/random.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { selectControllers } from '../../embedded/controller-names.ts';
 import { createForwarder, type Forwarder } from '../../net/dns/forwarder.ts';
-import { HOST_IMAGE } from '../../node/plan/choose-root.ts';
 import { ordinalArgv } from '../../node/runtime/own-program.ts';
 import type { EmbeddedNode } from '../../embedded/machines.ts';
 import { startEmbedded, type Embedded } from '../../embedded/embedded.ts';
@@ -60,6 +59,7 @@ import { openSecurePort, readApiServerFile } from './secure-port.ts';
 import { stopPods, type StopPodsOptions } from './stop-pods.ts';
 import { VERSION } from '../../../core/base/version.ts';
 import { volumeStorage } from '../volume/volume-storage.ts';
+import { HOST_IMAGE } from '../../../core/api/core/pod/host-programs.ts';
 
 /** What is reported to the user, or to the launcher, when the server is ready. */
 export interface ReadyMessage extends MachinePorts {

@@ -29,18 +29,23 @@ export type PullFailureKind =
   /** The image name is invalid. */
   | 'name';
 
+export interface ImageRun {
+  readonly image: string;
+  /** From `workloadContainerKey`. */
+  readonly container: string;
+}
+
 export interface ImageService {
   /** Finds a local image without contacting a registry. Throws for an invalid name. */
   find(image: string): NodeImage | undefined;
   list(): readonly NodeImage[];
   /** Concurrent pulls of one image are shared. Throws ImageFailure. */
   pull(request: PullRequest): Promise<NodeImage>;
-  /** Has a container ever been started from an image of this name? */
-  hasRun(image: string): boolean;
+  /** Has an image of this name ever run, or this container of a workload run from any image? */
+  hasRun(run: ImageRun): boolean;
   /** Protects the image from garbage collection while its container is being created. */
   noteUse(image: NodeImage): void;
-  /** Records that a container has started from an image of this name. */
-  noteRun(image: string): void;
+  noteRun(run: ImageRun): void;
   /** If the disk is nearly full, removes unused images, the least recently used first. */
   makeRoom(): Promise<FreedImageSpace>;
 }

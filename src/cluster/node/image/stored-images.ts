@@ -10,10 +10,11 @@ import { digestOf } from './digest.ts';
 import type { ImageChannel, ImageReply, ImageRequest } from './image-messages.ts';
 import {
   ImageFailure,
+  type FreedImageSpace,
+  type ImageRun,
   type ImageService,
   type NodeImage,
   type PullRequest,
-  type FreedImageSpace,
 } from './image-service.ts';
 import type { MachineImagesOptions } from './machine-images.ts';
 import { formatReference, parseImageReference } from './reference.ts';
@@ -54,16 +55,15 @@ export function createStoredImages(options: StoredImagesOptions): ImageService {
   const images = cachedImages(directory, clock);
   const pulls = new Map<string, { done: Promise<NodeImage>; listeners: Waiting['listeners'] }>();
   const ask = requester(options);
-  const ranFile = (folder: string, image: string) =>
-    join(folder, RAN, digestName(digestOf(canonical(image))));
+  const ranFile = (folder: string, name: string) => join(folder, RAN, digestName(digestOf(name)));
+  const namesOf = (run: ImageRun) => [canonical(run.image), `container ${run.container}`];
   const ran = new Set<string>();
-  const hasRun = (image: string) => {
+  const isNoted = (name: string) => {
     // Also checks the image store, where an early build kept the markers before the store was
     // shared.
-    const isNoted = () =>
-      [runtimeDirectory, directory].some((at) => existsSync(ranFile(at, image)));
-    if (!ran.has(image) && isNoted()) ran.add(image);
-    return ran.has(image);
+    const exists = () => [runtimeDirectory, directory].some((at) => existsSync(ranFile(at, name)));
+    if (!ran.has(name) && exists()) ran.add(name);
+    return ran.has(name);
   };
 
   const fetch = async (request: PullRequest, listeners: Waiting['listeners']) => {
@@ -103,15 +103,16 @@ export function createStoredImages(options: StoredImagesOptions): ImageService {
       pulls.set(key, { done, listeners });
       return done;
     },
-    hasRun,
+    hasRun: (run) => namesOf(run).some(isNoted),
     noteUse({ id }) {
       touch(imageFile(options.machine, id), clock);
       markImageInUse(directory, runtimeDirectory, id);
     },
-    noteRun(image) {
-      if (hasRun(image)) return;
-      mkdirSync(join(runtimeDirectory, RAN), { recursive: true });
-      writeFileSync(ranFile(runtimeDirectory, image), `${canonical(image)}\n`);
+    noteRun(run) {
+      for (const name of namesOf(run).filter((one) => !isNoted(one))) {
+        mkdirSync(join(runtimeDirectory, RAN), { recursive: true });
+        writeFileSync(ranFile(runtimeDirectory, name), `${name}\n`);
+      }
     },
     makeRoom: () => (makingRoom ??= makeRoom().finally(() => (makingRoom = undefined))),
   };

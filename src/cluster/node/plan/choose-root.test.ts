@@ -1,7 +1,7 @@
 // What a container is started from, as a table of cases.
 import { describe, expect, test } from 'vitest';
 import type { Container } from '../../../core/api/generated/types.ts';
-import { chooseRootFileSystem, type RootChoiceInput } from './choose-root.ts';
+import { chooseRootFileSystem, workloadContainerKey, type RootChoiceInput } from './choose-root.ts';
 import { imageUser } from './image-user.ts';
 
 const facts = (
@@ -89,4 +89,19 @@ describe('imageUser()', () => {
     expect(() => imageUser('app', files)).toThrow('unable to find user app');
     expect(() => imageUser('0:app', files)).toThrow('unable to find group app');
   });
+});
+
+test.each([
+  ['StatefulSet', 'db', 'db'],
+  ['ReplicaSet', 'api-5c7', 'api'],
+  ['Job', 'report-29000000', 'report'],
+])('a container of the %s %s keeps its key across updates', (kind, name, workload) => {
+  const metadata = {
+    name: `${name}-x`,
+    namespace: 'shop',
+    labels: { 'pod-template-hash': '5c7' },
+    ownerReferences: [{ apiVersion: '', uid: '', kind, name, controller: true }],
+  };
+  const key = workloadContainerKey({ apiVersion: 'v1', kind: 'Pod', metadata }, 'main');
+  expect(key).toBe(`shop/${workload}/main`);
 });

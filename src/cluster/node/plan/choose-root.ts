@@ -1,10 +1,9 @@
 // Chooses a container's root file system: its image, or the host's. For compatibility with
 // manifests of earlier releases, a container with a `command` can fall back to host programs. If
 // the host lacks the program, the container waits for its image.
-import type { Container } from '../../../core/api/generated/types.ts';
-
-/** The name that asks for the machine's own files. */
-export const HOST_IMAGE = 'host';
+import type { Container, Pod } from '../../../core/api/generated/types.ts';
+import { HOST_IMAGE } from '../../../core/api/core/pod/host-programs.ts';
+import { controllerOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 
 export interface RootChoiceInput {
   readonly container: Container;
@@ -12,7 +11,7 @@ export interface RootChoiceInput {
   readonly noImages: 'asked' | (string & {}) | undefined;
   /** The image is here. */
   readonly isPresent: boolean;
-  /** True once a container has run from an image of this name, which disables the fallback. */
+  /** An image of this name, or this container of its workload, has run. There is no fallback then. */
   readonly hasRun: boolean;
   /** The machine's programs were tried for this container, and one was missing. */
   readonly lacksProgram?: boolean;
@@ -73,4 +72,15 @@ export function fallBackToHost(
 ): RootChoice | undefined {
   if ((container.command ?? []).length === 0 || hasRun || lacksProgram) return undefined;
   return { from: 'machine', because };
+}
+
+/**
+ * Names a container across the updates of its workload. It goes by names, because a set that is
+ * recreated or adopted keeps its data.
+ */
+export function workloadContainerKey(pod: Pod, container: string): string {
+  const { kind, name = nameOf(pod) } = controllerOf(pod) ?? {};
+  // The ReplicaSets of a Deployment, and the Jobs of a CronJob, differ in a suffix.
+  const suffix = kind === 'Job' ? /-\d{8,}$/ : `-${pod.metadata.labels?.['pod-template-hash']}`;
+  return `${namespaceOf(pod)}/${name.replace(suffix, '')}/${container}`;
 }

@@ -13,15 +13,13 @@ import { isSidecar, newestContainer, previousContainer, monotonicTimeOf } from '
 import type { ContainerView, PodSnapshot } from './pod-snapshot.ts';
 import type { ContainerWait } from './pod-actions.ts';
 import { RESTARTING_ALL, shouldRestart } from './restart-rules.ts';
+import { HOST_IMAGE } from '../../../core/api/core/pod/host-programs.ts';
 
 const INITIALIZING = 'PodInitializing';
 const CREATING = 'ContainerCreating';
 
 /** True for the waiting reasons of a normal start. */
 export const isNormalStartReason = (reason = '') => reason === CREATING || reason === INITIALIZING;
-
-/** The imageID of a container that runs host programs. */
-const HOST_IMAGE_ID = 'host';
 
 export interface StatusInput {
   readonly snapshot: PodSnapshot;
@@ -192,7 +190,7 @@ function statusOf(item: ContainerInput): ContainerStatus {
   return {
     name: container.name,
     image: container.image ?? '',
-    imageID: view === undefined ? (previous?.imageID ?? '') : (view.imageDigest ?? HOST_IMAGE_ID),
+    imageID: view === undefined ? (previous?.imageID ?? '') : (view.imageDigest ?? HOST_IMAGE),
     ...(containerID === undefined ? {} : { containerID }),
     restartCount: Math.max(view?.attempt ?? 0, previous?.restartCount ?? 0),
     started: running && isStarted(item, view),

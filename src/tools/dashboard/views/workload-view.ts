@@ -15,7 +15,7 @@ import { isLeaderPod } from '../../../statefulset/controller/plan/leader/leader-
 import { forecastSet } from '../../explain/plan/forecast/forecast-set.ts';
 import type { Rollout } from '../../explain/plan/forecast/forecast-rollout.ts';
 import { QUICK_FORECAST_MEMBERS_MAX } from '../../explain/plan/forecast/pending-deletions.ts';
-import type { WriteStep } from '../../explain/written.ts';
+import { writeText, type WriteStep } from '../../explain/written.ts';
 import { sum, type Usage } from '../cluster/usage-history.ts';
 import { refOf, type Workload } from '../cluster/workloads.ts';
 import type { MemberView, RevisionMark, WorkloadView } from '../protocol.ts';
@@ -23,6 +23,7 @@ import { claimView } from './claim-view.ts';
 import { diagnose, updateRevisionOf, waitView, type Diagnosis } from './diagnosis.ts';
 import { cardOfPod, replicaCardsOf, type ReplicaCard } from './replica-cards.ts';
 import { revisionMarks } from './revision-views.ts';
+import { warningsOfHostPrograms } from '../../explain/plan/pods/host-programs.ts';
 
 const PAGE_SIZE = 20;
 const WAITS_MAX = 20;
@@ -48,6 +49,9 @@ export function workloadView(workload: Workload, tools: ViewTools, from?: number
     page,
     wanted: set?.spec?.replicas ?? wanted,
     waits: findings.slice(0, WAITS_MAX).map((finding) => waitView(finding, tools.write)),
+    warnings: warningsOfHostPrograms(workload.pods, facts).map((text) =>
+      writeText(text, tools.write),
+    ),
     members: boxes.map((box) => ({
       ...memberView(box, workload, tools),
       revision: box.pod && marks.get(revisionOf(box.pod)),

@@ -27,7 +27,7 @@ import { explainSet } from './sets/explain-set.ts';
 import type { ClusterFacts } from './facts.ts';
 import { withHelmRemedies } from './helm-remedies.ts';
 import { SEVERITIES, type DerivedExplanation } from './reason.ts';
-import { withNotesOnVolumePaths } from './pods/plain-processes.ts';
+import { withNotesOnMachine } from './pods/plain-processes.ts';
 
 /**
  * Causes come before their effects. Objects with equally bad problems are reported in this order.
@@ -61,7 +61,7 @@ const row = <T extends KubernetesObject>(
 ): KindRow => ({
   objects,
   explain: (object: T, facts) =>
-    withHelmRemedies(object, withNotesOnVolumePaths(object, explain(object, facts), facts)),
+    withHelmRemedies(object, withNotesOnMachine(object, explain(object, facts), facts)),
 });
 
 const setRow = (kind: AnySet['kind']) =>

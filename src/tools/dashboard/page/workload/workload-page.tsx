@@ -77,6 +77,11 @@ function Verdict({ view }: { view: WorkloadView }) {
           {quiet}: {view.summary}. <span class="soft">Select a pod to see its actions.</span>
         </p>
       )}
+      {view.warnings.map((text) => (
+        <p key={text} class="wait">
+          Warning: {text}.
+        </p>
+      ))}
       {others.length > 0 && (
         <details>
           <summary>

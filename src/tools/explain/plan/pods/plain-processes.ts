@@ -9,6 +9,7 @@ import { matches, selectorFromObject } from '../../../../core/api/meta/labels.ts
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { ClusterFacts } from '../facts.ts';
 import type { DerivedExplanation } from '../reason.ts';
+import { runsHostPrograms, warningsOfHostPrograms } from './host-programs.ts';
 
 /** False until one of its containers has started. */
 export const runsAsPlainProcesses = ({ status }: Pod) =>
@@ -16,25 +17,29 @@ export const runsAsPlainProcesses = ({ status }: Pod) =>
     ({ containerID }) => containerID?.startsWith('process://'),
   );
 
-export function withNotesOnVolumePaths(
+/** Notes on what the embedded cluster does differently for the object's pods. */
+export function withNotesOnMachine(
   object: KubernetesObject,
   explanation: DerivedExplanation,
   facts: ClusterFacts,
 ): DerivedExplanation {
-  const own = new Set(plainPodsOf(object, facts).flatMap(notesOnPod));
+  const pods = podsWithoutImage(object, facts);
+  const own = new Set([
+    ...warningsOfHostPrograms(pods, facts).map((text) => `warning: ${text}`),
+    ...pods.filter(runsAsPlainProcesses).flatMap(notesOnPod),
+  ]);
   return own.size === 0
     ? explanation
     : { ...explanation, notes: [...(explanation.notes ?? []), ...own] };
 }
 
-function plainPodsOf(object: KubernetesObject, { pods }: ClusterFacts): Pod[] {
-  if (object.kind === 'Pod') return [object].filter(runsAsPlainProcesses);
+function podsWithoutImage(object: KubernetesObject, { pods }: ClusterFacts): Pod[] {
+  if (object.kind === 'Pod') return [object];
   const { spec } = object as Deployment;
   if (!spec?.template) return [];
-  const plain = pods.filter(runsAsPlainProcesses);
-  return plain.filter(({ metadata }) =>
-    matches(selectorFromObject(spec.selector), metadata.labels),
-  );
+  return pods
+    .filter((pod) => runsAsPlainProcesses(pod) || runsHostPrograms(pod))
+    .filter(({ metadata }) => matches(selectorFromObject(spec.selector), metadata.labels));
 }
 
 function notesOnPod(pod: Pod): string[] {
