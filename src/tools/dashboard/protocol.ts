@@ -132,6 +132,7 @@ export interface WorkloadView extends Ref {
   readonly wanted: number;
   /** The worst first. */
   readonly waits: readonly WaitView[];
+  readonly warnings: readonly string[];
   /** One page of members. */
   readonly members: readonly MemberView[];
   readonly page: { readonly from: number; readonly size: number; readonly total: number };
@@ -299,7 +300,7 @@ export interface LogBatch {
 export interface PlannedObject {
   readonly object: string;
   readonly namespace: string | undefined;
-  readonly change: 'none' | 'create' | 'update' | 'refused';
+  readonly change: 'none' | 'create' | 'update' | 'refused' | 'stalls';
   readonly fields: readonly { field: string; from: string; to: string; isImmutable: boolean }[];
   readonly steps: readonly StepView[];
   readonly refusal: string | undefined;

@@ -2,7 +2,7 @@
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { keyOf, nameOf } from '../../../core/api/meta/object.ts';
 import { breakagesOf } from '../../../core/api/ordinal/breakage.ts';
-import { sharesFileSystem } from '../../../core/api/storage/volume-usage.ts';
+import { percentagesOf, sharesFileSystem } from '../../../core/api/storage/volume-usage.ts';
 import { amountOf, sum, type Usage } from '../cluster/usage-history.ts';
 import type { ClaimView } from '../protocol.ts';
 
@@ -14,8 +14,8 @@ export function claimView(claim: PersistentVolumeClaim, usage: Usage): ClaimView
   const isShared = sharesFileSystem(claim, fill);
   const used = isShared ? [] : usage.values('disk', keyOf(claim));
   const usedBytes = lastOf(used);
-  const room = lastOf(usage.values('room', keyOf(claim))) ?? Infinity;
-  const roomBytes = Math.max(Math.min(room, capacityBytes - (usedBytes ?? 0)), 0);
+  const roomBytes =
+    lastOf(usage.values('room', keyOf(claim))) ?? Math.max(capacityBytes - (usedBytes ?? 0), 0);
   const pace = bytesPerMs(usage.timesMs, used);
   const fullInMs = pace > 0 && roomBytes > capacityBytes / 100 ? roomBytes / pace : Infinity;
   return {
@@ -28,7 +28,7 @@ export function claimView(claim: PersistentVolumeClaim, usage: Usage): ClaimView
     full:
       usedBytes === undefined
         ? undefined
-        : Math.round((100 * usedBytes) / Math.max(usedBytes + roomBytes, 1)),
+        : percentagesOf({ usedBytes, availableBytes: roomBytes }).bytes,
     fullInMs: fullInMs < FORECAST_MS_MAX ? Number(fullInMs.toPrecision(2)) : undefined,
     isBroken: breakagesOf(claim).length > 0,
   };

@@ -14,7 +14,7 @@ export function plannedObject(forecast: Forecast): PlannedObject {
   return {
     object,
     namespace,
-    change,
+    change: change === 'refused' && forecast.stall ? 'stalls' : change,
     refusal,
     fields: forecast.fields.map(({ field, from, to }) => ({
       field,

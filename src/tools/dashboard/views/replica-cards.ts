@@ -102,6 +102,7 @@ function lookOf(
 ): Pick<ReplicaCard, 'tone' | 'state'> {
   // A ready member that waits for its turn in an update is healthy.
   if (state === 'ready' && !reasons.some(needsUser)) return { tone: 'ok', state };
-  if (reasons.some(needsUser)) return { tone: 'bad', state };
+  if (reasons.some(needsUser))
+    return { tone: 'bad', state: state === 'ready' ? 'needs attention' : state };
   return { tone: 'wait', state: state in WORDS ? WORDS[state as keyof typeof WORDS] : state };
 }

@@ -66,6 +66,7 @@ const CHANGES: Readonly<Record<PlannedObject['change'], readonly [StatusTone, st
   create: ['ok', 'will be created'],
   update: ['wait', 'will be changed'],
   refused: ['bad', 'would be rejected'],
+  stalls: ['bad', 'is invalid, and would stall the set'],
 };
 
 function Planned({ planned }: { planned: PlannedObject }) {
