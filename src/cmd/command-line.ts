@@ -2,7 +2,7 @@
 import { Command } from 'commander';
 import { OrdinalError, errorMessage } from '../core/base/errors.ts';
 import { addExamples } from './examples-in-help.ts';
-import { suggestedCommand } from './other-words.ts';
+import { answerTo } from './other-words.ts';
 import { withLocalInvocation } from '../core/shell/printed-commands.ts';
 import { tolerateUnreadOutput } from '../cluster/host/unread-output.ts';
 import { VERSION } from '../core/base/version.ts';
@@ -42,8 +42,9 @@ export async function runCommandLine(
   tolerateUnreadOutput();
   try {
     if (process.argv.length <= 2) program.help(); // running without arguments is not an error
-    assertKnown(program, process.argv[2] ?? '');
-    await program.parseAsync(withCommandFirst(process.argv.slice(2)), { from: 'user' });
+    const words = withCommandFirst(process.argv.slice(2));
+    assertKnown(program, words);
+    await program.parseAsync(words, { from: 'user' });
   } catch (error) {
     process.stderr.write(errorText(error));
     process.exit(1);
@@ -79,12 +80,13 @@ export function errorText(error: unknown): string {
  * Rejects a command of another tool with a hint to Ordinal's equivalent. Commander itself suggests
  * only similar spellings.
  */
-function assertKnown(program: Command, typed: string): void {
+function assertKnown(program: Command, [typed = '', next = '']: readonly string[]): void {
   const isKnown = program.commands.some(
     (command) => command.name() === typed || command.aliases().includes(typed),
   );
-  const meant = isKnown ? undefined : suggestedCommand(typed);
-  if (meant === undefined) return;
-  const hint = `(Did you mean ${withLocalInvocation(meant)}?)`;
-  program.error(`error: unknown command '${typed}'\n${hint}`);
+  // The hidden `drain` takes only options, and kubectl's takes a node.
+  const isOfKubectl = typed === 'drain' && !/^(--data-dir|--now|$)/.test(next);
+  const answer = isKnown && !isOfKubectl ? undefined : answerTo(typed);
+  if (answer === undefined) return;
+  program.error(`error: unknown command '${typed}'\n(${withLocalInvocation(answer)})`);
 }

@@ -1,11 +1,16 @@
 import { expect, test } from 'vitest';
-import { suggestedCommand } from './other-words.ts';
+import { answerTo } from './other-words.ts';
 
 test.each([
-  ['start', 'ordinal up'],
-  ['images', 'ordinal image ls'],
-  ['edit', 'kubectl edit'],
-  ['upp', undefined], // commander knows that
-])('for the unknown command %s, the suggestion is %s', (typed, meant) =>
-  expect(suggestedCommand(typed)).toBe(meant),
+  ['start', 'Did you mean ordinal up?'],
+  ['images', 'Did you mean ordinal image ls?'],
+  ['create', 'ordinal apply -f FILE'],
+  ['describe', 'ordinal why'],
+  ['cordon', 'use kubectl cordon'],
+])('the answer to the unknown command %s contains "%s"', (typed, meant) =>
+  expect(answerTo(typed)).toContain(meant),
 );
+
+test('a misspelt command is left to the suggestions of similar names', () => {
+  expect(['upp', 'constructor'].map(answerTo)).toEqual([undefined, undefined]);
+});

@@ -1,12 +1,13 @@
 // The parts of the lesson as text for a terminal.
 import { terminalLine } from '../../core/base/terminal-text.ts';
-import type { Command } from '../../tools/explain/plan/command.ts';
 import { commandText } from '../../tools/explain/written.ts';
-import type { LessonEvent } from '../../tools/lesson/experiment-operations.ts';
+import { type LessonCommand, type LessonEvent } from '../../tools/lesson/experiment-operations.ts';
 import type { Experiment } from '../../tools/lesson/experiment.ts';
 import type { Finding } from '../../tools/lesson/lesson.ts';
 import { MANIFESTS } from '../../tools/lesson/manifests.ts';
 import { ordinalCommand } from '../../core/shell/printed-commands.ts';
+import { isInPath } from '../../core/shell/is-in-path.ts';
+import { ordinalEquivalent } from '../../core/shell/ordinal-equivalent.ts';
 
 /** Longer lines are hard to read. */
 const WIDTH_MAX = 88;
@@ -43,8 +44,13 @@ export function questionText({ words, intro, manifests, question, choices }: Exp
   return `\n${parts.filter((part) => part !== '').join('\n')}`;
 }
 
-export function typedCommand(command: Command): string {
-  return command.program === 'ordinal' ? ordinalCommand(...command.args) : commandText(command);
+/** Shows only programs that the reader has. */
+export function typedCommand(command: LessonCommand): string {
+  const { program, args, instead } = command;
+  if (program === 'kubectl' && isInPath('kubectl')) return commandText(command);
+  return instead && !ordinalEquivalent(command)
+    ? `${ordinalCommand(...instead.args)} # ${instead.comment}`
+    : ordinalCommand(...args);
 }
 
 export function eventText(event: LessonEvent): string {

@@ -15,9 +15,14 @@ import type { ManifestName } from './manifests.ts';
 import { NAMESPACE as namespace, NOTE_FILE, type LessonObjects } from './lesson-objects.ts';
 import { scaleObject } from '../../core/client/scale-object.ts';
 
+export interface LessonCommand extends Command {
+  /** For a reader without kubectl, where `ordinal` does not take the same arguments. */
+  readonly instead?: { readonly args: readonly string[]; readonly comment: string };
+}
+
 export type LessonEvent =
   /** A command for the lesson's cluster, to be run in the folder with its manifests. */
-  | { readonly type: 'command'; readonly command: Command }
+  | { readonly type: 'command'; readonly command: LessonCommand }
   /** The last command's output, or a summary of it. */
   | { readonly type: 'output'; readonly lines: readonly string[] }
   | { readonly type: 'happening'; readonly happening: ClusterEvent };
@@ -43,7 +48,8 @@ export class ExperimentOperations {
 
   /** Waits for the rollout of `target`, such as `statefulset/db`, and returns its pods. */
   async rollout(target: string): Promise<Pod[]> {
-    this.#kubectl('rollout', 'status', target);
+    const ofOtherKind = { args: ['get', target, '-w'], comment: 'until all pods are ready' };
+    this.#kubectlOr(['rollout', 'status', target], ofOtherKind);
     const settled = await this.#stage.settled(target);
     await this.catchUp();
     return settled;
@@ -60,7 +66,10 @@ export class ExperimentOperations {
     const { spec } = (await objects.get(name)) as StatefulSet;
     const old = spec?.template.spec?.containers[0]?.env?.find((one) => one.name === 'VERSION');
     const value = String((Number(old?.value) || 1) + 1);
-    this.#kubectl('set', 'env', `statefulset/${set}`, `VERSION=${value}`);
+    this.#kubectlOr(['set', 'env', `statefulset/${set}`, `VERSION=${value}`], {
+      args: ['apply', '-f', `${set}.yaml`],
+      comment: `with the variable VERSION=${value} in that file`,
+    });
     const containers = [{ name: 'main', env: [{ name: 'VERSION', value }] }];
     await objects.patch(name, {
       type: 'strategic',
@@ -71,7 +80,10 @@ export class ExperimentOperations {
   /** Returns false if the patch is rejected. */
   async patch(target: string, path: string, value: string): Promise<boolean> {
     const body = [{ op: 'replace', path, value }];
-    this.#kubectl('patch', target, '--type=json', '-p', JSON.stringify(body));
+    this.#kubectlOr(['patch', target, '--type=json', '-p', JSON.stringify(body)], {
+      args: ['apply', '-f', 'edited.yaml'],
+      comment: `the manifest of ${target}, with ${value} at ${path}`,
+    });
     const { objects, name } = this.#stage.find(target);
     try {
       await objects.patch(name, { type: 'json', body });
@@ -110,7 +122,10 @@ export class ExperimentOperations {
   async deleteSet(name: string): Promise<void> {
     this.#kubectl('delete', `statefulset/${name}`);
     await this.#stage.delete(`statefulset/${name}`);
-    this.#kubectl('wait', '--for=delete', 'pod', '-l', `app=${name}`);
+    this.#kubectlOr(['wait', '--for=delete', 'pod', '-l', `app=${name}`], {
+      args: ['get', 'pods', '-l', `app=${name}`],
+      comment: 'until it lists none',
+    });
     await this.#stage.untilNoPods(name);
     await this.catchUp();
   }
@@ -240,6 +255,10 @@ export class ExperimentOperations {
 
   #kubectl(...args: readonly string[]): void {
     this.#report({ type: 'command', command: plainKubectl(...args) });
+  }
+
+  #kubectlOr(args: readonly string[], instead: NonNullable<LessonCommand['instead']>): void {
+    this.#report({ type: 'command', command: { ...plainKubectl(...args), instead } });
   }
 
   #ordinal(...args: readonly string[]): void {

@@ -48,7 +48,7 @@ const podsComeAndGo = {
       word: 'kubectl',
       meaning:
         'The command-line client for a cluster: "apply" submits a manifest, ' +
-        '"get" lists objects, and "exec" runs a command in a pod.',
+        '"get" lists objects, and "exec" runs a command in a pod. Without kubectl, ordinal does the same.',
     },
   ],
   intro:
