@@ -31,6 +31,7 @@ import { textTable } from '../text-table.ts';
 import { forChosenCluster, announceChange } from '../chosen-cluster.ts';
 import { confirmRisks, type DataLossOptions } from '../objects/about-data.ts';
 import { stepWriter } from '../../tools/explain/write-step.ts';
+import { explainWaits } from './explain-wait.ts';
 
 export interface RolloutOptions extends DataLossOptions {
   readonly timeout: number;
@@ -71,7 +72,9 @@ export async function rollout(
       report(message);
       return phase === 'Complete' ? 0 : STILL_RUNNING;
     }
-    if (options.watch || options.wait) await followRollout(target, report);
+    if (!options.watch && !options.wait) return 0;
+    void explainWaits(target, stepWriter(options));
+    await followRollout(target, report);
     return 0;
   } catch (error) {
     if (!target.signal.aborted) throw error;
