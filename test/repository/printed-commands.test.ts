@@ -2,6 +2,8 @@
 // and acts on the current one when it is pasted. src/core/base/pure/command.ts has the right way.
 import { expect, test } from 'vitest';
 import { sourceFiles } from '../support/source-files.ts';
+import { commandLine, commandOf, quoted, type Command } from '../../src/core/base/pure/command.ts';
+import { commandWriter } from '../../src/core/shell/command-writer.ts';
 
 const KUBECTL_VERBS =
   'annotate|apply|auth|cordon|cp|create|debug|delete|describe|drain|edit|events|exec|expose|get|label|logs|patch|port-forward|replace|rollout|run|scale|set|taint|top|uncordon|wait';
@@ -64,4 +66,45 @@ test.each([
   "return ordinalCommand('heal', target);",
 ])('the check finds %s', (line) => {
   expect(isByHand(line)).toBe(true);
+});
+
+/** The arguments of each call, with `x` for every expression. */
+function commandsIn(text: string): Command[] {
+  const calls = text.matchAll(/\b(?:quotedCommand|commandOf)\(\s*'(kubectl|ordinal|helm)',/g);
+  return Array.from(calls, ({ 0: start, 1: program, index }) => {
+    const args = [''];
+    let depth = 0;
+    for (const [token] of text.slice(index + start.length).matchAll(/'[^']*'|`[^`]*`|[^]/g)) {
+      if ('([{'.includes(token)) depth++;
+      if (')]}'.includes(token) && depth-- === 0) break;
+      if (token === ',' && depth === 0) args.push('');
+      else args[args.length - 1] += token.trim();
+    }
+    const wordOf = (arg: string) =>
+      /^['`]/.test(arg) ? arg.slice(1, -1).replaceAll(/\$\{[^}]*\}/g, 'x') : 'x';
+    // A spread may hold the rest of any command, so those calls cannot be judged.
+    const isKnown = !args.some((arg) => arg.startsWith('...')) && /^'/.test(args[0] ?? '');
+    const words = isKnown ? args.filter(Boolean).map(wordOf) : [];
+    return commandOf(program as Command['program'], ...words);
+  }).filter(({ args }) => args.length > 0);
+}
+
+function losesContext(command: Command): boolean {
+  const write = commandWriter({ context: 'chosen', output: 'json' });
+  const keeps = (text: string) => text.includes('chosen');
+  return keeps(write.command(command)) && !keeps(write.message(quoted(command)));
+}
+
+test('no command loses the context when it is printed inside a message', () => {
+  const all = sourceFiles()
+    .filter(({ path, isTest }) => path.startsWith('src/') && !isTest)
+    .flatMap(({ text }) => commandsIn(text));
+  expect(all.length).toBeGreaterThan(40);
+  expect(all.filter(losesContext).map(commandLine)).toEqual([]);
+});
+
+test('the check finds a command that the writer takes for a mere name', () => {
+  expect(commandsIn("quotedCommand('kubectl', 'delete', f(a, b))").map(losesContext)).toEqual([
+    true,
+  ]);
 });

@@ -14,6 +14,10 @@ test.each([
     'run `kubectl --context b scale sts/db -n a && ordinal restore x sts/db -n a --context b`.',
   ],
   ['run `helm rollback db 1 -n a`', 'run `helm rollback db 1 -n a --kube-context b`'],
+  ['run `kubectl drain node-1`', 'run `kubectl --context b drain node-1`'],
+  ['run `kubectl delete pv/x`', 'run `kubectl --context b delete pv/x`'],
+  ['run `ordinal uninstall --crds`', 'run `ordinal uninstall --crds --context b`'],
+  ['run `helm uninstall db`', 'run `helm uninstall db --kube-context b`'],
   ['see `ordinal why`', 'see `ordinal why -n shop --context b`'],
   ['run\n  kubectl delete node a; then', 'run\n  kubectl --context b delete node a; then'],
   [
@@ -82,4 +86,12 @@ test("the context comes before the pod's command, and is inside a loop", () => {
   expect(withoutKubectl({ ...command, ordinals: { first: 0, last: 1 } })).toBe(
     'for i in $(seq 0 1); do ordinal exec "db-$i" --context b -- ls -R; done',
   );
+});
+
+test('without kubectl, a command that has a manifest is printed as an apply', () => {
+  const command = { ...commandOf('kubectl', 'create', 'ns', 'a'), manifest: { kind: "it's" } };
+  expect(withoutKubectl(command)).toBe(
+    `echo '{"kind":"it'\\''s"}' | ordinal apply -f - --context b`,
+  );
+  expect(withoutKubectl(command, 'json')).toBe('kubectl --context b create ns a');
 });

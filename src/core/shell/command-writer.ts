@@ -33,8 +33,12 @@ export function commandWriter(options: WriterOptions): CommandWriter {
     const { program, args } = inCluster(ours && lacksKubectl() ? ours : given, options);
     return [program, ...args];
   };
-  const command = (given: Command) => {
-    const { ordinals, followedBy = [] } = given;
+  const command = (given: Command): string => {
+    const { ordinals, followedBy = [], manifest } = given;
+    if (manifest && lacksKubectl()) {
+      const apply = command({ program: 'ordinal', args: ['apply', '-f', '-'] });
+      return `${shell.echo(JSON.stringify(manifest))} | ${apply}`;
+    }
     if (ordinals) {
       return withLocalInvocation(shell.loop(ordinals, ...[given, ...followedBy].map(argvOf)));
     }
@@ -62,7 +66,7 @@ export function clusterArguments(
 
 /** Our commands that take `--kubeconfig` and `--context` to select a cluster. */
 const REACHES_CLUSTER =
-  /^(adopt|apply|audit|backup(?! (list|files|extract|release|prune)( |$))|break|delete|df|exec|get|heal|link|logs [^-]\S*|mend|move|plan|reassign|restore|rollout|scale|ui|uninstall|watch|why)( |$)/;
+  /^(adopt|apply|audit|backup(?! (list|files|extract|release|prune)( |$))|break|delete|df|exec|get|heal|link|logs (?:-l|[^-]\S*)|mend|move|plan|reassign|restore|rollout|scale|ui|uninstall|watch|why)( |$)/;
 
 /** A command about another cluster names that itself, and keeps it. */
 function inCluster(command: Command, { kubeconfig, context }: WriterOptions): Command {
@@ -84,13 +88,26 @@ const printable = (kubeconfig: string | undefined) =>
 const namesNamespace = ({ args }: Command) =>
   args.some((word) => /^(-n|-A|--namespace|--all-namespaces|namespace\/.+)$/.test(word));
 
+/** Commands that reach a cluster without an operand. */
+const NEEDS_NOTHING = /^(why|audit|df|heal|ui|uninstall|watch)$/;
+/** The commands whose second word is no operand yet: a subcommand, or a type that needs a name. */
+const HAS_SECOND_WORD = {
+  kubectl: /^(annotate|config|create|delete|describe|edit|label|patch|rollout|scale|set|taint)$/,
+  ordinal: /^(backup|delete|rollout|scale)$/,
+  helm: /^get$/,
+};
+
 /** A sentence may only name a command, as in "`helm uninstall` deletes this PVC". */
 function isComplete(command: Command): boolean {
   const { program, args } = command;
+  const [verb = '', ...rest] = args;
   if (namesNamespace(command)) return true;
-  if (program === 'kubectl') return args.length > (/^(get|uncordon)$/.test(args[0] ?? '') ? 1 : 2);
-  if (program === 'helm') return false;
-  return /^(why|audit)$|^link [^-]|\/|\bSOURCE\b/.test(args.join(' '));
+  if (program === 'helm' && !/^(get|history|install|rollback|status|uninstall|upgrade)$/.test(verb))
+    return false;
+  if (program === 'ordinal' && NEEDS_NOTHING.test(verb)) return true;
+  const operands = rest.filter((word) => !word.startsWith('-'));
+  const needed = HAS_SECOND_WORD[program].test(verb) ? 2 : 1;
+  return operands.length >= needed || rest.some((word) => /[/.]|^(SOURCE|--all)$/.test(word));
 }
 
 /** General hints, whose authors have no object at hand, are about the user's namespace. */

@@ -8,7 +8,7 @@ interface Verb {
   readonly operands?: RegExp;
 }
 
-const POD = /^(pods?\/)?[a-z0-9][^/ ]*( |$)/;
+const POD = /^((pods?|statefulset|deployment)\/)?[a-z0-9][^/ ]*( |$)/;
 
 const VERBS: Readonly<Record<string, Verb>> = {
   get: { options: ['-A', '--all-namespaces', '-l', '-w', '-o'] },

@@ -10,6 +10,8 @@ export interface Shell {
     range: { readonly first: number; readonly last: number },
     ...commands: (readonly string[])[]
   ): string;
+  /** A command that prints JSON, for a pipe. */
+  echo(json: string): string;
   kill(pid: number): string;
 }
 
@@ -24,6 +26,8 @@ const posix: Shell = {
     const write = (word: string) => (word.includes('$i') ? `"${word}"` : posix.word(word));
     return `for i in $(seq ${first} ${last}); do ${linesOf(commands, write).join('; ')}; done`;
   },
+  // Some shells expand backslashes in the argument of `echo`.
+  echo: (json) => `${json.includes('\\') ? 'printf %s' : 'echo'} ${shellQuote(json)}`,
   kill: (pid) => `kill -9 ${pid}`,
 };
 
@@ -41,6 +45,7 @@ const powershell: Shell = {
     const write = (word: string) => (word.includes('$i') ? counted(word) : powershell.word(word));
     return `foreach ($i in ${first}..${last}) { ${linesOf(commands, write).join('; ')} }`;
   },
+  echo: literal,
   kill: taskkill,
 };
 
@@ -63,6 +68,8 @@ const cmd: Shell = {
     const write = (word: string) => cmd.word(word).replaceAll('$i', '%i');
     return `for /L %i in (${first},1,${last}) do ${linesOf(commands, write).join(' & ')}`;
   },
+  // JSON has the special characters of cmd only inside quotes.
+  echo: (json) => `echo ${json.replaceAll('%', '\\u0025').replaceAll('\\"', '\\u0022')}`,
   kill: taskkill,
 };
 

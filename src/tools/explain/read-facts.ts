@@ -24,6 +24,7 @@ import {
 } from '../../core/api/resources.ts';
 import type { Client } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
+import { readDriverNames } from '../../core/client/csi-drivers.ts';
 import { plannerOptions } from '../../statefulset/controller/engine-options.ts';
 import type { ClusterFacts } from './plan/facts.ts';
 import { reportsNoSpace } from './plan/volumes/explain-full-volume.ts';
@@ -67,11 +68,12 @@ export async function readFacts(
   const unplaced =
     forPodsToCome === true || podList.items.some(({ spec }) => (spec?.nodeName ?? '') === '');
   const unbound = claims?.some(({ status }) => status?.phase !== 'Bound') === true;
-  const [nodeList, allPods, volumes, classes, logs] = await Promise.all([
+  const [nodeList, allPods, volumes, classes, drivers, logs] = await Promise.all([
     unplaced ? read(nodes) : readNodes(client, { unread, pods: podList.items }),
     unplaced && namespace !== undefined ? read(pods, true) : podList.items,
     unplaced || claims?.some(isTerminating) ? read(persistentVolumes) : undefined,
     unplaced || unbound ? read(storageClasses) : undefined,
+    unbound ? readDriverNames(client) : undefined,
     readCrashLogs(client, podList.items, context.isWanted),
   ]);
   // The way out of a full volume depends on whether its class allows an expansion.
@@ -86,7 +88,7 @@ export async function readFacts(
     services: serviceList,
     logs,
   };
-  const ofCluster = { nodes: nodeList, allPods, volumes, storageClasses: knownClasses };
+  const ofCluster = { nodes: nodeList, allPods, volumes, storageClasses: knownClasses, drivers };
   const facts = { nowMs, ...server, pods: podList.items, ...ofNamespace, ...ofCluster };
   return { facts, unread };
 }

@@ -12,6 +12,10 @@ export function stepWriter(options: WriterOptions, manifest = MANIFEST): WriteSt
   });
   return ({ how, commands }) => ({
     how: withLocalInvocation(write.message(how)),
-    commands: commands.map(withManifest).map(write.command),
+    commands: commands
+      .map(withManifest)
+      .map(write.command)
+      // One manifest may stand for several commands.
+      .filter((line, at, lines) => !commands[at]?.manifest || line !== lines[at - 1]),
   });
 }

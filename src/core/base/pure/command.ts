@@ -12,6 +12,8 @@ export interface Command {
   readonly ordinals?: { readonly first: number; readonly last: number };
   /** With `ordinals`: further commands to run in each iteration. */
   readonly followedBy?: readonly Command[];
+  /** For a user without kubectl: a manifest whose apply has the same effect. */
+  readonly manifest?: object;
 }
 
 export function commandOf(program: Command['program'], ...args: readonly string[]): Command {

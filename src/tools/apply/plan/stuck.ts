@@ -28,6 +28,7 @@ const FAILURES = [
   'ContainerRefused',
   'InvalidSpec',
   'FailedUpdate',
+  'NoDriver',
 ];
 
 /** Anything else may pass: a node is added, a volume is detached, or a Secret is delivered. */

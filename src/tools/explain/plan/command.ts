@@ -3,6 +3,8 @@
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { Command } from '../../../core/base/pure/command.ts';
 import { helmReleaseOf, helmUpgradeCommand } from '../../../core/api/meta/helm-release.ts';
+import { resizedClaims } from '../../owners/plan/resized-claims.ts';
+import { type PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 
 export type { Command };
 
@@ -34,6 +36,11 @@ export function objectArguments(object: KubernetesObject): string[] {
 
 export function patchCommand(object: KubernetesObject, change: object): Command {
   return kubectl('patch', object, '--type=merge', '-p', JSON.stringify(change));
+}
+
+export function resizeCommand(claim: PersistentVolumeClaim, storage: string): Command {
+  const patch = patchCommand(claim, { spec: { resources: { requests: { storage } } } });
+  return { ...patch, manifest: resizedClaims([claim], storage) };
 }
 
 export function logsCommand(pod: KubernetesObject, container: string, previous = false): Command {

@@ -56,6 +56,8 @@ export interface ClusterFacts {
   /** The retained volumes whose PVCs were deleted. */
   readonly releasedVolumes?: readonly PersistentVolume[] | undefined;
   readonly storageClasses?: readonly StorageClass[] | undefined;
+  /** The names of the CSI drivers, if a PVC is unbound. */
+  readonly drivers?: readonly string[] | undefined;
   readonly services?: readonly Service[] | undefined;
   readonly ingressClasses?: readonly IngressClass[] | undefined;
   /** The unusable TLS Secrets of Ingresses, by `namespace/name`. */

@@ -8,6 +8,7 @@ import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import type { Command } from '../../../core/base/pure/command.ts';
 import { emptyDirWarning } from './replaced-empty-dirs.ts';
 import { expansionObstacle, type KnownStorage } from './storage.ts';
+import { resizedClaims } from './resized-claims.ts';
 
 interface Step {
   readonly how: string;
@@ -117,7 +118,12 @@ function resizeSteps(template: Template, recreation: Recreation): Step[] {
   return [
     {
       how: `Expand the existing PVCs to ${to}, if their storage class allows it:`,
-      commands: [kubectlNear(old, 'patch', 'pvc', ...claims.map(nameOf), '-p', patch)],
+      commands: [
+        {
+          ...kubectlNear(old, 'patch', 'pvc', ...claims.map(nameOf), '-p', patch),
+          manifest: resizedClaims(claims, to),
+        },
+      ],
     },
   ];
 }

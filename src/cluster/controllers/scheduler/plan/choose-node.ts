@@ -3,7 +3,12 @@ import {
   matchesPodAffinityToNode,
   preferredNodeWeight,
 } from '../../../../core/api/core/node/node-affinity.ts';
-import { hasPortConflict, missingResources, type SchedulerNodeInfo } from './node-facts.ts';
+import {
+  hasPortConflict,
+  missingResources,
+  PORTS_TAKEN,
+  type SchedulerNodeInfo,
+} from './node-facts.ts';
 import {
   podAffinityCheck,
   preferredPodWeight,
@@ -98,7 +103,7 @@ function fit(
     return ["node(s) didn't match Pod's node affinity/selector"];
   }
   if (hasPortConflict(facts, node)) {
-    return ["node(s) didn't have free ports for the requested pod ports"];
+    return [PORTS_TAKEN];
   }
   const missing = missingResources(facts, node);
   if (missing.length > 0) return missing;

@@ -64,6 +64,8 @@ export function missingResources(
   return reasons;
 }
 
+export const PORTS_TAKEN = "node(s) didn't have free ports for the requested pod ports";
+
 /** True when a host port that the pod wants is taken on the node. */
 export function hasPortConflict({ hostPorts }: SchedulerPodInfo, node: SchedulerNodeInfo): boolean {
   if (hostPorts.length === 0) return false;
@@ -71,7 +73,7 @@ export function hasPortConflict({ hostPorts }: SchedulerPodInfo, node: Scheduler
   return hostPorts.some((wanted) => taken.some((other) => portsClash(wanted, other)));
 }
 
-function portsClash(left: HostPort, right: HostPort): boolean {
+export function portsClash(left: HostPort, right: HostPort): boolean {
   if (left.port !== right.port || left.protocol !== right.protocol) return false;
   return left.ip === right.ip || left.ip === '0.0.0.0' || right.ip === '0.0.0.0';
 }

@@ -14,13 +14,13 @@ import {
   findMatchingVolume,
   waitsForConsumer,
 } from '../../../../core/api/storage/match-volume.ts';
+import { NO_PROVISIONER } from '../../../../core/api/storage/has-driver.ts';
 import { matchesNodeSelector } from '../../../../core/api/core/node/node-affinity.ts';
 import type { SchedulerPodInfo } from './pod-facts.ts';
 
 /** Where the claim's volume shall be made (SS-864). */
 export const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
 const BIND_COMPLETED = 'pv.kubernetes.io/bind-completed';
-const NO_PROVISIONER = 'kubernetes.io/no-provisioner';
 
 export interface VolumeView {
   claim(key: string): PersistentVolumeClaim | undefined;

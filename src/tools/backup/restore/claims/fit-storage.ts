@@ -2,7 +2,7 @@
 import type { StorageClass } from '../../../../core/api/generated/types.ts';
 import { keyOf, nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { ignoring, isNotFoundOrForbidden } from '../../../../core/api/meta/status-error.ts';
-import { csiDrivers, csiNodes, ingressClasses } from '../../../../core/api/other-resources.ts';
+import { csiDrivers, ingressClasses } from '../../../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../../../core/api/resource-definition.ts';
 import {
   nodes,
@@ -15,6 +15,7 @@ import { isPinnedToMissingNode } from '../../../../core/api/storage/lost-volume.
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
+import { readDriverNames } from '../../../../core/client/csi-drivers.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
@@ -140,16 +141,13 @@ async function readStorage(
   const classes = await visible(client, storageClasses);
   if (!classes) return undefined;
   const volumes = await visible(client, persistentVolumes);
-  // Both sources are read, because a node pool that is scaled to zero has no CSINodes, and some
-  // drivers have no CSIDriver.
-  const [declared, onNodes] = [await visible(client, csiDrivers), await visible(client, csiNodes)];
-  const running = onNodes?.flatMap(({ spec }) => spec?.drivers ?? []).map(({ name }) => name);
+  const drivers = await readDriverNames(client);
   const claims = (await visible(client, persistentVolumeClaims)) ?? [];
   return {
     classes,
     volumes: volumes ?? [],
     seesVolumes: !!volumes,
-    drivers: declared && running && [...declared.map(nameOf), ...running],
+    drivers,
     claims: new Set(claims.map(keyOf)),
   };
 }

@@ -15,6 +15,7 @@ import { ignoring, isForbidden, isNotFound } from '../../../../core/api/meta/sta
 import { storageClasses } from '../../../../core/api/resources.ts';
 import { bytesOf } from '../../../../core/api/storage/volume-usage.ts';
 import { classOf } from '../../../../core/api/storage/match-volume.ts';
+import { NO_PROVISIONER } from '../../../../core/api/storage/has-driver.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { withoutLostVolumes } from '../../../../core/client/lost-volumes.ts';
@@ -26,7 +27,7 @@ import { groupKindOf, isClaim, titleOf } from '../../objects/stored-objects.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
 import { isSet } from '../../objects/set-objects.ts';
 import { ownVolumeOf, namedVolumeOf } from '../plan/own-volume.ts';
-import { defaultAmong, NO_PROVISIONER } from '../plan/cluster-storage.ts';
+import { defaultAmong } from '../plan/cluster-storage.ts';
 
 type ClaimSpec = NonNullable<PersistentVolumeClaim['spec']>;
 

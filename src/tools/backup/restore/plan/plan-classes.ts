@@ -3,7 +3,8 @@ import type { PersistentVolumeClaim, StorageClass } from '../../../../core/api/g
 import { keyOf, nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { classOf } from '../../../../core/api/storage/match-volume.ts';
 import { LOCAL_PROVISIONER } from '../../../../core/api/storage/volume-disk.ts';
-import { defaultAmong, hasDriver, type ClusterStorage } from './cluster-storage.ts';
+import { hasDriver } from '../../../../core/api/storage/has-driver.ts';
+import { defaultAmong, type ClusterStorage } from './cluster-storage.ts';
 import { namedVolumeOf, ownVolumeOf } from './own-volume.ts';
 
 export interface ClassNeeds {

@@ -52,10 +52,16 @@ function creationOf(service: string, set: AnySet): Command[] {
     .map((pair) => pair.join('='))
     .join(',');
   const [name, place] = [safeNameArgument(service), ['-n', namespaceOf(set)]];
+  const manifest = {
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { name: service, namespace: namespaceOf(set) },
+    spec: { clusterIP: 'None', selector: labels },
+  };
   return [
     plainKubectl('create', 'service', 'clusterip', name, '--clusterip=None', ...place),
     plainKubectl('set', 'selector', `service/${name}`, safeNameArgument(selector), ...place),
-  ];
+  ].map((command) => ({ ...command, manifest }));
 }
 
 /**

@@ -128,14 +128,22 @@ export function missingConfig(pod: Pod, { kind, name }: { kind: string; name: st
     opens: 'correct its name in the template, or create it; the pod then starts automatically:',
     ofTemplate: true,
     commands: [
-      plainKubectl(
-        'create',
-        ...how,
-        safeNameArgument(name),
-        '-n',
-        namespace,
-        '--from-literal=KEY=VALUE',
-      ),
+      {
+        ...plainKubectl(
+          'create',
+          ...how,
+          safeNameArgument(name),
+          '-n',
+          namespace,
+          '--from-literal=KEY=VALUE',
+        ),
+        manifest: {
+          apiVersion: 'v1',
+          kind: type === 'secret' ? 'Secret' : 'ConfigMap',
+          metadata: { name, namespace },
+          [type === 'secret' ? 'stringData' : 'data']: { KEY: 'VALUE' },
+        },
+      },
     ],
   });
 }

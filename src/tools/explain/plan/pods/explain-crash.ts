@@ -146,7 +146,7 @@ const OUTSIDE: readonly [RegExp, (suspects: () => string[]) => string][] = [
     (suspects) => {
       const claims = suspects();
       const where = claims.length > 0 ? `the volume of its PVC ${claims.join(' or ')}` : 'its disk';
-      return `${where} is full: free up space, or expand it (\`kubectl edit pvc\`); see the logs:`;
+      return `${where} is full: free up space, or expand it by requesting more in its PVC; see the logs:`;
     },
   ],
 ];

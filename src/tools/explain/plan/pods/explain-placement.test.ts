@@ -30,6 +30,13 @@ describe('nodes that do not fit', () => {
     );
   });
 
+  it('because a hostPort is taken are reported with the port and its pod', () => {
+    const containers = [{ name: 'c', ports: [{ containerPort: 9000, hostPort: 9000 }] }];
+    const allPods = [buildPod('minio-0', { spec: { containers, nodeName: 'a' } })];
+    const [reason] = explain({ containers }, { nodes: [buildNode('a')], allPods });
+    expect(reason?.message).toMatch(/the hostPort 9000 is taken on a, by pod .*minio-0/);
+  });
+
   it('because of a cordon or a taint are reported with the commands that remove it', () => {
     const taint = { key: 'gpu', value: 'yes', effect: 'NoSchedule' };
     const nodes = [
@@ -110,6 +117,33 @@ describe('claims', () => {
     expect(reasonFor(claim({ spec: { volumeName: 'gone' }, status: { phase: 'Lost' } }))).toEqual([
       'VolumeLost',
     ]);
+  });
+
+  it('whose CSI driver is missing are reported with the default class', () => {
+    const annotations = { 'storageclass.kubernetes.io/is-default-class': 'true' };
+    const ofKind = classOf('standard', {
+      metadata: { name: 'standard', annotations },
+      provisioner: 'rancher.io/local-path',
+    });
+    const reasonWith = (storageClassName: string, drivers?: string[]) =>
+      explain(
+        { volumes },
+        {
+          claims: [claim({ spec: { storageClassName } })],
+          storageClasses: [classOf('fast'), ofKind],
+          drivers,
+        },
+      )[0];
+    expect(reasonWith('fast', [])).toMatchObject({
+      message: expect.stringContaining('driver disks.io is not installed'),
+      opens: [{ how: expect.stringContaining('the default class standard') }],
+    });
+    for (const reason of [
+      reasonWith('fast', ['disks.io']),
+      reasonWith('fast'),
+      reasonWith('standard', []),
+    ])
+      expect(reason?.reason).toBe('VolumeNotProvisioned');
   });
 
   it('with WaitForFirstConsumer are not blamed for an unscheduled pod', () => {

@@ -5,7 +5,11 @@ import {
   wholeQuantity,
 } from '../../../../core/api/meta/quantity.ts';
 import type { UnfitNode } from '../../../../cluster/controllers/scheduler/plan/choose-node.ts';
-import type { SchedulerNodeInfo } from '../../../../cluster/controllers/scheduler/plan/node-facts.ts';
+import {
+  PORTS_TAKEN,
+  portsClash,
+  type SchedulerNodeInfo,
+} from '../../../../cluster/controllers/scheduler/plan/node-facts.ts';
 import type { SchedulerPodInfo } from '../../../../cluster/controllers/scheduler/plan/pod-facts.ts';
 import {
   AFFINITY_MISMATCH,
@@ -97,6 +101,8 @@ function explainGroup(
         text: `no pod on ${names} satisfies the pod affinity`,
         remedy: 'start the pods that the affinity requires first',
       };
+    case PORTS_TAKEN:
+      return explainTakenPort(pod, nodes);
     case VOLUME_NODE_AFFINITY_MISMATCH:
       return {
         text: `${names} cannot access its volume, which is on another node`,
@@ -107,6 +113,23 @@ function explainGroup(
     default:
       return { text: `${names}: ${reason}`, remedy: 'provide a node without this restriction' };
   }
+}
+
+function explainTakenPort(
+  { hostPorts }: SchedulerPodInfo,
+  nodes: readonly SchedulerNodeInfo[],
+): UnfitNodesReason {
+  const [taken] = nodes
+    .flatMap((node) => [...node.pods.values()])
+    .flatMap(({ key, hostPorts: held }) =>
+      held
+        .filter((one) => hostPorts.some((wanted) => portsClash(wanted, one)))
+        .map(({ port }) => ({ key, port })),
+    );
+  return {
+    text: `the hostPort ${taken?.port} is taken on ${namesOf(nodes)}, ${nodes.length > 1 ? 'for example ' : ''}by pod ${taken?.key}`,
+    remedy: `remove hostPort from the pod template and use a Service, or add a node${optionFor(nodes)}`,
+  };
 }
 
 /**

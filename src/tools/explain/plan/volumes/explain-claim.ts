@@ -8,15 +8,17 @@ import type {
 import { controllerOf, isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { classOf, waitsForConsumer } from '../../../../core/api/storage/match-volume.ts';
 import { capacityOf } from '../../../../core/api/storage/volume-usage.ts';
+import { hasDriver, NO_PROVISIONER } from '../../../../core/api/storage/has-driver.ts';
 import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import { defaultClassOf } from '../../../../cluster/controllers/persistentvolume/plan/plan-claim.ts';
 import { SELECTED_NODE } from '../../../../cluster/controllers/scheduler/plan/pod-volumes.ts';
 import { newestWarning, type ClusterFacts } from '../facts.ts';
 import {
   kubectl,
-  plainKubectl,
   patchCommand,
+  plainKubectl,
   removeFinalizersCommand,
+  resizeCommand,
   safeNameArgument,
 } from '../command.ts';
 import { pendingResize } from './pending-resize.ts';
@@ -24,8 +26,6 @@ import { makeReason, type Reason } from '../reason.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
 import { explainOutdatedClass, isReplaceable, recreationOf } from './unbound-claim-steps.ts';
 import { isRetained } from './deleted-claims.ts';
-
-const NO_PROVISIONER = 'kubernetes.io/no-provisioner';
 
 /** Returns undefined if the PVC is bound and healthy, or only waits for its pod. */
 export function explainClaim(
@@ -75,6 +75,9 @@ function explainUnbound(claim: PersistentVolumeClaim, facts: ClusterFacts): Reas
   if (waitsForConsumer(storageClass) && selected === '') return undefined;
   const provisioner = storageClass?.provisioner ?? 'its provisioner';
   if (provisioner === NO_PROVISIONER) return explainNoProvisioner(claim, className);
+  const { storageClasses: classes = [], volumes = [], drivers } = facts;
+  if (storageClass && !hasDriver(storageClass, { classes, volumes, drivers }))
+    return explainNoDriver(claim, storageClass, facts);
   return makeReason('VolumeNotProvisioned', {
     message: `PVC ${nameOf(claim)} is waiting for a volume from ${provisioner}${said}`,
     since,
@@ -84,6 +87,26 @@ function explainUnbound(claim: PersistentVolumeClaim, facts: ClusterFacts): Reas
         : `${provisioner} will retry; see the events of the PVC:`,
     byItself: warning === undefined,
     commands: [kubectl('describe', claim)],
+  });
+}
+
+function explainNoDriver(
+  claim: PersistentVolumeClaim,
+  storageClass: StorageClass,
+  facts: ClusterFacts,
+): Reason {
+  const others =
+    facts.storageClasses?.filter((one) => one.provisioner !== storageClass.provisioner) ?? [];
+  const usual = defaultClassOf(others);
+  const known = others.length > 0 ? `another class (there ${namesOf(others)})` : 'another class';
+  return makeReason('NoDriver', {
+    message: `PVC ${nameOf(claim)} requests the StorageClass ${nameOf(storageClass)}, whose driver ${storageClass.provisioner} is not installed`,
+    since: claim.metadata.creationTimestamp,
+    ...otherClassStep(
+      claim,
+      facts,
+      `install that driver, or set storageClassName in the manifest to ${usual ? `the default class ${nameOf(usual)}` : known}`,
+    ),
   });
 }
 
@@ -256,6 +279,6 @@ function explainRefusedGrowth(
       `from ${size} to ${wanted}: ${message}`,
     since: lastTransitionTime,
     opens: 'request a smaller size, which must be more than the current one:',
-    commands: [patchCommand(claim, { spec: { resources: { requests: { storage } } } })],
+    commands: [resizeCommand(claim, storage)],
   });
 }

@@ -5,7 +5,7 @@ import { keyOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts'
 import { parseQuantityToNumber } from '../../../../core/api/meta/quantity.ts';
 import { classOf } from '../../../../core/api/storage/match-volume.ts';
 import { sharesFileSystem } from '../../../../core/api/storage/volume-usage.ts';
-import { patchCommand, kubectl } from '../command.ts';
+import { kubectl, resizeCommand } from '../command.ts';
 import { explainBreakage } from '../pods/explain-breakage.ts';
 import { logKey, type ClusterFacts, type ClaimUsageStats } from '../facts.ts';
 import { doubledSize, largerVolumeSteps } from './larger-volume.ts';
@@ -69,7 +69,7 @@ export function explainFullClaim(
     makeReason('VolumeFull', {
       message,
       opens: `${cleanUp}, or expand the volume:`,
-      commands: [patchCommand(claim, { spec: { resources: { requests: { storage } } } })],
+      commands: [resizeCommand(claim, storage)],
     }),
   ];
 }
