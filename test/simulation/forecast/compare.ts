@@ -165,8 +165,10 @@ function wrongAboutData(
   { story, before, deleted }: { story: Story; before: Before; deleted: PersistentVolumeClaim[] },
 ): string[] {
   const existed = new Set(before.claims.map(uidOf));
-  // An extra member has only a copy, unless it got the PVC of an earlier member.
+  // An extra member has only a copy, unless it got the PVC of an earlier member. Only its pod shows
+  // that it is one, so the PVC of a stopped one may hold anything, and needs the question.
   const hasOwnData = (claim: PersistentVolumeClaim) =>
+    !before.pods.some((pod) => nameOf(claim) === `data-${nameOf(pod)}`) ||
     story.before.some(
       (step) => step.does === 'apply' && Number(nameOf(claim).at(-1)) < step.settings.replicas,
     );
