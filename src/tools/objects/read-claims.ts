@@ -8,7 +8,12 @@ import {
   namespaceOf,
   type KubernetesObject,
 } from '../../core/api/meta/object.ts';
-import { ignoring, isNotFound, isNotFoundOrForbidden } from '../../core/api/meta/status-error.ts';
+import {
+  ignoring,
+  isForbidden,
+  isNotFound,
+  isNotFoundOrForbidden,
+} from '../../core/api/meta/status-error.ts';
 import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { persistentVolumeClaims, pods, statefulSets } from '../../core/api/resources.ts';
@@ -47,10 +52,15 @@ export async function readClaims(
   const claims = await list(persistentVolumeClaims, places);
   const targetSets = targets.filter(({ kind }) => /^(Stateful|Ordinal)Set$/.test(kind));
   const endingWithPods = claims.filter(endsWithItsPod);
-  const [stateful = [], ordinal = [], podList] = await Promise.all([
+  const targetClaims = targets.filter(({ kind }) => kind === 'PersistentVolumeClaim');
+  const needsPods = [...endingWithPods, ...targetSets];
+  const [stateful = [], ordinal = [], podList = []] = await Promise.all([
     list(statefulSets, places).catch(unseen),
     list(ordinalSets, places).catch(ignoring(isNotFoundOrForbidden)),
-    list(pods, new Set([...endingWithPods, ...targetSets].map(namespaceOf))),
+    // Whoever may delete a PVC need not see the pods that use it.
+    list(pods, new Set([...needsPods, ...targetClaims].map(namespaceOf))).catch(
+      ignoring((error) => needsPods.length === 0 && isForbidden(error)),
+    ),
   ]);
   const podsByClaim = new Map<string, Pod[]>();
   for (const pod of podList) {
