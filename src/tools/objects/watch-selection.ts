@@ -47,8 +47,12 @@ export async function watchSelection(
     const query = { ...fixed, resourceVersion: resumesAt, labelSelector, fieldSelector };
     const startMs = monotonicMs(clock);
     const failure = await new Promise<Error | undefined>((end, reject) => {
-      const event = (one: WatchEvent) =>
-        one.type === 'ERROR' ? reject(new StatusError(one.object as unknown as Status)) : take(one);
+      const event = (one: WatchEvent) => {
+        if (one.type !== 'ERROR') return take(one);
+        const error = new StatusError(one.object as unknown as Status);
+        // A server's own failure may pass, but an expired version means that events are lost.
+        ((error.status.code ?? 0) >= 500 ? end : reject)(error);
+      };
       transport.watch({ method: 'GET', path, query, ...format }, { event, end }).catch(reject);
     });
     if (monotonicMs(clock) - startMs >= LASTED_MS) continue;

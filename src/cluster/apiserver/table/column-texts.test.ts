@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { builtinResources } from '../../../core/api/resources.ts';
 import { loadTables } from './table.ts';
+import { zeroValuedFields } from '../../../core/api/meta/zero-object.ts';
 
 async function columnDescription(resource: string, column: string): Promise<string | undefined> {
   const print = await loadTables();
@@ -27,4 +28,23 @@ test('API-801: a column has the description of its field, also if the field is a
 
 test("API-801: a column's description omits the enum values that OpenAPI appends", async () => {
   expect(await columnDescription('services', 'Type')).toMatch(/services-service-types$/);
+});
+
+test('API-806: a bookmark of every kind can be printed, although its lists are null', async () => {
+  const print = await loadTables();
+  const common = { subresource: '', version: 'v1', headers: false, nowMs: 0, metadata: {} };
+  const failing = builtinResources.filter((resource) => {
+    const bookmark = {
+      ...zeroValuedFields(resource.model),
+      apiVersion: '',
+      kind: '',
+      metadata: {},
+    };
+    try {
+      return !print([bookmark], { ...common, resource, includeObject: 'Metadata' });
+    } catch {
+      return true;
+    }
+  });
+  expect(failing.map(({ kind }) => kind)).toEqual([]);
 });

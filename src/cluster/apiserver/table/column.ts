@@ -86,7 +86,8 @@ interface NamedImage {
 }
 
 /** The cells of `containerColumns`. */
-export function containerCells(containers: readonly NamedImage[] = []): [string, string] {
+export function containerCells(given: readonly NamedImage[] | null | undefined): [string, string] {
+  const containers = given ?? [];
   const names = containers.map(({ name }) => name);
   return [names.join(','), containers.map(({ image = '' }) => image).join(',')];
 }
@@ -107,8 +108,8 @@ export function loadBalancerAddresses(
 }
 
 /** Formats a selector like `a=1,b in (2,3)`, or as `<none>` if it has no requirements. */
-export function selectorText(selector: LabelSelector | undefined): string {
-  return formatSelector(selectorFromObject(selector)) || '<none>';
+export function selectorText(selector: LabelSelector | null | undefined): string {
+  return formatSelector(selectorFromObject(selector ?? undefined)) || '<none>';
 }
 
 /** Formats labels like `a=1,b=2`, sorted by key, or as `<none>` if there are none. */
