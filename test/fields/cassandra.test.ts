@@ -69,7 +69,13 @@ beforeAll(async () => {
   await operator.start();
   stop = () => operator.stop().finally(() => nodes.close());
 });
-afterAll(() => stop().finally(() => plane.stop()));
+afterAll(async () => {
+  try {
+    await stop();
+  } finally {
+    await plane.stop();
+  }
+});
 
 /** The ring has been founded, because the simulated nodes speak no CQL. */
 async function create({ client, namespace }: Subject, fields: { nodes?: number }) {

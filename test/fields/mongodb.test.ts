@@ -43,7 +43,13 @@ beforeAll(async () => {
   });
   operator = await startOperator(world.plane, definition);
 });
-afterAll(() => operator.stop().finally(() => world.stop()));
+afterAll(async () => {
+  try {
+    await operator.stop();
+  } finally {
+    await world.stop();
+  }
+});
 
 /** True if the answer of the first member has this text. */
 const answers =

@@ -50,7 +50,13 @@ beforeAll(async () => {
   await controller.start();
   stop = () => controller.stop().then(() => informers.stop());
 });
-afterAll(() => stop().finally(() => plane.stop()));
+afterAll(async () => {
+  try {
+    await stop();
+  } finally {
+    await plane.stop();
+  }
+});
 
 const labels = { app: 'db' };
 

@@ -83,7 +83,7 @@ function commandsIn(text: string): Command[] {
     const wordOf = (arg: string) =>
       /^['`]/.test(arg) ? arg.slice(1, -1).replaceAll(/\$\{[^}]*\}/g, 'x') : 'x';
     // A spread may hold the rest of any command, so those calls cannot be judged.
-    const isKnown = !args.some((arg) => arg.startsWith('...')) && /^'/.test(args[0] ?? '');
+    const isKnown = !args.some((arg) => arg.startsWith('...')) && args[0]?.startsWith("'");
     const words = isKnown ? args.filter(Boolean).map(wordOf) : [];
     return commandOf(program as Command['program'], ...words);
   }).filter(({ args }) => args.length > 0);

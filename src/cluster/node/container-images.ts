@@ -129,8 +129,8 @@ export function createContainerImages(options: ContainerImagesOptions): Containe
 
     root(pod, container) {
       const pull = pulls.get(keyOf(pod, container));
-      const chosen = choose(pod, container, pull);
-      return rootOf({ ...options, noImages }, { pod, container, pull }, chosen);
+      const start = { pod, container, pull };
+      return rootOf({ ...options, noImages }, start, choose(pod, container, pull));
     },
 
     rootWithout(pod, container) {
@@ -156,9 +156,8 @@ export function createContainerImages(options: ContainerImagesOptions): Containe
 
     forget(pod) {
       for (const run of runsOf(pod)) service?.noteRun(run);
-      for (const map of [pulls, lacking]) {
+      for (const map of [pulls, lacking])
         for (const key of map.keys()) if (key.startsWith(`${uidOf(pod)}/`)) map.delete(key);
-      }
     },
   };
 }

@@ -20,7 +20,10 @@ export function deleteCommand(): Command {
     )
     .addOption(selectorOption())
     .addOption(
-      new Option('--all', 'delete all objects of these types in the namespace').conflicts(['selector', 'filename']),
+      new Option('--all', 'delete all objects of these types in the namespace').conflicts([
+        'selector',
+        'filename',
+      ]),
     )
     .addOption(
       new Option(

@@ -29,7 +29,8 @@ export function execCommand(): Command {
 function optionOfProgram(argv: readonly string[], [pod, program]: readonly [string, string]) {
   const own = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv;
   // The value of an option, such as `-c redis`, may equal the name of the program.
-  const isValue = (at: number) => /^(-[it]*[cn]|--container|--namespace|--context|--kubeconfig)$/.test(own[at - 1] ?? '');
+  const isValue = (at: number) =>
+    /^(-[it]*[cn]|--container|--namespace|--context|--kubeconfig)$/.test(own[at - 1] ?? '');
   const find = (word: string, after: number) =>
     own.findIndex((one, at) => at > after && one === word && !isValue(at));
   const start = find(program, find(pod, find('exec', 1)));

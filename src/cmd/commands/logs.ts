@@ -1,6 +1,11 @@
 // Declares the arguments and options of `ordinal logs`.
 import { Option, type Command } from 'commander';
-import { containerOption, exitAfterOutput, KubectlCommand, selectorOption } from '../kubectl-command.ts';
+import {
+  containerOption,
+  exitAfterOutput,
+  KubectlCommand,
+  selectorOption,
+} from '../kubectl-command.ts';
 import type { PodLogOptions } from '../objects/pod-logs.ts';
 import { dataDirOption, nameOption, wholeNumber } from '../options.ts';
 import {

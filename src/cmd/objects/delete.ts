@@ -124,7 +124,9 @@ async function select(
   );
 }
 
-/** After `ordinal adopt`, a manifest still names the StatefulSet that the OrdinalSet has replaced. */
+/**
+ * After `ordinal adopt`, a manifest still names the StatefulSet that the OrdinalSet has replaced.
+ */
 async function tellOfConvertedSets(
   client: Client,
   selections: readonly Selection[],

@@ -1,5 +1,4 @@
 // `ordinal exec`: runs a program in a container.
-import { spawnSync } from 'node:child_process';
 import type { HttpConnection } from '../../core/client/connection/http-transport.ts';
 import { execInPod } from '../../core/client/exec.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
@@ -7,6 +6,7 @@ import { openTerminal, type ContainerName } from '../../core/client/pod-streams.
 import { chooseContainer } from '../../tools/objects/choose-container.ts';
 import { reachCluster } from '../reach-cluster.ts';
 import { printNote, write } from './output.ts';
+import { enterRawMode } from '../../core/shell/raw-terminal.ts';
 
 export interface ExecOptions extends ClusterOptions {
   readonly container?: string;
@@ -49,12 +49,11 @@ async function inTerminal(
   const resize = () => terminal.resize(stdout);
   if (stdout.isTTY) resize();
   stdout.on('resize', resize);
-  stdin.setRawMode(true).on('data', (keys: Buffer) => terminal.type(keys));
-  // Node.js leaves output processing on, which would add a carriage return to each line feed.
-  spawnSync('stty', ['-opost'], { stdio: ['inherit', 'ignore', 'ignore'] });
+  const restore = enterRawMode();
+  stdin.on('data', (keys: Buffer) => terminal.type(keys));
   try {
     return await terminal.ended;
   } finally {
-    stdin.setRawMode(false);
+    restore();
   }
 }

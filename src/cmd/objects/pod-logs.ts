@@ -31,7 +31,10 @@ export async function printPodLog(pod: string, options: PodLogOptions): Promise<
 /** Each line begins with the name of its pod. A pod without a log does not hide the others. */
 export async function printSelectedLogs(selector: string, options: PodLogOptions): Promise<void> {
   const cluster = await reachCluster(options);
-  const containers = await chooseContainers(cluster, selector, { ...options, onDefault: printNote });
+  const containers = await chooseContainers(cluster, selector, {
+    ...options,
+    onDefault: printNote,
+  });
   if (containers.length === 0) printNote(`No resources found in ${cluster.namespace} namespace.`);
   if (options.follow && containers.length > FOLLOWED_MAX) {
     throw argumentError(
@@ -58,7 +61,10 @@ async function logOf(
 ): Promise<AsyncIterable<Buffer>> {
   const open = (query: Record<string, string>) => openLog(connection, { ...container, query });
   if (follow && !previous) return followLog(open, { tail, clock: systemClock });
-  return await open({ previous: `${previous}`, ...(tail !== undefined && { tailLines: `${tail}` }) });
+  return await open({
+    previous: `${previous}`,
+    ...(tail !== undefined && { tailLines: `${tail}` }),
+  });
 }
 
 /** Writes only whole lines, so that those of several pods do not mix. */

@@ -6,8 +6,8 @@ import type { Client } from './client.ts';
 import { listAll } from './list-all.ts';
 
 /**
- * Undefined if the user may not read them. Both sources are read, because a node pool that is scaled
- * to zero has no CSINodes, and some drivers have no CSIDriver.
+ * Undefined if the user may not read them. Both sources are read, because a node pool that is
+ * scaled to zero has no CSINodes, and some drivers have no CSIDriver.
  */
 export async function readDriverNames(client: Client): Promise<string[] | undefined> {
   const unread = ignoring(isNotFoundOrForbidden);

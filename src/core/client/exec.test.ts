@@ -5,11 +5,12 @@ import { createServer as createTlsServer } from 'node:https';
 import { connect, type AddressInfo, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { WebSocketServer } from 'ws';
 import { issueServer, makeAuthority } from '../pki/certificate-authority.ts';
 import { systemClock } from '../base/clock.ts';
 import { execInPod } from './exec.ts';
+import { trustedCaCertificates } from './connection/trusted-cas.ts';
 
 const nowMs = systemClock.now();
 const authority = makeAuthority(nowMs, 'ca');
@@ -69,11 +70,8 @@ test('without a CA in the connection, that of SSL_CERT_FILE is trusted', async (
   const command = { namespace: 'default', pod: 'web-0', command: ['date'] };
   await expect(execInPod(connection, command)).rejects.toThrow('certificate');
   const folder = mkdtempSync(join(tmpdir(), 'ordinal-ca-'));
-  onTestFinished(() => {
-    vi.unstubAllEnvs();
-    rmSync(folder, { recursive: true });
-  });
+  onTestFinished(() => rmSync(folder, { recursive: true }));
   writeFileSync(join(folder, 'ca.crt'), authority.certificate);
-  vi.stubEnv('SSL_CERT_FILE', join(folder, 'ca.crt'));
-  expect((await execInPod(connection, command)).exitCode).toBe(0);
+  const defaultCas = () => trustedCaCertificates({ SSL_CERT_FILE: join(folder, 'ca.crt') });
+  expect((await execInPod({ ...connection, defaultCas }, command)).exitCode).toBe(0);
 });

@@ -43,7 +43,9 @@ const STAMP_BEGUN = /^\d[\dT:.Z+-]{0,34}$/;
 
 /** Removes the timestamps of a log, and the bytes that an earlier connection has delivered. */
 class LogPosition {
-  /** The newest timestamp in nanoseconds, and how many bytes had it. Lines without one count too. */
+  /**
+   * The newest timestamp in nanoseconds, and how many bytes had it. Lines without one count too.
+   */
   #newest = { ns: 0n, bytes: 0 };
   #delivered: { ns: bigint; bytes: number } | undefined;
   /** The timestamp of the line that has begun. */
@@ -53,7 +55,10 @@ class LogPosition {
   take(piece: Buffer): Buffer {
     const text = this.#undecided + piece.toString('latin1');
     this.#undecided = '';
-    return Buffer.from(text.replaceAll(/[^\n]*\n|[^\n]+/g, (part) => this.#newOf(part)), 'latin1');
+    return Buffer.from(
+      text.replaceAll(/[^\n]*\n|[^\n]+/g, (part) => this.#newOf(part)),
+      'latin1',
+    );
   }
 
   rest(): Buffer {

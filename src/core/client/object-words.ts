@@ -55,8 +55,8 @@ export function namesResource(
 }
 
 /**
- * The kinds that a word may mean, beginning with the one that kubectl chooses. A full name wins over
- * a short one, a whole group over a prefix, and a built-in kind over all others.
+ * The kinds that a word may mean, beginning with the one that kubectl chooses. A full name wins
+ * over a short one, a whole group over a prefix, and a built-in kind over all others.
  */
 export function resourcesNamed(served: readonly NamedResource[], type: string): NamedResource[] {
   const preferences = [

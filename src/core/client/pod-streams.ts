@@ -13,9 +13,13 @@ export interface ContainerName {
   readonly container: string;
 }
 
-function logUrl({ server }: HttpConnection, target: ContainerName, ): URL {
+function logUrl({ server }: HttpConnection, target: ContainerName): URL {
   const url = new URL(server);
-  const path = resourcePath(pods, { namespace: target.namespace, name: target.pod, subresource: 'log' });
+  const path = resourcePath(pods, {
+    namespace: target.namespace,
+    name: target.pod,
+    subresource: 'log',
+  });
   url.pathname = `${url.pathname.replace(/\/$/, '')}${path}`;
   url.searchParams.set('container', target.container);
   return url;

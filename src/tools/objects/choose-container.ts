@@ -32,7 +32,9 @@ export async function chooseContainers(
 ): Promise<ContainerName[]> {
   const { items } = await listAll(client.resource(pods), { namespace, labelSelector });
   const notes = new Set<string>();
-  const chosen = items.map((pod) => containerOf(pod, { ...choice, onDefault: (text) => notes.add(text) }));
+  const chosen = items.map((pod) =>
+    containerOf(pod, { ...choice, onDefault: (text) => notes.add(text) }),
+  );
   for (const text of notes) choice.onDefault(text);
   return chosen;
 }

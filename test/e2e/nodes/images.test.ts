@@ -178,7 +178,7 @@ describeUnless(noPods ?? refusal, 'pods of images', () => {
       ['why', 'sts/web'],
       ['apply', '-f', example, '--wait'],
     ]) {
-      const { stdout } = await ordinal([...args, '--kubeconfig', server.kubeconfig]);
+      const { stdout } = await ordinal([...args, '--kubeconfig', server.ready.kubeconfig]);
       expect(stdout).toMatch(/warning: the image \S+ is not used \(no registry.*image: host/);
     }
     await server.kubectl('delete', 'statefulset/web', '--wait=false');

@@ -9,6 +9,7 @@ import {
   type KubeconfigConnection,
 } from '../../../core/client/connection/kubeconfig.ts';
 import { proxyFor } from '../../../core/client/connection/proxy.ts';
+import { trustedCaCertificates } from '../../../core/client/connection/trusted-cas.ts';
 import { runCredentialProgram } from './credential-program.ts';
 
 interface Choice {
@@ -22,8 +23,8 @@ interface Choice {
 
 /**
  * The given kubeconfig, else those of KUBECONFIG, else `~/.kube/config`, else the service account
- * of the pod we run in. Includes the proxy settings. Throws OrdinalError `ORD_KUBECONFIG`, and
- * `ORD_PROXY` for an invalid proxy.
+ * of the pod we run in. Includes the proxy settings and the machine's CAs. Throws OrdinalError
+ * `ORD_KUBECONFIG`, and `ORD_PROXY` for an invalid proxy.
  */
 export function findConnection(
   kubeconfig: string | undefined,
@@ -32,7 +33,13 @@ export function findConnection(
 ): KubeconfigConnection {
   const connection = loadConnection(kubeconfig, env, choice);
   const proxy = connection.proxyUrl ?? proxyFor(new URL(connection.server), env)?.href;
-  return proxy === undefined ? connection : { ...connection, proxyUrl: proxy };
+  const { server, ca, insecureSkipTlsVerify } = connection;
+  const needsCas = server.startsWith('https:') && ca === undefined && !insecureSkipTlsVerify;
+  return {
+    ...connection,
+    ...(proxy !== undefined && { proxyUrl: proxy }),
+    ...(needsCas && { defaultCas: () => trustedCaCertificates(env) }),
+  };
 }
 
 function loadConnection(

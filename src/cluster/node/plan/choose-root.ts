@@ -11,7 +11,9 @@ export interface RootChoiceInput {
   readonly noImages: 'asked' | (string & {}) | undefined;
   /** The image is here. */
   readonly isPresent: boolean;
-  /** An image of this name, or this container of its workload, has run. There is no fallback then. */
+  /**
+   * An image of this name, or this container of its workload, has run. There is no fallback then.
+   */
   readonly hasRun: boolean;
   /** The machine's programs were tried for this container, and one was missing. */
   readonly lacksProgram?: boolean;

@@ -15,20 +15,15 @@ import { LineSplitter } from './line-splitter.ts';
 import { ListParser } from './list-parser.ts';
 import { proxyFor, type Environment } from './proxy.ts';
 import { parseObject, refusalFrom } from './refusal.ts';
-import { tlsOptions } from './tls-options.ts';
+import { tlsOptions, type TlsSettings } from './tls-options.ts';
 import { renewableAgent, type ClientIdentity } from './renewed-agent.ts';
 import type { Transport, TransportRequest, WatchEvent, WatchHandler } from '../transport.ts';
 import type { WatchStream } from '../transport.ts';
 
 /** Where and as whom to connect; what loadKubeconfig and loadInClusterConfig return. */
-export interface HttpConnection {
+export interface HttpConnection extends TlsSettings {
   /** `https://host:port`, possibly with a path prefix. */
   readonly server: string;
-  /** PEM. Absent: the certificate authorities that Node.js or the machine trusts. */
-  readonly ca?: string | Buffer;
-  /** PEM of the client certificate and its key. */
-  readonly cert?: string | Buffer;
-  readonly key?: string | Buffer;
   /** Rereads the certificate and key files. Called for every request, because they are renewed. */
   readonly identity?: () => Promise<ClientIdentity | undefined>;
   /**
@@ -46,9 +41,6 @@ export interface HttpConnection {
   readonly onUpgrade?: (path: string, code: number) => void;
   /** `http://host:port`. It overrides the proxy variables of the environment. */
   readonly proxyUrl?: string;
-  readonly insecureSkipTlsVerify?: boolean;
-  /** Name to expect in the server's certificate, if not that of the URL. */
-  readonly tlsServerName?: string;
   /** Opens a connection to a server that is not reached directly; TLS is spoken over it. */
   readonly dial?: () => Promise<Duplex>;
 }
