@@ -52,6 +52,7 @@ import { volumeScenarios } from './volumes.ts';
 import { wayBackScenarios } from './ways-back.ts';
 import { wholeLifeScenario } from './whole-life.ts';
 import { whoseFilesScenarios } from './whose-files.ts';
+import { everydayScenarios } from './everyday-commands.ts';
 
 /** Long ones come first, so that the short ones fill the gaps. */
 const written: readonly Scenario[] = [
@@ -69,6 +70,7 @@ const written: readonly Scenario[] = [
   ...updateScenarios,
   ...mistakeScenarios,
   ...questionScenarios,
+  ...everydayScenarios,
   postgresqlScenario,
   mongodbScenario,
   fencingScenario,
