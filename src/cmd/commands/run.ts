@@ -6,9 +6,6 @@ import {
   type ClusterLocationOptions,
 } from '../../cluster/host/lifecycle/cluster-location.ts';
 
-const NO_POD =
-  'ordinal run starts no pod. For that, write a manifest of a Pod, and use `ordinal apply`.\n';
-
 export function runCommand(): Command {
   return new Command('run')
     .description("run a program of this machine inside the cluster's network")
@@ -17,9 +14,6 @@ export function runCommand(): Command {
       '\nWhere pods run as plain processes, only `getent hosts` resolves their DNS names. Give other programs the address that it prints.',
     )
     .usage('[options] -- PROGRAM [ARGUMENT...]')
-    .configureOutput({
-      outputError: (text, write) => write(text.includes("'--image") ? text + NO_POD : text),
-    })
     .argument('<program...>', 'the program and its arguments')
     .addOption(nameOption())
     .addOption(dataDirOption())

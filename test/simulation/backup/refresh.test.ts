@@ -171,6 +171,18 @@ describe.skipIf(!hasGnuTar)('a refresh', () => {
       expect(outcome).toContain('Secret login of the copy differs');
     }));
 
+  test('names a Secret of the original that the copy does not have', () =>
+    play(async (app) => {
+      const [main] = containersOf();
+      await app.site.create({ ...addressOf('Secret', 'login'), stringData: { password: 'x' } });
+      await app.start({
+        pod: { containers: [{ ...main, envFrom: [{ secretRef: { name: 'login' } }] }] },
+      });
+      await app.backUp();
+      await startStaging(app, {});
+      expect(await app.restore(REFRESH)).toContain("the copy lacks the original's Secret login");
+    }));
+
   test(
     'deletes the replaced data of earlier ones after seven days, but only if it succeeds',
     withStaging(async (app) => {

@@ -58,7 +58,7 @@ it('a set that was backed up in another namespace is found there', async () => {
   const place = folderLocation(root, Date.now);
   await expect(readBackup({ place }, 'default.web')).rejects.toMatchObject({
     message: 'there is no backup of default.web',
-    action: 'use -n shop if you mean the set in that namespace',
+    action: expect.stringContaining('use -n shop --new-namespace default; with only -n shop,'),
   });
   const action = 'see `ordinal backup list SOURCE`';
   await expect(readBackup({ place }, 'default.eb')).rejects.toMatchObject({ action });

@@ -10,10 +10,11 @@ import {
   damagedBackupError,
   ENCRYPTED_SUFFIX,
   FORMATS,
+  ignoreDamaged,
   isEncrypted,
   isInFuture,
-  OBJECTS_FILE,
   namespaceIn,
+  OBJECTS_FILE,
 } from './backup-format.ts';
 import {
   NAMESPACE_FILE,
@@ -286,18 +287,29 @@ export async function latestBackupName(
     }
     return choice.name;
   }
-  throw noBackupError(scope, names);
+  throw await noBackupError(place, { scope, names, target: options.homeNamespace });
 }
 
-function noBackupError(scope: string | undefined, names: readonly string[]): OrdinalError {
+/** `target` is the namespace of a copy, if the user has named one. */
+async function noBackupError(
+  place: BackupLocation,
+  { scope, names, target }: Record<'scope' | 'target', string | undefined> & { names: string[] },
+): Promise<OrdinalError> {
   if (scope === undefined) return missing('there is no backup in this location');
+  const message = `there is no backup of ${scopeText(scope)}`;
   const setOf = (one: string) => one.slice(one.indexOf('.'));
-  const namesake = names
-    .map(scopeOf)
-    .findLast((other) => other !== scope && setOf(other) === setOf(scope));
-  const action =
-    namesake && `use -n ${namesake.split('.')[0]} if you mean the set in that namespace`;
-  return missing(`there is no backup of ${scopeText(scope)}`, action);
+  const isNamesake = (other: string) => other !== scope && setOf(other) === setOf(scope);
+  for (const name of names.filter((one) => isNamesake(scopeOf(one))).toReversed()) {
+    const { info } = (await readDescription(place, name).catch(ignoreDamaged)) ?? {};
+    if (isReplacedDataOfCopy({ info })) continue;
+    const [from, to] = [namespaceIn(scopeOf(name)), target ?? namespaceIn(scope)];
+    // With only -n, a restore would replace the data of what may be production.
+    return missing(
+      message,
+      `namespace ${from} has backups of that name. To restore them into ${to}, use -n ${from} --new-namespace ${to}; with only -n ${from}, the command acts on the original`,
+    );
+  }
+  return missing(message);
 }
 
 function missing(message: string, action = 'see `ordinal backup list SOURCE`'): OrdinalError {

@@ -3,6 +3,7 @@
 import { controllerOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { ordinalsOf } from '../../../core/api/ordinal/members.ts';
 import { dataRecordsOf } from '../../../core/api/ordinal/data-records.ts';
+import { isStopped } from '../../../core/api/ordinal/any-set.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
@@ -60,7 +61,7 @@ export async function warnOfFewerMembers(
       ? `give ${owner.kind} ${owner.name} its earlier size, and run ${quoted(again)}`
       : `run ${quoted(scale, again)}`;
     warn(
-      `warning: the backup has ${before} members of ${titleOf(live)}, but the set now has ${now}, so ${abbreviatedList(absent)} will not run. The others may count on them for a quorum or for a part of the data. To restore all, ${how}`,
+      `warning: the backup has ${before} members of ${titleOf(live)}, but the set now has ${now}, so ${abbreviatedList(absent)} will not run. The others may count on them for a quorum or for a part of the data. To restore all, ${isStopped(live) ? 'start the set, and then ' : ''}${how}`,
     );
   }
 }

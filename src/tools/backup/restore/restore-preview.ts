@@ -260,6 +260,6 @@ function replacedClaims({ member, volumes }: RestoredMember): PlannedObject[] {
     object: stored,
     action: 'overwrite',
     isClusterScoped: false,
-    remark: `${member.name} is stopped${loss ? ', and gets a new volume' : ''}${state === 'terminating' ? '; the PVC is being deleted, so its volume is retained unless you pass --discard-previous' : ''}`,
+    remark: `${member.name} is stopped for the restore${loss ? ', and gets a new volume' : ''}${state === 'terminating' ? '; the PVC is being deleted, so its volume is retained unless you pass --discard-previous' : ''}`,
   }));
 }

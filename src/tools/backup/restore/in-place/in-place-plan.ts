@@ -8,8 +8,8 @@ import {
   namespaceOf,
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
-import { ignoring, isNotFoundOrForbidden } from '../../../../core/api/meta/status-error.ts';
-import { isDividedSet, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { ignoring, isForbidden, isNotFound } from '../../../../core/api/meta/status-error.ts';
+import { isDividedSet, isStopped, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { isRestoreBlockerPod } from '../../../../core/api/ordinal/restore-blocker.ts';
 import {
   RESTORING_ANNOTATION,
@@ -226,6 +226,10 @@ function refuseNewerData(
 /** For advice to scale a set, whose spec may already have that number of replicas. */
 export function stallNote(set: AnySet): string[] {
   const stall = reportedStall(set);
+  if (isStopped(set))
+    return [
+      `${set.kind} ${nameOf(set)} is stopped, so a change of replicas counts only once it has started`,
+    ];
   if (!stall) return [];
   return [
     `${set.kind} ${nameOf(set)} is stalled, and ignores a change of replicas that came with its last bad edit, so correct that first: ${stall.message}`,
@@ -281,13 +285,22 @@ async function warnOfSecrets(
   { stored, isCopy }: { stored: KubernetesObject[]; isCopy: boolean },
   { warn }: OperationContext,
 ) {
-  const changed = new Set<string>();
+  const [changed, absent] = [new Set<string>(), new Set<string>()];
   for (const secret of stored.filter((one): one is Secret => groupKindOf(one) === '/Secret')) {
     const name = namespacedName(secret);
-    const live = await client.resource(secrets).get(name).catch(ignoring(isNotFoundOrForbidden));
-    if (live && !isHelmRecord(secret) && !jsonEqual(live.data ?? {}, secret.data ?? {}))
-      changed.add(name.name);
+    if (isHelmRecord(secret)) continue;
+    const live = await client
+      .resource(secrets)
+      .get(name)
+      .catch((error: unknown) =>
+        isNotFound(error) ? void absent.add(name.name) : ignoring(isForbidden)(error),
+      );
+    if (live && !jsonEqual(live.data ?? {}, secret.data ?? {})) changed.add(name.name);
   }
+  if (isCopy && absent.size > 0)
+    warn(
+      `warning: the copy lacks the original's Secret ${[...absent].join(', ')}, whose passwords or keys the data may expect`,
+    );
   if (changed.size === 0) return;
   if (isCopy)
     return warn(
