@@ -48,7 +48,14 @@ export async function lintApply(manifests: Objects, { cluster, accepted }: Setti
     const metadata = { name: nameOf(object), namespace: namespaceOf(object) };
     return { ...lastApplied(object), apiVersion, kind, metadata };
   });
-  return lintObjects({ current, previous, ...present }, accepted);
+  // A manifest with only metadata, such as a label, leaves a spec that no apply has written.
+  const withKeptSpec = (manifest: KubernetesObject) => {
+    const at = present.live.findIndex((one) => identityOf(one) === identityOf(manifest));
+    const [live, applied] = [present.live[at], previous[at]];
+    const isKept = live && applied && 'spec' in live && !('spec' in applied || 'spec' in manifest);
+    return isKept ? { ...manifest, spec: live.spec } : manifest;
+  };
+  return lintObjects({ current: current.map(withKeptSpec), previous, ...present }, accepted);
 }
 
 /** Lints the change of one object that has no manifest. */
