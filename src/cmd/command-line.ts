@@ -2,7 +2,7 @@
 import { Command } from 'commander';
 import { OrdinalError, errorMessage } from '../core/base/errors.ts';
 import { addExamples } from './examples-in-help.ts';
-import { answerTo } from './other-words.ts';
+import { answerTo, isMeantForKubectl } from './other-words.ts';
 import { withLocalInvocation } from '../core/shell/printed-commands.ts';
 import { tolerateUnreadOutput } from '../cluster/host/unread-output.ts';
 import { VERSION } from '../core/base/version.ts';
@@ -80,13 +80,13 @@ export function errorText(error: unknown): string {
  * Rejects a command of another tool with a hint to Ordinal's equivalent. Commander itself suggests
  * only similar spellings.
  */
-function assertKnown(program: Command, [typed = '', next = '']: readonly string[]): void {
+function assertKnown(program: Command, [typed = '', ...rest]: readonly string[]): void {
   const isKnown = program.commands.some(
     (command) => command.name() === typed || command.aliases().includes(typed),
   );
-  // The hidden `drain` takes only options, and kubectl's takes a node.
-  const isOfKubectl = typed === 'drain' && !/^(--data-dir|--now|$)/.test(next);
+  const isOfKubectl = isMeantForKubectl(typed, rest);
   const answer = isKnown && !isOfKubectl ? undefined : answerTo(typed);
   if (answer === undefined) return;
-  program.error(`error: unknown command '${typed}'\n(${withLocalInvocation(answer)})`);
+  const fault = isKnown ? 'these arguments are those of kubectl' : `unknown command '${typed}'`;
+  program.error(`error: ${fault}\n(${withLocalInvocation(answer)})`);
 }

@@ -1,15 +1,20 @@
 // A command that takes kubectl's spellings of its options, and refers to kubectl for the others.
 import { Command, Option, type ParseOptionsResult } from 'commander';
 import { addClusterOptions } from './options.ts';
+import { answerToOption } from './other-words.ts';
+import { withLocalInvocation } from '../core/shell/printed-commands.ts';
 
 export class KubectlCommand extends Command {
   constructor(name: string) {
     super(name);
     addClusterOptions(this);
-    const hint = `ordinal ${name} has only the common options of kubectl. For any other, use kubectl.\n`;
+    const hint = `ordinal ${name} has only the common options of kubectl. For any other, use kubectl.`;
     this.configureOutput({
-      outputError: (text, write) =>
-        write(/unknown option|--output/.test(text) ? text + hint : text),
+      outputError(text, write) {
+        const [, option] = /(?:unknown option '|option '-o, )(-[\w-]+)/.exec(text) ?? [];
+        const answer = option && (answerToOption(name, option) ?? hint);
+        write(answer ? `${text}${withLocalInvocation(answer)}\n` : text);
+      },
     });
   }
 

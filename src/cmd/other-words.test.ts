@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { answerTo } from './other-words.ts';
+import { answerTo, isMeantForKubectl } from './other-words.ts';
 
 test.each([
   ['start', 'Did you mean ordinal up?'],
@@ -13,4 +13,11 @@ test.each([
 
 test('a misspelt command is left to the suggestions of similar names', () => {
   expect(['upp', 'constructor'].map(answerTo)).toEqual([undefined, undefined]);
+});
+
+test("kubectl's run and drain are told from Ordinal's", () => {
+  const isOfKubectl = (line: string) =>
+    isMeantForKubectl(line.split(' ')[0]!, line.split(' ').slice(1));
+  expect(['run x --image=y -- ls -h', 'drain node-1'].map(isOfKubectl)).toEqual([true, true]);
+  expect(['run -- tool --image y', 'drain --data-dir d'].map(isOfKubectl)).toEqual([false, false]);
 });

@@ -31,7 +31,7 @@ const WAYS: Readonly<Record<string, string>> = {
   'cluster-info':
     '`ordinal status` shows the embedded cluster, and `ordinal get nodes` any cluster.',
   config:
-    'Choose a cluster with --context, and a namespace with -n; to change the kubeconfig, use kubectl config.',
+    'Choose a cluster with --context, and a namespace with -n; `ordinal ls` lists the embedded clusters, and kubectl config changes the kubeconfig.',
   cp: 'Copy a file out with `ordinal exec POD -- cat PATH >FILE`, and in with `ordinal exec -i POD -- tee PATH <FILE`.',
   create: `To create a Secret, a namespace or any other object, ${FROM_MANIFEST}.`,
   debug: '`ordinal why` says what is wrong with a pod, and `ordinal exec -it POD -- sh` enters it.',
@@ -44,11 +44,13 @@ const WAYS: Readonly<Record<string, string>> = {
   explain:
     'To look up a field of a manifest, use kubectl explain; `ordinal why` explains what an object waits for.',
   expose: `To add a Service, ${FROM_MANIFEST}.`,
-  label: `To label an object, ${EDIT}.`,
+  label:
+    'To label an object, run `ordinal apply -f FILE` with its manifest, or for a pod or a node with only its kind, its name and the labels.',
   patch: `To patch an object, ${EDIT}.`,
   'port-forward':
     'On the embedded cluster, `ordinal run -- PROGRAM` reaches every pod and Service, and a Service of type NodePort is on 127.0.0.1; elsewhere, use kubectl port-forward.',
   replace: `To replace an object, ${EDIT}.`,
+  run: '`ordinal run -- PROGRAM` runs a program of this machine in the network of the embedded cluster; for a pod, write a manifest, and run `ordinal apply -f FILE`.',
   set: `To set an image, a variable or resources, ${EDIT}.`,
   top: '`ordinal ui` shows the CPU and memory of pods, and `ordinal df` shows how full their volumes are.',
   wait: '`ordinal apply -f FILE --wait` and `ordinal rollout status sts/NAME` wait until the pods are ready.',
@@ -56,6 +58,13 @@ const WAYS: Readonly<Record<string, string>> = {
 
 const ONLY_KUBECTL =
   'api-resources api-versions auth certificate cordon drain kustomize plugin proxy taint uncordon';
+
+/** Ordinal has commands with these names too, which do something else. */
+export function isMeantForKubectl(typed: string, rest: readonly string[]): boolean {
+  const own = rest.includes('--') ? rest.slice(0, rest.indexOf('--')) : rest;
+  if (typed === 'run') return own.some((word) => /^--image(=|$)/.test(word));
+  return typed === 'drain' && !/^(--data-dir|--now|$)/.test(own[0] ?? '');
+}
 
 /** One sentence for a command that Ordinal does not have, if another tool has it. */
 export function answerTo(typed: string): string | undefined {
@@ -65,3 +74,50 @@ export function answerTo(typed: string): string | undefined {
   const found = Object.entries(WORDS).find(([, others]) => others.includes(typed));
   return found && `Did you mean ordinal ${found[0]}?`;
 }
+
+/** Ordinal's way for the common options of kubectl that it lacks, by command and options. */
+const OPTION_WAYS: readonly (readonly [command: string, options: string, way: string])[] = [
+  [
+    'get',
+    '--output --template',
+    'To get single fields, pass the output of -o json to a program such as jq.',
+  ],
+  [
+    'get',
+    '--sort-by --field-selector',
+    'Omit it, and pass the table to sort or grep; `ordinal why` reads the events for you.',
+  ],
+  [
+    'get',
+    '--show-labels -L --label-columns',
+    'The output of -o yaml has the labels, and -l selects by them.',
+  ],
+  ['get', '--no-headers', 'Use -o name for a list of names.'],
+  [
+    'get',
+    '-f --filename',
+    'Name the types, as in `ordinal get sts,pods`; `ordinal plan -f FILE` compares a file with the cluster.',
+  ],
+  ['logs', '--prefix --all-pods', 'With -l, each line begins with the name of its pod.'],
+  ['logs', '--all-containers', 'Run the command once for each container, with -c.'],
+  [
+    'logs',
+    '--since --since-time --timestamps',
+    'Use --tail for the last lines; `ordinal ui` shows logs with their times.',
+  ],
+  [
+    'delete',
+    '--force --grace-period --now',
+    'Omit it, because a forced deletion can let two pods write to one volume; `ordinal why` says what a terminating pod waits for.',
+  ],
+  [
+    'delete',
+    '--dry-run',
+    'Omit it: the command asks before it deletes a PVC, and `ordinal get` with the same arguments lists the objects.',
+  ],
+];
+
+export const answerToOption = (command: string, option: string): string | undefined =>
+  OPTION_WAYS.find(
+    ([name, options]) => name === command && options.split(' ').includes(option),
+  )?.[2];

@@ -48,7 +48,7 @@ const podsComeAndGo = {
       word: 'kubectl',
       meaning:
         'The command-line client for a cluster: "apply" submits a manifest, ' +
-        '"get" lists objects, and "exec" runs a command in a pod. Without kubectl, ordinal does the same.',
+        '"get" lists objects, and "exec" runs a command in a pod. If you do not have it, the lesson shows commands that do the same.',
     },
   ],
   intro:
