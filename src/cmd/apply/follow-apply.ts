@@ -18,6 +18,7 @@ import { kindAndNameOf } from '../../tools/lint/plan/object-names.ts';
 import { eventLine } from '../explain/watch.ts';
 import { textTable } from '../text-table.ts';
 import { warn } from '../until-interrupted.ts';
+import { isStoppedObject } from '../../core/api/ordinal/stopped-objects.ts';
 
 interface Following {
   readonly cluster: OpenCluster;
@@ -100,7 +101,8 @@ async function printOutcome({ client }: OpenCluster, { object, is, explanations 
   const label = `${kindAndNameOf(object)} in ${namespaceOf(object)}`;
   const { readyReplicas, numberReady } =
     (object as DaemonSet & Pick<Deployment, 'status'>).status ?? {};
-  if (!isDatabase(object) && !(readyReplicas ?? numberReady)) {
+  if (isStoppedObject(object) && is === 'complete') write(`\n${label} is stopped\n`);
+  else if (!isDatabase(object) && !(readyReplicas ?? numberReady)) {
     const cause = object.kind === 'DaemonSet' ? 'it fits no node' : 'it is scaled to zero';
     write(`\n${label} has no ready pod${is === 'complete' ? `, because ${cause}` : ''}\n`);
   } else if (is === 'complete') write(`\n${label} is ready\n`);

@@ -144,7 +144,7 @@ export function undo(
   { allowFailed = false }: { readonly allowFailed?: boolean | undefined } = {},
 ): Promise<string> {
   return change(target, async (set) => {
-    assertNotPaused(target, set);
+    assertNotPaused(target, set, 'apply the earlier manifest, and only then run');
     const owner = controllerOf(set);
     if (owner) {
       const reason = `${owner.kind} ${owner.name} owns it and would restore its template`;
@@ -268,10 +268,15 @@ function atVersionOf({ metadata: { resourceVersion } }: AnySet, { type, body }: 
 const commandAbout = (target: RolloutTarget, ...verbs: string[]) =>
   quotedCommand('ordinal', ...verbs, kindAndNameOf(target), '-n', target.namespace);
 
-function assertNotPaused(target: RolloutTarget, set: AnySet): void {
+/** Resuming rolls out the present template, which an undo is meant to avoid. */
+function assertNotPaused(target: RolloutTarget, set: AnySet, before?: string): void {
   if (!isPaused(set)) return;
   const resumption = commandAbout(target, 'rollout', 'resume');
-  throw refusal(target, 'its rollout is paused', `run ${resumption} first`);
+  throw refusal(
+    target,
+    'its rollout is paused',
+    before ? `${before} ${resumption}` : `run ${resumption} first`,
+  );
 }
 
 /**

@@ -79,7 +79,8 @@ function ageText(since: string | undefined, nowMs: number): string {
 
 export function availabilityText(rollout: Record<'leastAvailable' | 'replicas', number>): string {
   const { leastAvailable, replicas } = rollout;
-  return leastAvailable === 0 && replicas > 0
+  if (replicas === 0) return 'no pod remains';
+  return leastAvailable === 0
     ? 'for a while, no pod is available'
     : `at least ${leastAvailable} of ${replicas} pods stay available`;
 }

@@ -44,3 +44,8 @@ test('a volume that shares its file system has no usage of its own', () => {
     sharedFreeBytes: 5e10,
   });
 });
+
+test('a file system that is larger than its small PVC is as full as df says', () => {
+  const fills = new Map([['shop/data', { capacityBytes: 3300, availableBytes: 2200 }]]);
+  expect(claimView(claim, { ...usageOf([1100], 2200), fills }).full).toBe(34);
+});

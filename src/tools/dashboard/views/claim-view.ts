@@ -14,8 +14,10 @@ export function claimView(claim: PersistentVolumeClaim, usage: Usage): ClaimView
   const isShared = sharesFileSystem(claim, fill);
   const used = isShared ? [] : usage.values('disk', keyOf(claim));
   const usedBytes = lastOf(used);
-  const roomBytes =
-    lastOf(usage.values('room', keyOf(claim))) ?? Math.max(capacityBytes - (usedBytes ?? 0), 0);
+  const room = lastOf(usage.values('room', keyOf(claim))) ?? Infinity;
+  // No file system is smaller than a few MiB, and its own overhead would fill a smaller PVC.
+  const sizeBytes = Math.max(capacityBytes, fill?.capacityBytes ?? 0);
+  const roomBytes = Math.max(Math.min(room, sizeBytes - (usedBytes ?? 0)), 0);
   const pace = bytesPerMs(usage.timesMs, used);
   const fullInMs = pace > 0 && roomBytes > capacityBytes / 100 ? roomBytes / pace : Infinity;
   return {

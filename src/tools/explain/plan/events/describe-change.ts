@@ -16,6 +16,7 @@ import { containerStatusesOf } from '../../../../core/workload/plan/working-pods
 import { howItEnded, lastLinesOf } from '../pods/explain-crash.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { ownersOf, objectDisplayName, type ClusterEvent } from './cluster-event.ts';
+import { isStoppedObject } from '../../../../core/api/ordinal/stopped-objects.ts';
 
 /** `text` follows the name of the object. */
 interface Change extends Pick<ClusterEvent, 'reason' | 'lastLines'> {
@@ -159,7 +160,11 @@ function tellWorkload(before: Workload | undefined, workload: Workload): Change[
   const isChanged =
     before !== undefined && !semanticEqual(before.spec?.template, workload.spec?.template);
   const count = doneWith(workload);
-  const isDone = count !== undefined && count > 0 && count !== (before && doneWith(before));
+  const isDone =
+    !isStoppedObject(workload) &&
+    count !== undefined &&
+    count > 0 &&
+    count !== (before && doneWith(before));
   return [
     ...when(before !== undefined && had !== has, 'Scaled', `was scaled from ${had} to ${has}`),
     ...when(isChanged, 'NewTemplate', 'has a new template'),

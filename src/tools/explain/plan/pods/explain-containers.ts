@@ -1,7 +1,7 @@
 // Why a pod that has a node is not ready: its containers, in the order in which they start.
 import type { ContainerStatus, Pod } from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
-import { nameOf } from '../../../../core/api/meta/object.ts';
+import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import {
   explainCrash,
   CRASH_LOOP_THRESHOLDS,
@@ -99,10 +99,24 @@ function explainWaiting(pod: Pod, status: ContainerStatus, facts: ClusterFacts):
   }
   const missing = missingObjectIn(message);
   if (missing) return missingConfig(pod, missing);
+  const [, type, name] =
+    /couldn't find key .* in (Secret|ConfigMap) [^/]+\/([a-z0-9][a-z0-9.-]*)/.exec(message) ?? [];
+  const lookUp = plainKubectl(
+    'get',
+    `${type?.toLowerCase()}/${name}`,
+    '-n',
+    namespaceOf(pod),
+    '-o',
+    'yaml',
+  );
   return makeReason('ContainerRefused', {
     message: `container ${status.name} cannot be created: ${message || reason}`,
     opens: 'fix the cause named in the message; the events have more details:',
     commands: [kubectl('describe', pod)],
+    ...(type && {
+      opens: `correct the key in the template, or add it to the ${type}; see its keys:`,
+      commands: [lookUp],
+    }),
     ofTemplate: true,
   });
 }

@@ -19,6 +19,7 @@ import {
 import { VOLUME_NODE_AFFINITY_MISMATCH } from '../../../../cluster/controllers/scheduler/plan/pod-volumes.ts';
 import { forbiddingTaint } from '../../../../core/workload/plan/taints.ts';
 import { type Command, plainKubectl } from '../command.ts';
+import { lastAppliedOf } from '../../../../core/api/meta/apply/last-applied.ts';
 
 export interface UnfitNodesReason {
   /** `2 lack cpu (4 wanted, at most 1500m free)`. */
@@ -137,7 +138,7 @@ function explainTakenPort(
  */
 function optionFor([first]: readonly SchedulerNodeInfo[]): string {
   const isOurs = first?.node.status?.nodeInfo?.kubeletVersion.includes('+ordinal') === true;
-  return isOurs ? ' (ordinal up --nodes N)' : '';
+  return isOurs ? ' (ordinal down, and then ordinal up --nodes N)' : '';
 }
 
 /** The labels of the pod's node selector that the node lacks or has with another value. */
@@ -158,7 +159,12 @@ function labelCommand(
   const has = first.node.metadata.labels ?? {};
   const words = labels.map(([key, value]) => `${key}=${value}`);
   const flag = labels.some(([key]) => key in has) ? ['--overwrite'] : [];
-  return { command: plainKubectl('label', 'node', ...flag, first.name, ...words) };
+  const metadata = { name: first.name, labels: Object.fromEntries(labels) };
+  const manifest = { apiVersion: 'v1', kind: 'Node', metadata };
+  // An apply would remove the labels that an earlier apply has set.
+  const isSafe = !lastAppliedOf(first.node);
+  const command = plainKubectl('label', 'node', ...flag, first.name, ...words);
+  return { command: { ...command, ...(isSafe && { manifest }) } };
 }
 
 const termsOf = ({ pod }: SchedulerPodInfo) =>

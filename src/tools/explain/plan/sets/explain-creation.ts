@@ -60,7 +60,9 @@ export function explainCreation(
       commands: [kubectl('delete', other)],
     });
   }
-  const isAbout = (message = '') => message.split(/[^a-z0-9.-]+/).includes(podName);
+  const names = [podName, ...creation.claims.map(nameOf)];
+  const isAbout = (message = '') =>
+    message.split(/[^a-z0-9.-]+/).some((one) => names.includes(one));
   const event = newestEvent(
     facts,
     set,
@@ -69,6 +71,12 @@ export function explainCreation(
   if (event?.reason === 'FailedCreate') {
     return explainRefusal(set, event.message ?? '', event.firstTimestamp ?? eventTime(event));
   }
+  // Events are rate-limited and expire, but an OrdinalSet also has the failure in a condition.
+  const failed = set.status?.conditions?.find(
+    (one) => one.reason === 'SyncFailed' && isAbout(one.message),
+  );
+  if (failed)
+    return explainRefusal(set, failed.message ?? '', failed.lastTransitionTime ?? undefined);
   return (isObserved(set) ? explainSilentController(snapshot) : undefined) ?? aboutToCome(set);
 }
 
@@ -148,16 +156,7 @@ export function explainRefusal(
     });
   }
   const account = /serviceaccount "([a-z0-9.-]+)" not found/.exec(cause)?.[1];
-  if (account !== undefined) {
-    return makeReason('NoServiceAccount', {
-      message: `its ServiceAccount ${account} does not exist`,
-      since,
-      opens: 'create it; the controller retries automatically:',
-      commands: [
-        plainKubectl('create', 'serviceaccount', safeNameArgument(account), '-n', namespaceOf(set)),
-      ],
-    });
-  }
+  if (account !== undefined) return explainNoAccount(set, account, since);
   const tooLong = /must be no more than 63/.test(cause) && nameLengthFault(set);
   if (tooLong) {
     return makeReason('CreationRefused', {
@@ -172,6 +171,34 @@ export function explainRefusal(
     opens: 'change the template so that the API server accepts it; see the events:',
     commands: [kubectl('describe', set)],
     ofTemplate: true,
+  });
+}
+
+function explainNoAccount(
+  set: KubernetesObject,
+  account: string,
+  since: string | undefined,
+): Reason {
+  return makeReason('NoServiceAccount', {
+    message: `its ServiceAccount ${account} does not exist`,
+    since,
+    opens: 'create it; the controller retries automatically:',
+    commands: [
+      {
+        ...plainKubectl(
+          'create',
+          'serviceaccount',
+          safeNameArgument(account),
+          '-n',
+          namespaceOf(set),
+        ),
+        manifest: {
+          apiVersion: 'v1',
+          kind: 'ServiceAccount',
+          metadata: { name: account, namespace: namespaceOf(set) },
+        },
+      },
+    ],
   });
 }
 

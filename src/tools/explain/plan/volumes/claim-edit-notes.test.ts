@@ -3,7 +3,12 @@ import type { PersistentVolumeClaim } from '../../../../core/api/generated/types
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { buildSet } from '../../../../statefulset/controller/plan/testing/set-builder.ts';
 import { buildFacts, warningAbout } from '../facts.fixture.ts';
-import { notesOnAttributesClasses, notesOnClaimEdits } from './claim-edit-notes.ts';
+import {
+  notesOnAttributesClasses,
+  notesOnClaimEdits,
+  notesOnClaimTemplateChange,
+} from './claim-edit-notes.ts';
+import { LABEL } from '../../../../statefulset/controller/plan/volumes/claim-fields.ts';
 
 const FAST = { volumeAttributesClassName: 'fast' };
 
@@ -38,5 +43,18 @@ test('OS-418: why reports a class that the API server refuses, with the cause', 
   const events = [warningAbout(set, 'FailedClaimEdit', 'PVC data-web-0 cannot get it: quota')];
   expect(notesOnClaimEdits(set, buildFacts({ claims: [claimOf({})], events }))).toEqual([
     expect.stringMatching(/fast from the claim template has not reached PVC data-web-0; .*quota$/),
+  ]);
+});
+
+test('plan warns of a label that the API server would reject', () => {
+  const claimEdits = [{ template: 'data', members: '0', fields: [`${LABEL}team`] }];
+  const metadata = { name: 'data', labels: { team: 'bad value!' } };
+  const set: AnySet = {
+    ...buildSet({ volumeClaimTemplates: [{ metadata }] }),
+    kind: 'OrdinalSet',
+    status: { replicas: 1, observedGeneration: 1, claimEdits },
+  };
+  expect(notesOnClaimTemplateChange(set, buildFacts({ claims: [claimOf({})] }))).toEqual([
+    expect.stringMatching(/^warning: the label team is invalid/),
   ]);
 });

@@ -2,6 +2,8 @@
 // reach (OS-416 … OS-418). `plan` and `why` take the edits from the controller's planner.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { controllerOf, isObserved, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import { validateLabels } from '../../../../core/api/meta/labels.ts';
+import { fieldPath } from '../../../../core/api/meta/field-errors.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { isClaimOfSet } from '../../../../core/api/ordinal/members.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
@@ -35,12 +37,19 @@ interface Lack {
 
 /** For `plan`. `set` has the new spec and generation, and the status of the existing set. */
 export function notesOnClaimTemplateChange(set: AnySet, facts: ClusterFacts): string[] {
-  return lacksOf(set, editsOf(set, facts)).map((lack) =>
-    isPassedOn(lack.field, lack.value)
+  return lacksOf(set, editsOf(set, facts)).map((lack) => {
+    if (isInvalidLabel(lack))
+      return `warning: ${fieldText(lack)} is invalid, so the API server rejects it for ${claimsText(lack.claims)}, and no new member can get a PVC`;
+    return isPassedOn(lack.field, lack.value)
       ? `${fieldText(lack)} is set on ${claimsText(lack.claims)}, without a restart`
-      : unreachedText(set, lack),
-  );
+      : unreachedText(set, lack);
+  });
 }
+
+const isInvalidLabel = ({ field, value }: Lack) =>
+  field.startsWith(LABEL) &&
+  typeof value === 'string' &&
+  validateLabels({ [metadataKeyOf(field) ?? '']: value }, fieldPath('labels')).length > 0;
 
 /** For `why`. `set` has the spec that the controller goes by. */
 export function notesOnClaimEdits(set: AnySet, facts: ClusterFacts): string[] {

@@ -75,8 +75,7 @@ function explainUnbound(claim: PersistentVolumeClaim, facts: ClusterFacts): Reas
   if (waitsForConsumer(storageClass) && selected === '') return undefined;
   const provisioner = storageClass?.provisioner ?? 'its provisioner';
   if (provisioner === NO_PROVISIONER) return explainNoProvisioner(claim, className);
-  const { storageClasses: classes = [], volumes = [], drivers } = facts;
-  if (storageClass && !hasDriver(storageClass, { classes, volumes, drivers }))
+  if (storageClass && !workingClasses(facts).includes(storageClass))
     return explainNoDriver(claim, storageClass, facts);
   return makeReason('VolumeNotProvisioned', {
     message: `PVC ${nameOf(claim)} is waiting for a volume from ${provisioner}${said}`,
@@ -95,8 +94,7 @@ function explainNoDriver(
   storageClass: StorageClass,
   facts: ClusterFacts,
 ): Reason {
-  const others =
-    facts.storageClasses?.filter((one) => one.provisioner !== storageClass.provisioner) ?? [];
+  const others = workingClasses(facts);
   const usual = defaultClassOf(others);
   const known = others.length > 0 ? `another class (there ${namesOf(others)})` : 'another class';
   return makeReason('NoDriver', {
@@ -155,8 +153,12 @@ const namesOf = (classes: readonly StorageClass[]) =>
     ? `is ${classes.map(nameOf).join()}`
     : `are ${classes.map(nameOf).join(', ')}`;
 
+/** The classes whose driver is not known to be missing. */
+const workingClasses = ({ storageClasses: classes = [], volumes = [], drivers }: ClusterFacts) =>
+  classes.filter((one) => hasDriver(one, { classes, volumes, drivers }));
+
 function explainUnknownClass(claim: PersistentVolumeClaim, facts: ClusterFacts): Reason {
-  const classes = facts.storageClasses ?? [];
+  const classes = workingClasses(facts);
   const known = classes.length === 0 ? 'there is none' : `there ${namesOf(classes)}`;
   return makeReason('NoSuchClass', {
     message: `PVC ${nameOf(claim)} requests the StorageClass ${classOf(claim)}, which does not exist`,
