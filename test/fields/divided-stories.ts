@@ -67,8 +67,8 @@ export const dividedStories: readonly Story[] = [
     from,
     edit: () => ({ hooks: { fence: { command: ['fence'], container: 'main', afterSeconds: 5 } } }),
     after: (sites) => sites.at('a').cuts.set('b', 'refuses'),
-    read: ({ hooks }) => hooks,
-    becomes: ['a db-0 main fence b'],
+    read: ({ hooks, hookContainers }) => hooks.map((one, at) => `${one} in ${hookContainers[at]}`),
+    becomes: ['a db-0 fence b in main'],
   }),
   story(['volumeClaimTemplates.metadata.labels'], {
     from,

@@ -39,6 +39,8 @@ export class Sites {
   readonly world = new World(EVENTS_MAX);
   /** `a db-0 join`. */
   readonly hooks: string[] = [];
+  /** The container of each of those. */
+  readonly hookContainers: (string | undefined)[] = [];
   readonly #sites = new Map<string, Site>();
   /** Pods that were in a cluster when it was switched off: nobody can keep them from starting. */
   readonly #fenced = new Set<string>();
@@ -48,9 +50,8 @@ export class Sites {
   constructor({ seed, names, fenceLies, onSend }: SitesOptions) {
     const { world } = this;
     const run = (site: Site, pod: Pod, { command, container }: SetHook) => {
-      this.hooks.push(
-        [site.name, nameOf(pod), ...(container ? [container] : []), ...command].join(' '),
-      );
+      this.hooks.push([site.name, nameOf(pod), ...command].join(' '));
+      this.hookContainers.push(container);
       if (command[0] === 'fence' && !fenceLies) this.switchOff(command[1] ?? '');
       return true;
     };
