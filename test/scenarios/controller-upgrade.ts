@@ -94,6 +94,8 @@ const upgradeFrom = (name: string, commit: string, { keepsClaims = false } = {})
     afterwards(async () => {
       await cluster.api.kubectl(['delete', 'ordinalsets', '--all', '-n', namespace.name]);
       await cluster.api.ordinal(['uninstall', '--crds']);
+      // This renews kubectl's cache of the kinds, which `get all` in a later scenario goes by.
+      await cluster.api.kubectl(['api-resources']);
     });
     await followGuide(stage, previous, 'Install');
     const hooks = { leave: { command: ['true'] } };
