@@ -31,7 +31,7 @@ export async function watchSelection(
 ): Promise<void> {
   const path = resourcePath(resource, { namespace });
   const fieldSelector = name === undefined ? '' : `metadata.name=${name}`;
-  const fixed = { watch: 'true', allowWatchBookmarks: 'true', timeoutSeconds: TIMEOUT_SECONDS };
+  const fixed = { watch: 'true', timeoutSeconds: TIMEOUT_SECONDS, labelSelector, fieldSelector };
   let resumesAt = resourceVersion;
   let printed: string | undefined;
   const take = ({ type, object }: WatchEvent) => {
@@ -44,7 +44,12 @@ export async function watchSelection(
     onObject(object);
   };
   for (;;) {
-    const query = { ...fixed, resourceVersion: resumesAt, labelSelector, fieldSelector };
+    // Without a version, bookmarks would ask for a streamed list, which not every etcd can serve.
+    const query = {
+      ...fixed,
+      resourceVersion: resumesAt,
+      allowWatchBookmarks: `${resumesAt !== ''}`,
+    };
     const startMs = monotonicMs(clock);
     const failure = await new Promise<Error | undefined>((end, reject) => {
       const event = (one: WatchEvent) => {
