@@ -7,15 +7,7 @@ import { withLocalInvocation } from '../core/shell/printed-commands.ts';
 export class KubectlCommand extends Command {
   constructor(name: string) {
     super(name);
-    addClusterOptions(this);
-    const hint = `ordinal ${name} has only the common options of kubectl. For any other, use kubectl.`;
-    this.configureOutput({
-      outputError(text, write) {
-        const [, option] = /(?:unknown option '|option '-o, )(-[\w-]+)/.exec(text) ?? [];
-        const answer = option && (answerToOption(name, option) ?? hint);
-        write(answer ? `${text}${withLocalInvocation(answer)}\n` : text);
-      },
-    });
+    answerOtherOptions(addClusterOptions(this));
   }
 
   override parseOptions(argv: string[]): ParseOptionsResult {
@@ -35,6 +27,19 @@ export class KubectlCommand extends Command {
     const negation = `--no-${option.name()}`;
     return this.options.some(({ long }) => long === negation) ? [negation] : [];
   }
+}
+
+/** Says what to do in place of an option of kubectl that the command lacks. */
+export function answerOtherOptions(command: Command): Command {
+  const name = command.name();
+  const hint = `ordinal ${name} has only the common options of kubectl. For any other, use kubectl.`;
+  return command.configureOutput({
+    outputError(text, write) {
+      const [, option] = /(?:unknown option '|option '-o, )(-[\w-]+)/.exec(text) ?? [];
+      const answer = option && (answerToOption(name, option) ?? hint);
+      write(answer ? `${text}${withLocalInvocation(answer)}\n` : text);
+    },
+  });
 }
 
 /** `process.exit` alone drops output that a pipe has not read yet. */

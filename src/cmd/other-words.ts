@@ -31,12 +31,12 @@ const WAYS: Readonly<Record<string, string>> = {
   'cluster-info':
     '`ordinal status` shows the embedded cluster, and `ordinal get nodes` any cluster.',
   config:
-    'Choose a cluster with --context, and a namespace with -n; `ordinal ls` lists the embedded clusters, and kubectl config changes the kubeconfig.',
-  cp: 'Copy a file out with `ordinal exec POD -- cat PATH >FILE`, and in with `ordinal exec -i POD -- tee PATH <FILE`.',
+    'Choose a cluster with --context, and a namespace with -n; the contexts and the current one are in the file ~/.kube/config, or in that of KUBECONFIG.',
+  cp: 'Copy a file out with `ordinal exec POD -- cat PATH >FILE`, and in with `ordinal exec -i POD -- tee PATH <FILE >/dev/null`.',
   create: `To create a Secret, a namespace or any other object, ${FROM_MANIFEST}.`,
   debug: '`ordinal why` says what is wrong with a pod, and `ordinal exec -it POD -- sh` enters it.',
   describe:
-    '`ordinal why TYPE/NAME` says what an object waits for, and `ordinal get TYPE/NAME -o yaml` shows all of it.',
+    '`ordinal why TYPE/NAME` says what an object waits for, `ordinal get TYPE/NAME -o yaml` shows all of it, and `ordinal get events` lists the events.',
   diff: '`ordinal plan -f FILE` shows what an apply would change.',
   edit: `To edit an object, ${EDIT}.`,
   events:
@@ -45,8 +45,8 @@ const WAYS: Readonly<Record<string, string>> = {
     'To look up a field of a manifest, use kubectl explain; `ordinal why` explains what an object waits for.',
   expose: `To add a Service, ${FROM_MANIFEST}.`,
   label:
-    'To label an object, run `ordinal apply -f FILE` with its manifest, or for a pod or a node with only its kind, its name and the labels.',
-  patch: `To patch an object, ${EDIT}.`,
+    'To label an object, run `ordinal apply -f FILE` with its manifest; for a pod or a node, that needs only apiVersion, kind, the name, and every label that you have applied before, or those are removed.',
+  patch: `To patch an object, ${EDIT}; for larger volumes, \`ordinal plan -f FILE\` prints the steps.`,
   'port-forward':
     'On the embedded cluster, `ordinal run -- PROGRAM` reaches every pod and Service, and a Service of type NodePort is on 127.0.0.1; elsewhere, use kubectl port-forward.',
   replace: `To replace an object, ${EDIT}.`,
@@ -77,6 +77,7 @@ export function answerTo(typed: string): string | undefined {
 
 /** Ordinal's way for the common options of kubectl that it lacks, by command and options. */
 const OPTION_WAYS: readonly (readonly [command: string, options: string, way: string])[] = [
+  ['apply', '--dry-run', '`ordinal plan -f FILE` shows what an apply would change.'],
   [
     'get',
     '--output --template',
@@ -85,7 +86,7 @@ const OPTION_WAYS: readonly (readonly [command: string, options: string, way: st
   [
     'get',
     '--sort-by --field-selector',
-    'Omit it, and pass the table to sort or grep; `ordinal why` reads the events for you.',
+    'To sort or filter, pass the output of -o json to a program such as jq; `ordinal watch` prints in order what happens from now on.',
   ],
   [
     'get',

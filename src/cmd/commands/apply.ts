@@ -2,12 +2,13 @@
 import { Command } from 'commander';
 import type { ApplyCommandOptions } from '../apply/apply.ts';
 import { addClusterOptions, durationOption } from '../options.ts';
+import { answerOtherOptions } from '../kubectl-command.ts';
 
 export function applyCommand(): Command {
   const command = new Command('apply').description(
     'create or update the objects of manifests, as `kubectl apply` does',
   );
-  return addClusterOptions(command)
+  return answerOtherOptions(addClusterOptions(command))
     .requiredOption(
       '-f, --filename <file...>',
       'manifest files or folders, or - for standard input',
