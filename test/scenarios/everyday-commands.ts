@@ -90,7 +90,7 @@ export const everydayScenarios: readonly Scenario[] = [
           timeoutMs: 120_000,
         });
       const early = await exec('x'.repeat(60_000), 'db-0', '--', 'sh', '-c', 'echo no >&2; exit 4');
-      expect(early).toMatchObject({ code: 4, stderr: expect.stringContaining('no\n') });
+      expect(`${early.code} ${early.stderr}`).toBe('4 no\n');
 
       const waiting = { name: 'main', image: 'localhost/absent', imagePullPolicy: 'Never' };
       const { spec } = namespace.pod('db-0')!;

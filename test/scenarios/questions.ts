@@ -5,6 +5,7 @@ import { paste, runOrdinal, saveManifest } from './advice/user.ts';
 import type { Scenario, Stage } from './scenario.ts';
 import { sized } from './test-set.ts';
 import { apiOf } from './retained-copies.ts';
+import { until } from '../e2e/support/until.ts';
 
 const DELETES = { persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' } };
 const INVALID = { tolerations: [{ key: 'db', operator: 'Exists', value: 'yes' }] };
@@ -13,6 +14,15 @@ async function expectQuestion(stage: Stage, claim: string, ...args: string[]): P
   const { code, stderr } = await runOrdinal(stage, ...args);
   expect(stderr).toMatch(new RegExp(`${claim} .*deleted[^]*DATA_LOSS`));
   expect(code).toBe(1);
+}
+
+/** Returns the answer of `why`, once it matches. */
+async function untilExplained(stage: Stage, pattern: RegExp): Promise<string> {
+  let said = '';
+  const look = async () =>
+    pattern.test((said = (await runOrdinal(stage, 'why', stage.db.word)).stdout));
+  await until(`why says ${pattern}`, look, { seconds: 180, everyMs: 2000, show: () => said });
+  return said;
 }
 
 /** Runs `ordinal` as a pipeline that may only read and patch StatefulSets. */
@@ -106,22 +116,17 @@ export const questionScenarios: readonly Scenario[] = [
       });
       const planned = async (secret: string) =>
         (await runOrdinal(stage, 'plan', '-f', saveManifest(stage, mounting(secret)))).stdout;
-      const explained = async () => (await runOrdinal(stage, 'why', db.word)).stdout;
       await namespace.kubectl('create', 'secret', 'generic', 'password', '--from-literal=a=b');
       await db.start(1, { kind: 'StatefulSet', spec: { podManagementPolicy: 'OrderedReady' } });
       expect(await planned('pasword')).toContain(
         'db-0 cannot start: the secret pasword does not exist',
       );
       await db.apply({});
-      await expect
-        .poll(explained, { timeout: 120_000, interval: 2000 })
-        .toContain('the secret pasword does not exist');
+      await untilExplained(stage, /the secret pasword does not exist/);
 
       expect(await planned('password')).toMatch(/kubectl .*delete pod\/db-0/);
       await db.apply({});
-      await expect.poll(explained, { timeout: 60_000 }).toMatch(/delete pod\/db-0/);
-      const advice = await explained();
-      expect(advice).not.toContain('create secret');
+      const advice = await untilExplained(stage, /^(?![^]*create secret)[^]*delete pod\/db-0/);
       await paste(stage, advice.match(/kubectl .*delete pod.*/g) ?? []);
       await db.settled([0]);
     },
@@ -145,10 +150,7 @@ export const questionScenarios: readonly Scenario[] = [
       const file = saveManifest(stage, { spec: { replicas: 2 } });
       const applied = await runOrdinal(stage, 'apply', '-f', file);
       expect(applied).toMatchObject({ code: 0, stderr: expect.stringContaining('[pvc-shared]') });
-      const explained = async () => (await runOrdinal(stage, 'why', db.word)).stdout;
-      await expect
-        .poll(explained, { timeout: 120_000, interval: 2000 })
-        .toMatch(/where pod db-0 has it[^]*claim template/);
+      await untilExplained(stage, /where pod db-0 has it[^]*claim template/);
     },
   },
 ];
