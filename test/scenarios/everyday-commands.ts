@@ -94,7 +94,8 @@ export const everydayScenarios: readonly Scenario[] = [
 
       const waiting = { name: 'main', image: 'localhost/absent', imagePullPolicy: 'Never' };
       const { spec } = namespace.pod('db-0')!;
-      const containers = [{ ...waiting, securityContext: spec?.containers[0]?.securityContext }];
+      const { securityContext, resources } = spec!.containers[0]!;
+      const containers = [{ ...waiting, securityContext, resources }];
       const own = { containers, securityContext: spec?.securityContext };
       const metadata = { name: 'waiting' };
       await namespace.apply([{ apiVersion: 'v1', kind: 'Pod', metadata, spec: own }]);
