@@ -31,14 +31,24 @@ export interface ManagerProgramOptions {
   readonly database: Database | undefined;
 }
 
-/** Their file systems grow only while nobody uses them. */
-const heldVolumes = (database: Database): VolumeBackend => ({
-  ...noVolumeBackend,
-  grow: ({ metadata }) => Promise.resolve(database.isIdle(metadata.name ?? '')),
-});
+/**
+ * Their file systems grow only while nobody uses them, and then keep that size, as real ones do.
+ */
+function heldVolumes(database: Database): VolumeBackend {
+  const sizes = new Map<string, string>();
+  return {
+    ...noVolumeBackend,
+    async grow({ metadata: { name = '' } }, storage) {
+      if (database.isIdle(name)) sizes.set(name, storage);
+      return sizes.get(name) === storage;
+    },
+  };
+}
 
 export function managerProgram(options: ManagerProgramOptions): Program {
   const { world, emulatedVersion, featureGates, database } = options;
+  // The disks outlive the process.
+  const backend = database && heldVolumes(database);
   return ({ process, client, random }) => {
     const { clock } = process;
     const logger = internalErrors(world, process.name);
@@ -61,7 +71,7 @@ export function managerProgram(options: ManagerProgramOptions): Program {
         },
         remoteTypes: { resources: () => [], silent: () => [], subscribe: () => () => {} },
         volumesDirectory: '/volumes',
-        volumeBackend: database ? heldVolumes(database) : noVolumeBackend,
+        volumeBackend: backend ?? noVolumeBackend,
         nodeMonitor: NODE_MONITOR_PERIODS,
       },
     );
