@@ -81,7 +81,7 @@ const OPTION_WAYS: readonly (readonly [command: string, options: string, way: st
   [
     'get',
     '--output --template',
-    'To get single fields, pass the output of -o json to a program such as jq.',
+    'To get single fields, pass the output of -o json to a program such as jq, or use kubectl.',
   ],
   [
     'get',

@@ -141,6 +141,23 @@ const bindings: readonly Problem[] = [
     solved: oneRuns,
   })),
   {
+    name: 'missing-driver',
+    reasons: ['NoDriver'],
+    runsAlone: true,
+    async cause({ cluster: { api }, db, afterwards }) {
+      const metadata = { name: 'of-a-cloud' };
+      const provisioner = 'disk.csi.example.com';
+      await api.apply([
+        { apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass', metadata, provisioner },
+      ]);
+      afterwards(() => api.kubectl(['delete', 'storageclass', metadata.name]));
+      const claims = { data: { storageClassName: metadata.name } };
+      await db.apply({ ...STS, claims, spec: { replicas: 1 } });
+    },
+    manifest: { claims: { data: {} } },
+    solved: oneRuns,
+  },
+  {
     name: 'no-default-class',
     reasons: ['NoDefaultClass'],
     runsAlone: true,

@@ -113,7 +113,10 @@ const RELEASES = ['new-image', 'one-way-upgrade', 'larger-volumes'];
 export const WITH_HOLDS = [...RELEASES, 'mistake', 'pause', 'canary-is-promoted'];
 export const WITH_PRUNING = [...RELEASES, 'rotate', 'rotate'];
 
-/** The user repeats the command if it found no controller, because all of them had crashed. */
+/**
+ * The user repeats the command if it found no controller, because all of them had crashed, or if a
+ * mistake has made the new OrdinalSet invalid while the command ran.
+ */
 export const adopt: Workload = async (cluster, step) => {
   const { users, quorum } = cluster;
   const { client, clock } = users;
@@ -121,7 +124,8 @@ export const adopt: Workload = async (cluster, step) => {
   try {
     await adoptSet({ client, clock, namespace: NAMESPACE, name, from: 'StatefulSet' });
   } catch (error) {
-    if (!String(error).includes('no controller for OrdinalSets')) throw error;
+    if (!/no controller for OrdinalSets|would not be a valid OrdinalSet/.test(String(error)))
+      throw error;
     await users.pause(5_000);
     await adopt(cluster, step);
   }
