@@ -1,7 +1,7 @@
 // Finds the Secrets and ConfigMaps whose absence keeps pods from starting.
 import { requiredObjects } from '../../../../core/api/core/pod/required-objects.ts';
 import type { Pod, PodSpec } from '../../../../core/api/generated/types.ts';
-import { namespaceOf } from '../../../../core/api/meta/object.ts';
+import { isControlledBy, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { parseRanges } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { memberTemplate } from '../../../../core/api/ordinal/overrides.ts';
@@ -11,6 +11,7 @@ import { explainPod } from '../pods/explain-pod.ts';
 import type { Reason } from '../reason.ts';
 import { membersOf } from '../sets/engine-view.ts';
 import { hasStarted } from '../../../../statefulset/controller/plan/rollout/pod-health.ts';
+import { templateAtRevision } from '../../../../statefulset/controller/plan/revisions.ts';
 
 const neededBy = (spec: PodSpec | undefined, namespace: string): NeededObject[] =>
   requiredObjects(spec).map(({ kind, name }) => ({ kind, namespace, name }));
@@ -20,7 +21,11 @@ export function objectsNeededBy(set: AnySet, facts: ClusterFacts): NeededObject[
   const ofOverrides = (set.spec?.overrides ?? []).flatMap(({ ordinals }) =>
     parseRanges(ordinals).map(({ first }) => memberTemplate(set, first, set.spec?.template ?? {})),
   );
-  const all = [set.spec?.template, ...ofOverrides, ...membersOf(set, facts.pods)];
+  // The members of a stopped set have no pods, and return with their earlier revisions.
+  const earlier = (set.status?.stop ? (facts.revisions ?? []) : [])
+    .filter((revision) => isControlledBy(revision, set))
+    .map((revision) => templateAtRevision(set, revision));
+  const all = [set.spec?.template, ...ofOverrides, ...earlier, ...membersOf(set, facts.pods)];
   return all.flatMap((one) => neededBy(one?.spec, namespaceOf(set)));
 }
 
