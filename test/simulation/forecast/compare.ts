@@ -177,9 +177,10 @@ function wrongAboutData(
   const asked = named((question.match(/PVC \S+( in \S+)? is (being )?deleted/g) ?? []).join());
   // An apply also asks if a member is to start without the data of the one that it replaces.
   const isNeedless = lost.length === 0 && question !== '' && !/data-left-behind/.test(question);
-  const scaled = lost
-    .filter((one) => !before.claims.some((old) => uidOf(old) === uidOf(one) && isTerminating(old)))
-    .map(nameOf);
+  // A PVC that was being deleted disappears anyway, which shows nothing about the scale-down.
+  const terminating = before.claims.filter(isTerminating).map(nameOf);
+  const byScaling = (names: string[]) => names.filter((name) => !terminating.includes(name));
+  const scaled = byScaling(lost.map(nameOf));
   return [
     ...differing('question', asked, lost.map(nameOf)),
     ...(isNeedless ? [`a harmless change got the question: ${question}`] : []),
@@ -189,7 +190,7 @@ function wrongAboutData(
       deleted.map(nameOf),
     ),
     ...(ofLint !== undefined && knowsAllFromManifests(story)
-      ? differing('lint', named(ofLint), scaled)
+      ? differing('lint', byScaling(named(ofLint)), scaled)
       : []),
     ...(ofAudit
       ? differing(
