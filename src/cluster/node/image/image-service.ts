@@ -32,7 +32,7 @@ export type PullFailureKind =
 export interface ImageRun {
   readonly image: string;
   /** From `workloadContainerKey`. */
-  readonly container: string;
+  readonly container: string | undefined;
 }
 
 export interface ImageService {

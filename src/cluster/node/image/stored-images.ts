@@ -48,6 +48,12 @@ interface Waiting {
   readonly reject: (error: Error) => void;
 }
 
+/** The records that a run leaves. */
+const namesOf = ({ image, container }: ImageRun) => [
+  canonical(image),
+  ...(container === undefined ? [] : [`container ${container}`]),
+];
+
 export function createStoredImages(options: StoredImagesOptions): ImageService {
   const { clock, runtimeDirectory } = options;
   const { directory } = options.machine;
@@ -56,7 +62,6 @@ export function createStoredImages(options: StoredImagesOptions): ImageService {
   const pulls = new Map<string, { done: Promise<NodeImage>; listeners: Waiting['listeners'] }>();
   const ask = requester(options);
   const ranFile = (folder: string, name: string) => join(folder, RAN, digestName(digestOf(name)));
-  const namesOf = (run: ImageRun) => [canonical(run.image), `container ${run.container}`];
   const ran = new Set<string>();
   const isNoted = (name: string) => {
     // Also checks the image store, where an early build kept the markers before the store was

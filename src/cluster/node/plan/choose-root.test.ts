@@ -105,3 +105,9 @@ test.each([
   const key = workloadContainerKey({ apiVersion: 'v1', kind: 'Pod', metadata }, 'main');
   expect(key).toBe(`shop/${workload}/main`);
 });
+
+test('a single Job has no key, so that the helpers of nightly backups leave no records', () => {
+  const owner = { apiVersion: '', uid: '', kind: 'Job', name: 'helper-x7k2p', controller: true };
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a', ownerReferences: [owner] } };
+  expect(workloadContainerKey(pod, 'main')).toBeUndefined();
+});

@@ -78,11 +78,14 @@ export function fallBackToHost(
 
 /**
  * Names a container across the updates of its workload. It goes by names, because a set that is
- * recreated or adopted keeps its data.
+ * recreated or adopted keeps its data. Undefined for a single Job, which has no updates.
  */
-export function workloadContainerKey(pod: Pod, container: string): string {
+export function workloadContainerKey(pod: Pod, container: string): string | undefined {
   const { kind, name = nameOf(pod) } = controllerOf(pod) ?? {};
-  // The ReplicaSets of a Deployment, and the Jobs of a CronJob, differ in a suffix.
-  const suffix = kind === 'Job' ? /-\d{8,}$/ : `-${pod.metadata.labels?.['pod-template-hash']}`;
+  if (kind === 'Job' && !SCHEDULED.test(name)) return undefined;
+  const suffix = kind === 'Job' ? SCHEDULED : `-${pod.metadata.labels?.['pod-template-hash']}`;
   return `${namespaceOf(pod)}/${name.replace(suffix, '')}/${container}`;
 }
+
+/** The suffix in which the Jobs of a CronJob differ. */
+const SCHEDULED = /-\d{8,}$/;
