@@ -42,9 +42,6 @@ export function lastAppliedFields(
   }
 }
 
-/** The manifest of the last client-side apply. */
-export const lastAppliedOf = (live: object) => parsed(annotationsOf(live as Json)[LAST_APPLIED]);
-
 function parsed(text: Json | undefined): JsonObject | undefined {
   if (typeof text !== 'string' || text === '') return undefined;
   try {

@@ -19,7 +19,7 @@ import {
 import { VOLUME_NODE_AFFINITY_MISMATCH } from '../../../../cluster/controllers/scheduler/plan/pod-volumes.ts';
 import { forbiddingTaint } from '../../../../core/workload/plan/taints.ts';
 import { type Command, plainKubectl } from '../command.ts';
-import { lastAppliedOf } from '../../../../core/api/meta/apply/last-applied.ts';
+import { lastApplied } from '../../../../core/api/meta/patch/last-applied.ts';
 
 export interface UnfitNodesReason {
   /** `2 lack cpu (4 wanted, at most 1500m free)`. */
@@ -162,7 +162,7 @@ function labelCommand(
   const metadata = { name: first.name, labels: Object.fromEntries(labels) };
   const manifest = { apiVersion: 'v1', kind: 'Node', metadata };
   // An apply would remove the labels that an earlier apply has set.
-  const isSafe = !lastAppliedOf(first.node);
+  const isSafe = Object.keys(lastApplied(first.node)).length === 0;
   const command = plainKubectl('label', 'node', ...flag, first.name, ...words);
   return { command: { ...command, ...(isSafe && { manifest }) } };
 }
