@@ -1,5 +1,5 @@
 // Backup and restore of random clusters; `npm run sim -- --backup --seeds 1000` runs more.
-import { expect, test, describe } from 'vitest';
+import { beforeAll, expect, test, describe } from 'vitest';
 import { runBackup } from './run-backup.ts';
 import { runCrashing, type CrashingStory } from './run-crashing.ts';
 import { runOwned, type OwnedStory } from './run-owned.ts';
@@ -32,9 +32,8 @@ describe.skipIf(!hasGnuTar)('random stories', () => {
   );
   test('a verification reports the true result, and a restore can be undone', () =>
     passes(runCrashing(1)));
-  test('an abort goes on when an outage has interrupted it', () => passes(runCrashing(64192293)));
   test('a restore goes on while the Job of a killed one still has a new PVC', () =>
-    passes(runOwned(64192362)));
+    passes(runOwned(64192362), /waiting for PVC .*, which is being filled/));
 });
 
 describe.skipIf(!hasGnuTar)('scripted stories', () => {
@@ -108,6 +107,13 @@ describe.skipIf(!hasGnuTar)('scripted stories', () => {
     ],
   ])('no invariant is violated: %s', ([, story]) => passes(runCrashing(1, story)));
 
+  test('an abort continues when an outage loses the answer to its takeover of a pod', () => {
+    const TAKEN_OVER = /^after PATCH \S*pods\/db-0 .*restored-by/;
+    const wayBack = { outage: { ...OUTAGE.outage, step: TAKEN_OVER } };
+    const story = { isBad: false, verifications: [], restores: [killed(TAKEN_OVER)], wayBack };
+    return passes(runCrashing(1, story), /^restore --abort [^]*waiting .* for the API server/m);
+  });
+
   test.for([undefined, killed(/^after .*"schedulingGates":\[\]/).interruption])(
     'no volume is reclaimed if the backup was not allowed to list PersistentVolumes (%#)',
     (interruption) => passes(runBlindBackup(interruption), /only when PersistentVolume media has/),
@@ -135,8 +141,18 @@ describe.skipIf(!hasGnuTar)('scripted stories', () => {
     );
   });
 
-  test('a reserved volume is found again if the restore is killed right after filling it', () => {
-    const onSpare = killed(/^after .*unfinished-copy":null/).interruption;
-    return passes(runStatic(1, { gets: 'any volume', onSpare }), /That data was kept/);
+  describe('a restore that is killed right after it has filled a reserved volume', () => {
+    let run: BackupRun;
+    beforeAll(async () => {
+      const onSpare = killed(/^after .*unfinished-copy":null/).interruption;
+      run = await runStatic(1, { gets: 'any volume', onSpare });
+    });
+
+    test('ends on that volume, with the files of the backup', () =>
+      passes(Promise.resolve(run), /^the PVC has the volume spare$/m));
+
+    test.fails('known failure: is not said to have left the backup unwritten', () => {
+      expect(run.trace.join('\n')).not.toContain("the backup's was not written");
+    });
   });
 });

@@ -44,6 +44,8 @@ export interface CrashingStory {
   readonly verifications: readonly Verification[];
   readonly restores: readonly Faults[];
   readonly thenRunsRetention?: boolean;
+  /** Only in scripts: what strikes the undo or the abort. */
+  readonly wayBack?: Faults;
 }
 
 function drawStory({ oneIn, pick, random }: Dice, claims: number): CrashingStory {
@@ -208,7 +210,8 @@ class Run {
     const app = this.#app;
     const set = app.subject;
     for (const [name, contents] of present) app.backedUp.set(name, contents);
-    await this.#command(from ? 'undo' : 'restore --abort', {}, async ({ cluster, work }) => {
+    const faults = this.#story.wayBack ?? {};
+    await this.#command(from ? 'undo' : 'restore --abort', faults, async ({ cluster, work }) => {
       const options = { set, inPlace: true, timeoutMs: TIMEOUT_MS, ...work };
       if (from) return await restore(cluster, { ...options, from });
       return await abortRestores(withOutageRetries(cluster, work), set, work).catch(

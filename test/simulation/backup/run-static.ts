@@ -5,7 +5,7 @@ import { writeFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { nameOf } from '../../../src/core/api/meta/object.ts';
 import { statusError } from '../../../src/core/api/meta/status-error.ts';
-import { persistentVolumes } from '../../../src/core/api/resources.ts';
+import { persistentVolumeClaims, persistentVolumes } from '../../../src/core/api/resources.ts';
 import type { OrdinalError } from '../../../src/core/base/errors.ts';
 import type { TransportRequest } from '../../../src/core/client/transport.ts';
 import { backup } from '../../../src/tools/backup/create/backup.ts';
@@ -134,6 +134,8 @@ class Run {
       await this.#restore();
     }
     await time.pass(5000);
+    const claim = await site.client.resource(persistentVolumeClaims).get(CLAIM);
+    trace.push(`the PVC has the volume ${claim.spec?.volumeName}`);
     if (contentsOf(await site.directoryOf(NAMESPACE, CLAIM.name)) !== wanted)
       throw new Violated('restoredMeansWritten', 'the PVC has other data');
     const pods = site.pods.map((pod) => `${nameOf(pod)} ${pod.status?.phase}`).join();
