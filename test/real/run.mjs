@@ -12,6 +12,8 @@ const USAGE = `Usage: npm run test:real -- [options]
   --profile NAME,...        run only in these profiles: plain, hardened, placed, meshed, production,
                             addons
   --slice NUMBER            run each scenario in one profile, and one of those that run alone
+  --one-profile             run every scenario, each in one of its profiles
+  --shard K/N               run only the Kth of N equal parts of the scenarios
   --use DIR                 use the cluster of \`cluster.sh up DIR --nodes 4\`, and leave it running`;
 
 const text = { type: 'string' };
@@ -21,11 +23,22 @@ const { values } = parseArgs({
     scenario: text,
     profile: text,
     slice: text,
+    'one-profile': { type: 'boolean' },
+    shard: text,
     use: text,
     help: { type: 'boolean' },
   },
 });
-const isValid = /^(real|embedded)$/.test(values.cluster) && /^\d+$/.test(values.slice ?? '0');
+const [shard, shards] =
+  /^(\d+)\/(\d+)$/
+    .exec(values.shard ?? '1/1')
+    ?.slice(1)
+    .map(Number) ?? [];
+const isValid =
+  /^(real|embedded)$/.test(values.cluster) &&
+  /^\d+$/.test(values.slice ?? '0') &&
+  shard >= 1 &&
+  shard <= shards;
 if (values.help || !isValid) {
   console.log(USAGE);
   process.exit(isValid ? 0 : 2);
@@ -45,6 +58,8 @@ const options = {
   scenarios: values.scenario?.split(','),
   profiles: values.profile?.split(','),
   slice: values.slice && Number(values.slice),
+  oneProfile: values['one-profile'],
+  shard: { number: shard, of: shards },
   directory,
 };
 const ownsCluster = values.cluster === 'real' && !values.use;

@@ -139,6 +139,10 @@ export interface Selection {
    * numbers take turns, so that they cover the whole suite together.
    */
   readonly slice?: number;
+  /** Chooses one profile for each scenario by turns, and leaves no scenario out. */
+  readonly oneProfile?: boolean;
+  /** One of several parts, counted from 1, which together have each scenario once. */
+  readonly shard?: { readonly number: number; readonly of: number };
 }
 
 /** Throws if a name is unknown or nothing is left to run. */
@@ -167,7 +171,11 @@ export function selectRuns(selection: Selection): Run[] {
     const all = (scenario.profiles ?? PROFILES)
       .filter((profile) => selection.profiles?.includes(profile) ?? true)
       .map((profile) => ({ scenario, profile }));
-    const { slice } = selection;
+    const { slice, oneProfile, shard = { number: 1, of: 1 } } = selection;
+    // Those that run alone take most of the time, so they are dealt out separately.
+    const place = scenario.runsAlone ? alone.indexOf(scenario) : index;
+    if (place % shard.of !== shard.number - 1) return [];
+    if (oneProfile) return all.filter((_, position) => position === index % all.length);
     if (slice === undefined) return all;
     if (scenario.runsAlone && scenario !== alone[slice % alone.length]) return [];
     const turn = scenario.runsAlone ? Math.floor(slice / alone.length) : slice + index;
