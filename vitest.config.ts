@@ -24,9 +24,10 @@ const LONG_ALONE = [
   'test/fuzz/fuzz.test.ts',
 ];
 
-/** They are slow, and seldom affected by a change. Of CI's runs, only the full one has them. */
+/** They are slow, and seldom affected by a change. Of CI's runs, only the gate and the search have them. */
 const NIGHTLY = [
   'test/e2e/clients/kubectl-{create,streams,versions,workloads}.test.ts',
+  'test/e2e/guides/*.test.ts',
   'test/e2e/lifecycle/container.test.ts',
   'test/e2e/network/{egress,ingress,link}.test.ts',
   'test/e2e/nodes/{image-command,images,monitoring}.test.ts',

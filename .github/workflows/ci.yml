@@ -1,21 +1,20 @@
-# Runs the stages of .ci/run side by side: the ordinary ones for each push, and all of them every night and for a release.
+# Runs the stages of .ci/run side by side: the ordinary ones for each push, and all of them for release.yml and nightly.yml.
 name: CI
 on:
   push:
     branches: ['**']
   pull_request:
-  schedule:
-    - cron: '17 2 * * *'
   workflow_call:
     inputs:
-      full: { type: boolean, default: false }
+      mode: { description: The option --release or --full of .ci/run, type: string, required: true }
+      seed: { description: The seed of a search, type: string, default: '' }
   workflow_dispatch:
     inputs:
-      full: { description: Run everything with new seeds, type: boolean, default: false }
+      mode: { description: The option of .ci/run, type: choice, options: [--release, --full] }
 permissions:
   contents: read
 env:
-  MODE_OPTION: ${{ (inputs.full || github.event_name == 'schedule') && '--full' || '' }}
+  MODE_OPTION: ${{ inputs.mode }}
 jobs:
   list:
     runs-on: ubuntu-24.04
@@ -58,4 +57,5 @@ jobs:
       - name: Run the stage as root, as pods and loop devices need
         env:
           STAGE: ${{ matrix.stage }}
-        run: sudo env -i PATH="$PATH" HOME=/root LANG=C.UTF-8 /opt/ordinal/.ci/run ${MODE_OPTION:+"$MODE_OPTION"} "$STAGE"
+          SEED: ${{ inputs.seed }}
+        run: sudo env -i PATH="$PATH" HOME=/root LANG=C.UTF-8 TEST_SEED="$SEED" /opt/ordinal/.ci/run ${MODE_OPTION:+"$MODE_OPTION"} "$STAGE"

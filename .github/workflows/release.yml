@@ -1,4 +1,4 @@
-# Runs all of CI when a tag vX.Y.Z is pushed, and then publishes the controller's image for amd64 and arm64 with SBOMs, as
+# Runs the gate when a tag vX.Y.Z is pushed, and then publishes the controller's image for amd64 and arm64 with SBOMs, as
 # ghcr.io/OWNER/REPOSITORY:X.Y.Z, and its chart, as ghcr.io/OWNER/charts/ordinal. npm knows this file by its name, as the
 # package's trusted publisher. All three are published with a signed provenance, which names this workflow and the commit.
 name: Release
@@ -11,7 +11,7 @@ jobs:
   test:
     uses: ./.github/workflows/ci.yml
     with:
-      full: true
+      mode: --release
   publish:
     needs: test
     runs-on: ubuntu-24.04
@@ -92,12 +92,4 @@ jobs:
           subject-digest: ${{ steps.published.outputs.chart-digest }}
           push-to-registry: true
       - name: Publish the package
-        env:
-          NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
-        run: |
-          # A package must exist before it can have a trusted publisher, so the first release needs a token.
-          if [ -n "$NODE_AUTH_TOKEN" ]; then
-            registry=$(npm config get registry)
-            npm config set "${registry#https:}:_authToken=$NODE_AUTH_TOKEN"
-          fi
-          .ci/release publish-package "$RUNNER_TEMP/release" --provenance --access public
+        run: .ci/release publish-package "$RUNNER_TEMP/release" --provenance --access public
