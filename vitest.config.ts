@@ -24,7 +24,7 @@ const LONG_ALONE = [
   'test/fuzz/fuzz.test.ts',
 ];
 
-/** They are slow, and seldom affected by a change. Of CI's runs, only the gate and the search have them. */
+/** They are slow, and seldom affected by a change. CI's ordinary run leaves them out. */
 const NIGHTLY = [
   'test/e2e/clients/kubectl-{create,streams,versions,workloads}.test.ts',
   'test/e2e/guides/*.test.ts',
