@@ -149,10 +149,12 @@ async function paste(user: Api, line: string): Promise<string> {
 /** Kills the refresh while it replaces the data, and finishes it as `ordinal why` says. */
 async function killAndFinish(user: Api, args: string[], copy: TestNamespace, member: string) {
   const command = follow([...ordinalWords, ...args], user.variablesFor(args));
-  const isDue = () => copy.pod(member)?.metadata.annotations?.['ordinal.dev/filled-from'];
+  const isDue = () =>
+    copy.pod(member)?.metadata.annotations?.['ordinal.dev/filled-from'] ??
+    command.child.exitCode !== null;
   try {
     const waiting = { seconds: 400, everyMs: 5, show: () => command.output() };
-    await until('the data is being replaced', () => isDue() ?? command.child.exitCode, waiting);
+    await until('the data is being replaced', isDue, waiting);
   } finally {
     command.child.kill('SIGKILL');
     await command.ended;
