@@ -177,4 +177,33 @@ export const OFFLINE_STORIES: Record<string, RecordedStory> = {
       [117362, 'data-grows', 232078567, 1, 856],
     ],
   },
+  'OS-340: one edit brings a new member online, and takes a voter offline': {
+    machines: {
+      seed: 9300197,
+      emulatedVersion: '1.36',
+      leaderElection: false,
+      historyLimit: 10000,
+      latencyMs: 200,
+      paceMs: 3000,
+    },
+    spec: {
+      replicas: 3,
+      minReadySeconds: 0,
+      progressDeadlineSeconds: 64,
+      ordinals: { offline: [1] },
+      hooks: {
+        leave: { command: ['leave'] },
+        handOver: { command: ['hand-over'] },
+        join: { command: ['join'] },
+      },
+      podManagementPolicy: 'Parallel',
+      leader: { selector: { matchLabels: { role: 'primary' } }, evictionPolicy: 'Allow' },
+    },
+    steps: [
+      [33500, 'change-replicas', 809348907, 8, 1166],
+      [69100, 'take-offline', 1679955697, 6, 25609],
+      [77700, 'scale-to-three', 299313256, 8, 514],
+      [91600, 'broken-update', 1335016741, 2, 7309],
+    ],
+  },
 };

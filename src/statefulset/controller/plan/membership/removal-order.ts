@@ -11,6 +11,7 @@ import { electionLeftMs, takeOverWait } from '../leader/take-over.ts';
 import type { Member } from '../member.ts';
 import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import type { Snapshot, Wait } from '../snapshot.ts';
+import { joinFirstWait } from './awaited-join.ts';
 import { isLeaving } from './hooks.ts';
 import { leaveWait, mustStartToLeave } from './restart-to-leave.ts';
 
@@ -102,5 +103,5 @@ export function removalWait(
   pod: Pod,
 ): Wait | undefined {
   if (mustStartToLeave(snapshot, pod)) return leaveWait(snapshot.set, ordinalOf(pod));
-  return takeOverWait(snapshot, members, pod);
+  return takeOverWait(snapshot, members, pod) ?? joinFirstWait(snapshot, members, pod);
 }

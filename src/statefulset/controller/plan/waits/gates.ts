@@ -54,6 +54,12 @@ export const GATES = {
     wanted: 'join',
     why: "The new member is joining the application's cluster (hooks.join).",
   },
+  JoinFirst: {
+    rule: 'OS-340',
+    field: 'metadata.annotations[apps.ordinal.dev/hook-done]',
+    wanted: 'join',
+    why: 'The member keeps running until a new member has joined, which needs its vote.',
+  },
   MemberReplaced: {
     rule: 'OS-413',
     ...GONE,

@@ -268,6 +268,11 @@ function tellOrdinal(
         message: `it is the leader, and will be deleted when ${name} is ready to take over`,
         opens: `wait for ${name}`,
       };
+    case 'JoinFirst':
+      return {
+        message: `it keeps running until ${name} has joined, because the quorum needs its vote`,
+        opens: `wait for ${name}`,
+      };
     case 'LeaderBroken':
       if (!pods.some((pod) => isLeaderPod(set, pod))) {
         return {
