@@ -15,7 +15,7 @@ export function forecastObjects(wanted: Cassandra, live: Cassandra | undefined) 
   const sets = racks.map((rack) =>
     buildRackSet(wanted, rack, { nodes, variant: variantAfter(wanted, live, rack) }),
   );
-  const notes = membershipNotes(wanted, live);
+  const notes = [...membershipNotes(wanted, live), ...versionNotes(wanted, live)];
   if (!wanted.spec.stopped) return { sets, notes };
   return {
     sets: sets.map((set) => ({ ...set, spec: set.spec && { ...set.spec, stopped: true } })),
@@ -47,4 +47,11 @@ function membershipNotes(wanted: Cassandra, live: Cassandra | undefined): string
     ),
     ...note('lose their PVCs and stream their data from the others', replaced),
   ];
+}
+
+function versionNotes({ spec }: Cassandra, live: Cassandra | undefined): string[] {
+  const keepsImage = spec.image !== undefined && spec.image === live?.spec.image;
+  return keepsImage && spec.version !== live?.spec.version
+    ? ['the pods keep spec.image, which spec.version does not change']
+    : [];
 }

@@ -1,6 +1,6 @@
 // Builds the status of a Cassandra from the outcome of a reconciliation.
 import { updateConditions, waitsForUser, withKstatus, type Waiting } from 'ordinalset';
-import type { Cassandra } from './cassandra-kind.ts';
+import { type Cassandra } from './cassandra-kind.ts';
 import type { RingCertificates } from './certificates.ts';
 import type { ObservedRing, RingPlan } from './observed-ring.ts';
 import type { RingLedger } from './ledger.ts';
@@ -26,7 +26,7 @@ export function buildStatus(
   const { cassandra, clock } = context;
   const wait = failure ?? plan?.wait ?? stop;
   const states = {
-    Ready: wait ?? 'All nodes are ready',
+    Ready: wait ?? readyMessage(cassandra),
     Maintained: plan && (plan.maintenance ?? 'No snapshot, cleanup or repair is due'),
     CertificatesReady: certificates?.state,
   };
@@ -60,3 +60,6 @@ function ringFields(cassandra: Cassandra, { members, version, lastRepairTime }: 
     lastRepairTime,
   };
 }
+
+const readyMessage = ({ spec }: Cassandra) =>
+  `All nodes are ready${spec.image ? '. They run spec.image, which spec.version does not change' : ''}`;

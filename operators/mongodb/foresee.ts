@@ -27,6 +27,7 @@ export function forecastObjects(wanted: MongoDB, live: MongoDB | undefined) {
     ),
     ...restoreNotes(wanted, live),
     ...tlsNotes(wanted, live),
+    ...versionNotes(wanted, live),
   ];
   const variant = variantAfter(wanted, live);
   const [stage, fcvs] = [stageAfter(wanted, live), fcvsOfSpec(wanted, wanted.spec.version)];
@@ -77,4 +78,11 @@ function refusedVersion(wanted: MongoDB, live: MongoDB): string | undefined {
   const isPrepared =
     nextFcv && !refusalWith(nextFcv) && !versionRefusal(live, undefined, [nextFcv]);
   return isPrepared ? undefined : refusalWith(live.status?.featureCompatibilityVersion);
+}
+
+function versionNotes({ spec }: MongoDB, live: MongoDB | undefined): string[] {
+  const keepsImage = spec.image !== undefined && spec.image === live?.spec.image;
+  return keepsImage && spec.version !== live?.spec.version
+    ? ['the pods keep spec.image, which spec.version does not change']
+    : [];
 }

@@ -96,7 +96,7 @@ function buildConditions(mongodb: MongoDB, outcome: ReconcileOutcome, context: M
   // Events are rate-limited, so they are kept for actions and for problems.
   const isQuiet = !step?.action && !step?.needsHelp;
   const states = {
-    Ready: step ? { ...step, isQuiet } : 'All members are healthy',
+    Ready: step ? { ...step, isQuiet } : readyMessage(mongodb),
     BackedUp: backup,
     CertificatesReady: certificates?.state,
     Restored: facts && restoreState(facts),
@@ -129,3 +129,6 @@ function restoreState(facts: ObservedReplicaSet): Waiting | string | undefined {
     `${spec.restoreFrom}, create a MongoDB under another name, or delete this one and its PVCs`;
   return { reason: 'AlreadyInitiated', message, needsHelp: true };
 }
+
+const readyMessage = ({ spec }: MongoDB) =>
+  `All members are healthy${spec.image ? '. They run spec.image, which spec.version does not change' : ''}`;

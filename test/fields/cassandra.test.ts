@@ -105,6 +105,12 @@ const hasRun =
 
 const podRows: Row[] = [
   { fields: ['version'], edit: { version: '5.0.10' }, follows: podsHave('cassandra:5.0.10') },
+  {
+    fields: ['version'],
+    from: { image: 'own' },
+    edit: { version: '5.0.10' },
+    planAndWhySay: /spec.image, which spec.version does not change/,
+  },
   { fields: ['image'], edit: { image: 'own' }, follows: podsHave('"image":"own"') },
   {
     fields: ['resources'],

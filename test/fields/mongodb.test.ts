@@ -103,6 +103,12 @@ const members: Row[] = [
 
 const podRows: Row[] = [
   { fields: ['version'], edit: { version: '8.0.9' }, follows: podsHave('mongo:8.0.9') },
+  {
+    fields: ['version'],
+    from: { image: 'own' },
+    edit: { version: '8.0.9' },
+    planAndWhySay: /spec.image, which spec.version does not change/,
+  },
   { fields: ['image'], edit: { image: 'own' }, follows: podsHave('"image":"own"') },
   { fields: ['args'], edit: { args: ['--quiet'] }, follows: podsHave('--quiet') },
   {
