@@ -221,6 +221,9 @@ test('OS-503: converting to a StatefulSet is refused while the set uses fields t
   await expect(adoptSet(back)).rejects.toMatchObject({
     action: 'remove spec.ordinals.removed, spec.paused first',
   });
+  const stop = { type: 'merge', body: { spec: { stopped: true } } } as const;
+  await cluster.client.resource(ordinalSets).patch({ namespace, name: 'web' }, stop);
+  await expect(adoptSet(back)).rejects.toThrow('web is stopped');
   const absent = { ...back, name: 'none' };
   await expect(adoptSet(absent)).rejects.toSatisfy(isNotFound);
 });

@@ -31,6 +31,7 @@ const messagesOf = (changes: Changes, settings: MoveSettings = {}) =>
 const owner = { apiVersion: 'x/v1', kind: 'Cassandra', name: 'c', uid: 'c', controller: true };
 const rules = [{ resources: ['configmaps'], verbs: ['patch'] }];
 const role = { kind: 'Role', metadata: { name: 'db' }, rules } as unknown as KubernetesObject;
+const stopped = { ...setWith({ stopped: true }), kind: 'OrdinalSet' };
 const tight = { source: { budgets: [budget({ minAvailable: '100%' })] } };
 const left = {
   ...claim('data-web-1'),
@@ -40,6 +41,7 @@ const left = {
 test.each<[string, Changes, MoveSettings?]>([
   ['belongs to Cassandra c', { source: { set: setWith({}, { ownerReferences: [owner] }) } }],
   ['has no members', { source: { set: setWith({ replicas: 0 }), pods: [] } }],
+  ['web is stopped', { source: { set: stopped, pods: [] } }],
   ['the autoscaler h', { autoscalers: ['h'] }],
   ['web-3 is still being removed', { source: { pods: [pod(3)] } }],
   ['web-0 is not up to date', { source: { pods: [pod(0, true, 'old')] } }],
