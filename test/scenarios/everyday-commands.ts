@@ -2,14 +2,15 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { connect, createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
 import { follow, runCommand } from '../e2e/support/kubectl.ts';
 import { ordinalWords } from '../e2e/support/server.ts';
 import { until } from '../e2e/support/until.ts';
 import type { Scenario, Stage } from './scenario.ts';
 
-/** Half of the usual limit, to save time. */
-const IDLE_MS = 30_000;
+const IDLE_MS = 60_000;
+const QUIET_MS = 5 * 60_000;
 
 /** Passes connections on to the API server, and closes those that are idle. */
 async function startBalancer({ cluster, directory }: Stage) {
@@ -39,6 +40,7 @@ export const everydayScenarios: readonly Scenario[] = [
     name: 'quiet-streams',
     profiles: ['hardened'],
     needsRealCluster: true,
+    timeoutMs: 2 * QUIET_MS,
     async run(stage) {
       const { db, namespace } = stage;
       await db.start(1);
@@ -58,7 +60,9 @@ export const everydayScenarios: readonly Scenario[] = [
       const [log, exec, table, single] = streams;
       const show = () => streams.map((one) => one.output()).join('\n---\n');
       try {
-        await until('the log has been cut twice', () => balancer.cuts >= 2, { seconds: 180, show });
+        // The silence is the subject of this test.
+        await sleep(QUIET_MS);
+        expect(balancer.cuts, show()).toBeGreaterThanOrEqual(4);
         await say('second');
         exec.child.stdin?.write('typed\n');
         await namespace.kubectl('label', 'pod/db-0', 'seen=yes');
