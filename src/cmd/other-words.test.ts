@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { answerTo, isMeantForKubectl } from './other-words.ts';
 
 test.each([
-  ['start', 'Did you mean ordinal up?'],
+  ['launch', 'Did you mean ordinal up?'],
   ['images', 'Did you mean ordinal image ls?'],
   ['create', 'ordinal apply -f FILE'],
   ['describe', 'ordinal why'],

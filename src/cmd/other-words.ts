@@ -1,8 +1,8 @@
 // Maps the commands of other tools to their Ordinal equivalents, for suggestions.
 const WORDS: Readonly<Record<string, readonly string[]>> = {
   '--version': ['version', '-v'],
-  up: ['start', 'launch', 'serve', 'init', 'new'],
-  down: ['stop', 'destroy', 'halt', 'shutdown', 'kill'],
+  up: ['launch', 'serve', 'init', 'new'],
+  down: ['destroy', 'halt', 'shutdown', 'kill'],
   delete: ['remove', 'rm'],
   ls: ['list', 'clusters'],
   status: ['info', 'ps', 'state'],
@@ -22,7 +22,7 @@ const WORDS: Readonly<Record<string, readonly string[]>> = {
 const EDIT = 'change the manifest, and run `ordinal apply -f FILE`';
 const FROM_MANIFEST = 'write a manifest of the object, and run `ordinal apply -f FILE`';
 
-/** Ordinal's own way to do what a command of kubectl does. */
+/** Ordinal's own way to do what a command of kubectl or another tool does. */
 const WAYS: Readonly<Record<string, string>> = {
   annotate: `To annotate an object, ${EDIT}.`,
   attach:
@@ -52,6 +52,9 @@ const WAYS: Readonly<Record<string, string>> = {
   replace: `To replace an object, ${EDIT}.`,
   run: '`ordinal run -- PROGRAM` runs a program of this machine in the network of the embedded cluster; for a pod, write a manifest, and run `ordinal apply -f FILE`.',
   set: `To set an image, a variable or resources, ${EDIT}.`,
+  start:
+    '`ordinal up` starts the cluster; to start a stopped set, apply its manifest with stopped: false.',
+  stop: '`ordinal down` stops the whole cluster; to stop an OrdinalSet, a MongoDB or a Cassandra, apply its manifest with stopped: true.',
   top: '`ordinal ui` shows the CPU and memory of pods, and `ordinal df` shows how full their volumes are.',
   wait: '`ordinal apply -f FILE --wait` and `ordinal rollout status sts/NAME` wait until the pods are ready.',
 };

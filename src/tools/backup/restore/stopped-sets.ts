@@ -24,7 +24,7 @@ export async function notesOnStoppedSets(
     const target = [`${kind.toLowerCase()}/${name}`, '-n', namespaceOf(set)];
     const start = quotedCommand('kubectl', 'patch', ...target, '--type', 'merge', '-p', START);
     notes.add(
-      `${kind} ${name} stays stopped, so no member has opened the restored data; to start it, run ${start}`,
+      `${kind} ${name} stays stopped, so no member has opened the restored data; to start it, apply its manifest with stopped: false, or run ${start}`,
     );
   }
   return [...notes];

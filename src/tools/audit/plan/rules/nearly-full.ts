@@ -12,6 +12,7 @@ import type { Step } from '../../../lint/plan/finding.ts';
 import type { AuditRule } from '../finding.ts';
 import { listOf, type Inventory } from '../inventory.ts';
 import type { Volume } from '../volume.ts';
+import { resizedClaims } from '../../../owners/plan/resized-claims.ts';
 
 const [WARNING_PERCENT, ERROR_PERCENT] = [85, 95];
 const MIB = 2 ** 20;
@@ -54,9 +55,10 @@ function remedy(volume: Volume, inventory: Inventory): Step {
   const mebibytes = Math.ceil((2 * capacityOf(claim)) / MIB);
   const storage = mebibytes % 1024 === 0 ? `${mebibytes / 1024}Gi` : `${mebibytes}Mi`;
   const patch = JSON.stringify({ spec: { resources: { requests: { storage } } } });
+  const command = kubectlInNamespaceOf(claim, 'patch', `pvc/${nameOf(claim)}`, '-p', patch);
   const inManifest = volume.set ? '' : ', and write the same size into its manifest';
   return {
     how: `Delete files, or expand it${inManifest}:`,
-    commands: [kubectlInNamespaceOf(claim, 'patch', `pvc/${nameOf(claim)}`, '-p', patch)],
+    commands: [{ ...command, manifest: resizedClaims([claim], storage) }],
   };
 }

@@ -35,7 +35,7 @@ export function notesOnStop(snapshot: Snapshot): string[] {
   const start = patchCommand(editedObjectOf(set), { spec: { stopped: false } });
   const waiting = waitingFields(snapshot);
   return [
-    `the set is stopped (spec.stopped), and its members keep their PVCs; to start it, run ${quoted(start)}`,
+    `the set is stopped (spec.stopped), and its members keep their PVCs; to start it, apply its manifest with stopped: false, or run ${quoted(start)}`,
     ...(waiting.length > 0
       ? [`these changes wait until the set has started: ${truncatedListText(waiting)}`]
       : []),
