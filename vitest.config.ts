@@ -35,7 +35,7 @@ const NIGHTLY = [
   'test/e2e/sets/{cassandra,controller-image,fencing,install,postgresql,several-clusters}.test.ts',
   'test/e2e/tools/{check,learn,ui,ui-access}.test.ts',
   'test/e2e/volumes/{cloud-disks,volume-crashes}.test.ts',
-  'test/third-party/{helm/predictions,integrations/cluster}.test.ts',
+  'test/third-party/{helm/predictions,integrations/cluster,integrations/stopped-alerts}.test.ts',
   'test/{exhaustive/exhaustive,simulation/move/move}.test.ts',
 ];
 
