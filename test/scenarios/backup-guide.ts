@@ -1,11 +1,12 @@
 // Runs the commands of docs/guides/backup.md on a cluster on which nothing of Ordinal is installed.
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { generateIdentity, identityToRecipient } from 'age-encryption';
 import { expect } from 'vitest';
 import { startS3Server, type S3Server } from '../../src/tools/backup/testing/s3-server.ts';
 import { runCommand } from '../e2e/support/kubectl.ts';
 import { ordinalWords } from '../e2e/support/server.ts';
+import { commandsOfPage, manifestOfPage } from '../e2e/support/shown-output.ts';
 import { deleteWithClaims } from './backups.ts';
 import { outputOf } from './cluster.ts';
 import type { Scenario, Stage } from './scenario.ts';
@@ -13,13 +14,13 @@ import { TestSet } from './test-set.ts';
 
 const DAY_MS = 24 * 3600 * 1000;
 
+const GUIDE = 'docs/guides/backup.md';
+
 /** The commands between this heading and the next one. */
 function commandsUnder(heading: string): string[] {
-  const guide = readFileSync(new URL('../../docs/guides/backup.md', import.meta.url), 'utf8');
-  const section = guide.split(/^#+ /m).find((text) => text.startsWith(`${heading}\n`)) ?? '';
-  const blocks = Array.from(section.matchAll(/```console\n(.*?)\n```/gs), ([, text = '']) => text);
-  if (blocks.length === 0) throw new Error(`the guide has no commands under "${heading}"`);
-  return blocks.flatMap((text) => text.split(/(?<!\\)\n/));
+  const found = commandsOfPage(GUIDE).filter(({ section }) => section === heading);
+  if (found.length === 0) throw new Error(`the guide has no commands under "${heading}"`);
+  return found.map(({ command }) => command);
 }
 
 /** Prepares the reader's files, and returns a shell that fills in the guide's placeholders. */
@@ -30,9 +31,10 @@ async function readersShell({ cluster, namespace, directory }: Stage, bucket: S3
   const inPods = { ...bucket.environment, AWS_ENDPOINT_URL: url.replace('https:', 'http:') };
   const files = {
     'key.txt': identity,
-    's3.env': Object.entries(inPods)
-      .map((entry) => entry.join('='))
-      .join('\n'),
+    'secrets.yaml': manifestOfPage(GUIDE, 'name: s3')
+      .replace(/\{ AWS_ACCESS_KEY_ID.*/, JSON.stringify(inPods))
+      .replace('AGE-SECRET-KEY-...', identity)
+      .replace('age1...', recipient),
     kubeconfig: await cluster.api.kubectl(['config', 'view', '--raw', '--flatten']),
   };
   for (const [name, text] of Object.entries(files)) writeFileSync(join(directory, name), text);
@@ -42,7 +44,6 @@ async function readersShell({ cluster, namespace, directory }: Stage, bucket: S3
       .replace('/mnt/nas', directory)
       .replace('-n shop', `-n ${namespace.name}`)
       .replace('IMAGE', 'localhost/ordinal:test')
-      .replace('age1...', recipient)
       // The guide asks for this on a cluster that does not enforce NetworkPolicies.
       .replace(/backup verify|integration backup/, '$& --without-isolation');
     const script = `words=("$@"); ordinal() { "\${words[@]}" "$@"; }; ${line}`;
@@ -79,7 +80,7 @@ async function followGuide(stage: Stage, bucket: S3Server): Promise<void> {
     expect(await web.shell(0, 'cat /data/index.html')).toBe(text);
   };
   await write('by hand');
-  for (const command of ['Back up', 'Verify a backup'].flatMap(commandsUnder)) {
+  for (const command of ['Take the first backup', 'Verify a backup'].flatMap(commandsUnder)) {
     if (command.startsWith('ordinal restore')) await deleteWithClaims(web);
     await type(command);
   }
@@ -115,7 +116,7 @@ async function followGuide(stage: Stage, bucket: S3Server): Promise<void> {
     await expectPage('fourth');
   } finally {
     await type(
-      nightly.at(-1)!.replace('kubectl apply', 'kubectl delete --wait=false --ignore-not-found'),
+      nightly.at(-1)!.replace('ordinal apply', 'kubectl delete --wait=false --ignore-not-found'),
     );
   }
 }

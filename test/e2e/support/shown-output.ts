@@ -48,6 +48,14 @@ export function commandsInText(markdown: string): PageCommand[] {
 /** `path` begins at the top of the repository. */
 export const commandsOfPage = (path: string) => commandsInText(readFileSync(at(path), 'utf8'));
 
+/** The first YAML block of a page that has this text. */
+export function manifestOfPage(path: string, text: string): string {
+  const blocks = readFileSync(at(path), 'utf8').match(/(?<=^```yaml\n)[^]*?(?=^```$)/gm);
+  const found = blocks?.find((block) => block.includes(text));
+  if (found === undefined) throw new Error(`${path} has no manifest with ${text}`);
+  return found;
+}
+
 /** The time with which the name of a backup begins. */
 export const BACKUP_TIME = /\d{8}T\d{6}\.\d{3}Z/g;
 
@@ -63,12 +71,16 @@ const VARYING: readonly (readonly [RegExp, string])[] = [
   [/\b(ordinal-(?:verify|backup|blocker))-[a-z0-9]+/g, '$1-NAME'],
 ];
 
-function linesOf(output: string, varying: readonly RegExp[]): string[] {
-  let text = output;
+/** A line without what varies, which includes the widths of a table's columns. */
+export function constantPart(line: string, varying: readonly RegExp[]): string {
+  let text = line;
   for (const pattern of varying) text = text.replaceAll(pattern, 'NAME');
   for (const [pattern, word] of VARYING) text = text.replaceAll(pattern, word);
-  // The widths of a table's columns depend on the values.
-  const lines = text.split('\n').map((line) => line.trim().replaceAll(/\s+/g, ' '));
+  return text.trim().replaceAll(/\s+/g, ' ');
+}
+
+function linesOf(output: string, varying: readonly RegExp[]): string[] {
+  const lines = output.split('\n').map((line) => constantPart(line, varying));
   return lines.filter((line) => line !== '');
 }
 
