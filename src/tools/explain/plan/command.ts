@@ -4,7 +4,8 @@ import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/me
 import type { Command } from '../../../core/base/pure/command.ts';
 import { helmReleaseOf, helmUpgradeCommand } from '../../../core/api/meta/helm-release.ts';
 import { resizedClaims } from '../../owners/plan/resized-claims.ts';
-import { type PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
+import type { PersistentVolume, PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
+import { lastApplied } from '../../../core/api/meta/patch/last-applied.ts';
 
 export type { Command };
 
@@ -41,6 +42,18 @@ export function patchCommand(object: KubernetesObject, change: object): Command 
 export function resizeCommand(claim: PersistentVolumeClaim, storage: string): Command {
   const patch = patchCommand(claim, { spec: { resources: { requests: { storage } } } });
   return { ...patch, manifest: resizedClaims([claim], storage) };
+}
+
+/** Only a `known` volume gets a manifest, because an apply removes the fields that it lacks. */
+export function retainCommand(name: string, known: readonly PersistentVolume[]): Command {
+  const type = { apiVersion: 'v1', kind: 'PersistentVolume' };
+  const retained = { persistentVolumeReclaimPolicy: 'Retain' };
+  const patch = patchCommand({ ...type, metadata: { name } }, { spec: retained });
+  const volume = known.find((one) => nameOf(one) === name);
+  if (!volume) return patch;
+  const { metadata, spec }: Partial<PersistentVolume> = lastApplied(volume);
+  const manifest = { ...type, metadata: { ...metadata, name }, spec: { ...spec, ...retained } };
+  return { ...patch, manifest };
 }
 
 export function logsCommand(pod: KubernetesObject, container: string, previous = false): Command {

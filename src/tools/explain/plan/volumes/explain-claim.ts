@@ -1,5 +1,6 @@
 // Explains why a PVC is unbound or stuck in deletion.
 import type {
+  PersistentVolume,
   PersistentVolumeClaim,
   PersistentVolumeClaimCondition,
   Pod,
@@ -15,10 +16,10 @@ import { SELECTED_NODE } from '../../../../cluster/controllers/scheduler/plan/po
 import { newestWarning, type ClusterFacts } from '../facts.ts';
 import {
   kubectl,
-  patchCommand,
   plainKubectl,
   removeFinalizersCommand,
   resizeCommand,
+  retainCommand,
   safeNameArgument,
 } from '../command.ts';
 import { pendingResize } from './pending-resize.ts';
@@ -189,7 +190,7 @@ function explainDeletion(
   const since = claim.metadata.deletionTimestamp;
   const users = pods.filter((pod) => claimNames(pod).includes(nameOf(claim)));
   const [finalizer = ''] = claim.metadata.finalizers ?? [];
-  if (users.length > 0) return explainUse(claim, users, isRetained(claim, volumes));
+  if (users.length > 0) return explainUse(claim, users, volumes);
   return makeReason('Finalizer', {
     message:
       `PVC ${nameOf(claim)} is being ` +
@@ -209,9 +210,13 @@ function explainDeletion(
  * Explains a terminating PVC that pods still use. This is the last chance to keep the data: when
  * the pods end, the PVC is deleted, and its volume with it unless that is retained.
  */
-function explainUse(claim: PersistentVolumeClaim, users: readonly Pod[], isSafe: boolean): Reason {
+function explainUse(
+  claim: PersistentVolumeClaim,
+  users: readonly Pod[],
+  volumes: readonly PersistentVolume[],
+): Reason {
   const name = claim.spec?.volumeName ?? '';
-  const volume = { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name } };
+  const isSafe = isRetained(claim, volumes);
   const reason = makeReason('ClaimInUse', {
     message:
       `PVC ${nameOf(claim)} is being deleted, but is still in ` +
@@ -220,10 +225,7 @@ function explainUse(claim: PersistentVolumeClaim, users: readonly Pod[], isSafe:
     opens: isSafe
       ? `its volume ${name} is retained, so the data outlives the PVC; the next pod gets an empty volume until you bind that one again`
       : 'its data is deleted with it, unless you retain the volume:',
-    commands:
-      name === '' || isSafe
-        ? []
-        : [patchCommand(volume, { spec: { persistentVolumeReclaimPolicy: 'Retain' } })],
+    commands: name === '' || isSafe ? [] : [retainCommand(name, volumes)],
   });
   const finish = users.some((pod) => controllerOf(pod))
     ? {

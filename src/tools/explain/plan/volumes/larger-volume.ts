@@ -21,7 +21,7 @@ import {
   isSmallerSize,
   sizeOf,
 } from '../../../../statefulset/controller/plan/volumes/claim-size.ts';
-import { applyCommand, kubectl, objectArguments, patchCommand } from '../command.ts';
+import { applyCommand, kubectl, objectArguments, patchCommand, retainCommand } from '../command.ts';
 import type { ClusterFacts } from '../facts.ts';
 import type { Step } from '../reason.ts';
 import { setWithRunningSpec } from '../sets/engine-view.ts';
@@ -104,12 +104,10 @@ function raiseSize(
 }
 
 function replaceClaim(claim: PersistentVolumeClaim, pod: Pod): Step {
-  const metadata = { name: claim.spec?.volumeName ?? '' };
-  const volume = { apiVersion: 'v1', kind: 'PersistentVolume', metadata };
   return {
     how: 'retain the full volume, and replace the PVC. The member runs on an empty volume until the next step, so keep clients away from it:',
     commands: [
-      patchCommand(volume, { spec: { persistentVolumeReclaimPolicy: 'Retain' } }),
+      retainCommand(claim.spec?.volumeName ?? '', []),
       kubectl('delete', claim, '--wait=false'),
       kubectl('delete', pod),
       kubectl('wait', pod, '--for=create', '--timeout=10m'),
