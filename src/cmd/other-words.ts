@@ -56,7 +56,7 @@ const WAYS: Readonly<Record<string, string>> = {
     '`ordinal up` starts the cluster; to start a stopped set, apply its manifest with stopped: false.',
   stop: '`ordinal down` stops the whole cluster; to stop an OrdinalSet, a MongoDB or a Cassandra, apply its manifest with stopped: true.',
   top: '`ordinal ui` shows the CPU and memory of pods, and `ordinal df` shows how full their volumes are.',
-  wait: '`ordinal apply -f FILE --wait` and `ordinal rollout status sts/NAME` wait until the pods are ready.',
+  wait: '`ordinal rollout status sts/NAME` waits until the pods of a set are ready, and `ordinal get TYPE/NAME -w` follows any object.',
 };
 
 const ONLY_KUBECTL =
@@ -102,6 +102,11 @@ const OPTION_WAYS: readonly (readonly [command: string, options: string, way: st
     '-f --filename',
     'Name the types, as in `ordinal get sts,pods`; `ordinal plan -f FILE` compares a file with the cluster.',
   ],
+  [
+    'scale',
+    '--current-replicas',
+    'Check the number with `ordinal get TYPE/NAME`, and omit the option.',
+  ],
   ['logs', '--prefix --all-pods', 'With -l, each line begins with the name of its pod.'],
   ['logs', '--all-containers', 'Run the command once for each container, with -c.'],
   [
@@ -112,7 +117,7 @@ const OPTION_WAYS: readonly (readonly [command: string, options: string, way: st
   [
     'delete',
     '--force --grace-period --now',
-    'Omit it, because a forced deletion can let two pods write to one volume; `ordinal why` says what a terminating pod waits for.',
+    'Omit --force, --grace-period and --now, because a forced deletion can let two pods write to one volume; `ordinal why` says what a terminating pod waits for.',
   ],
   [
     'delete',

@@ -95,7 +95,7 @@ function deletionStep(recreation: Recreation): Step {
   const isRelabelled = !jsonEqual(old.spec?.selector, selector) && pods.length > 0;
   const relabel = kubectlNear(old, 'label', 'pod', ...pods, ...labels, '--overwrite');
   return {
-    how: 'Delete the set without its pods and PVCs. The upgrade creates it again around them; until then, a pod that fails is not replaced:',
+    how: 'Delete the set without its pods and PVCs. The next apply or upgrade creates it again around them; until then, a pod that fails is not replaced:',
     commands: [deletion(old, ORPHAN), ...(isRelabelled ? [relabel] : [])],
   };
 }
