@@ -58,6 +58,7 @@ const OWN_COMMAND = [
   'test/databases/mongodb/real.test.ts',
   'test/databases/move/real.test.ts',
   'test/real/suite.test.ts',
+  'test/tutorial/postgresql.test.ts',
   'test/wear/wear.test.ts',
 ];
 

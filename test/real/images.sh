@@ -9,6 +9,7 @@
 #   node-zstd    localhost/node-zstd:1                     the same with zstd, which the official image lacks
 #   restic       docker.io/restic/restic:0.18.1            busybox, and the restic on the PATH
 #   postgresql   ghcr.io/zalando/spilo-17:4.0-p3           Debian's PostgreSQL and Patroni, for examples/postgresql.yaml
+#   postgres     docker.io/library/postgres:17             Debian's PostgreSQL, with postgres-entrypoint.sh
 #   mongodb      docker.io/library/mongo:8.0               the mongod on the PATH, or MONGOD=FILE
 #   mongosh      localhost/mongosh:1                       MongoDB's shell, from npm
 #   redis        localhost/redis:1                         Debian's Redis and curl, with the VOLUME /srv/redis/data
@@ -88,18 +89,41 @@ build_node_zstd() {
   add_programs_of zstd
 }
 
+add_postgresql() {
+  local binaries
+  # The JIT compiler would add LLVM, which is larger than all the rest.
+  tar -C / -c --exclude='llvmjit*' --exclude=bitcode --exclude=man \
+    usr/lib/postgresql usr/share/postgresql usr/share/zoneinfo usr/lib/locale/C.utf8 | tar -C "$root" -x
+  postgresql_bin=/$(cd "$root" && ls -d usr/lib/postgresql/*/bin | tail -1)
+  ln -s "$postgresql_bin/psql" "$root/usr/bin/psql"
+  mapfile -t binaries < <(find "$root/usr/lib/postgresql" -type f \( -name '*.so' -o -path '*/bin/*' \))
+  add_libraries "${binaries[@]}"
+}
+
+build_postgres() {
+  add_debian_base
+  add_postgresql
+  # The user, the directories, the address and the configuration are those of the official image, except for its locale.
+  echo postgres:x:999:999::/var/lib/postgresql:/bin/bash >>"$root/etc/passwd"
+  echo postgres:x:999: >>"$root/etc/group"
+  mkdir -p "$root"/{run/postgresql,var/lib/postgresql/data}
+  ln -s /run "$root/var/run"
+  echo "listen_addresses = '*'" | tee -a "$root"/usr/share/postgresql/*/postgresql.conf.sample >/dev/null
+  cp "$here/postgres-entrypoint.sh" "$root/usr/local/bin/docker-entrypoint.sh"
+  config='{ "Entrypoint": ["docker-entrypoint.sh"], "Cmd": ["postgres"], "StopSignal": "SIGINT",
+    "Volumes": { "/var/lib/postgresql/data": {} }, "Env": [
+    "PATH=/usr/local/bin:/usr/sbin:/usr/bin:'$postgresql_bin'", "PGDATA=/var/lib/postgresql/data", "LANG=C.utf8"] }'
+}
+
 build_postgresql() {
   local python binaries
   python=$(basename "$(realpath /usr/bin/python3)")
   add_debian_base
   add_programs_of patroni
   ln -s "$python" "$root/usr/bin/python3"
-  # The JIT compiler would add LLVM, which is larger than all the rest.
-  tar -C / -c --exclude='llvmjit*' --exclude=bitcode --exclude=man --exclude='config-3*' "usr/bin/$python" "usr/lib/$python" \
-    usr/lib/postgresql usr/share/postgresql usr/share/zoneinfo usr/lib/locale/C.utf8 \
-    usr/lib/python3/dist-packages | tar -C "$root" -x
-  ln -s "$(cd "$root" && ls -d usr/lib/postgresql/*/bin | tail -1 | sed 's|^|/|')/psql" "$root/usr/bin/psql"
-  mapfile -t binaries < <(find "$root/usr/lib" -type f \( -name '*.so' -o -path '*/postgresql/*/bin/*' \))
+  tar -C / -c --exclude=man --exclude='config-3*' "usr/bin/$python" "usr/lib/$python" usr/lib/python3/dist-packages | tar -C "$root" -x
+  add_postgresql
+  mapfile -t binaries < <(find "$root/usr/lib" -type f -name '*.so')
   add_libraries "$root/usr/bin/$python" "${binaries[@]}"
 }
 
@@ -169,6 +193,7 @@ case $name in
   pause | busybox | node-zstd | mongosh | redis | etcd | mariadb) tag=localhost/$name:1 ;;
   node) tag=docker.io/library/node:22-bookworm-slim ;;
   postgresql) tag=$(sed -n 's/^ *image: \([^ ]*\).*/\1/p' "$project/examples/postgresql.yaml") ;;
+  postgres) tag=docker.io/library/postgres:17 ;;
   restic) tag=docker.io/restic/restic:0.18.1 ;;
   mongodb) tag=docker.io/library/mongo:8.0 ;;
   controller) tag=localhost/ordinal:test ;;
@@ -180,7 +205,7 @@ if [ "$name" = controller ]; then
   # There is one archive for each checkout, and it is always rebuilt.
   archive=$cache/images/controller-$(sha256sum <<<"$project" | cut -c1-12).tar
 else
-  inputs=$(cat "$0"; echo "$tag"; node --version; dpkg-query --show; [ "$name" != mongodb ] || stat -Lc '%s %Y' "$mongod" 2>&1 || true
+  inputs=$(cat "$0" "$here/postgres-entrypoint.sh"; echo "$tag"; node --version; dpkg-query --show; [ "$name" != mongodb ] || stat -Lc '%s %Y' "$mongod" 2>&1 || true
     [ "$name" != etcd ] || stat -Lc '%s %Y' "$etcd" 2>&1 || true)
   archive=$cache/images/$name-$(sha256sum <<<"$inputs" | cut -c1-12).tar
   [ ! -e "$archive" ] || { touch "$archive"; echo "$archive"; exit; }
