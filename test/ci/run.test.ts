@@ -19,9 +19,10 @@ function shardedRuns(mode: string): Run[] {
   return commands.flatMap((command) => {
     const [, number, of] = /test\/real\/run.mjs .*--shard (\d+)\/(\d+)/.exec(command) ?? [];
     if (!number) return [];
+    const names = /--scenario (\S+)/.exec(command)?.[1]?.split(',');
     return selectRuns({
       cluster: 'real',
-      scenarios: /--scenario (\S+)/.exec(command)?.[1]?.split(','),
+      ...(names && { scenarios: names }),
       oneProfile: command.includes('--one-profile'),
       shard: { number: Number(number), of: Number(of) },
     });
@@ -44,7 +45,7 @@ test('the search runs each real scenario once in each of its profiles', () => {
 
 test.each(['--release', '--full'])('%s has every stage that is defined', (mode) => {
   const script = readFileSync(at('.ci/run'), 'utf8');
-  const defined = Array.from(script.matchAll(/^stage_(\S+)\(\)/gm), ([, name]) => name);
+  const defined = Array.from(script.matchAll(/^stage_(\S+)\(\)/gm), ([, name = '']) => name);
   expect(run(mode, '--list').trim().split(' ').toSorted()).toEqual(defined.toSorted());
 });
 
