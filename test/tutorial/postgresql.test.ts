@@ -26,7 +26,7 @@ const CLUSTER_ID = /\b[0-9a-f]{8}$/gm;
 const sql = (query: string) => `ordinal exec db-0 -- psql -U postgres -Atc "${query}"`;
 const ROWS = sql('SELECT item FROM orders ORDER BY item');
 
-/** What the test asks at the end of a section, and the answers. The page's sizes are not compared. */
+/** What the test itself asks at the end of a section, and the answers. */
 const QUESTIONS: Record<string, [command: string, answer: string][]> = {
   'Connect your own program': [
     [ROWS, 'apples\nbread'],
