@@ -233,6 +233,21 @@ describe.skipIf(!hasGnuTar)('a refresh', () => {
     }));
 });
 
+test.skipIf(!hasGnuTar)(
+  'a copy of Cassandra that could reach its original is refreshed only on request',
+  withStaging(async (app) => {
+    const type = { apiVersion: 'databases.ordinal.dev/v1alpha1', kind: 'Cassandra' };
+    const ownerReferences = [{ ...type, name: 'ring', uid: 'ring', controller: true }];
+    await app.site.patch(inStaging(app.set), { metadata: { ownerReferences } });
+    const pod = await app.site.get(inStaging(addressOf('Pod', 'db-0')));
+    expect(await app.restore(REFRESH)).toMatch(refusalWith('--in-place --may-reach-original`'));
+    expect(await app.site.get(inStaging(addressOf('Pod', 'db-0')))).toEqual(pod);
+    expect(await read(app)).toBe('staging');
+    expect(await app.restore({ ...REFRESH, mayReachOriginal: true })).toMatch(/^ok/);
+    expect(await read(app)).toBe('old');
+  }),
+);
+
 const PATRONI = { pod: { containers: containersOf('patroni:4') } };
 const recordOf = (name: string, annotations: object) => ({
   ...addressOf('ConfigMap', name),
