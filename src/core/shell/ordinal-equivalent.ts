@@ -12,7 +12,7 @@ const POD = /^((pods?|statefulset|deployment)\/)?[a-z0-9][^/ ]*( |$)/;
 
 const VERBS: Readonly<Record<string, Verb>> = {
   get: { options: ['-A', '--all-namespaces', '-l', '-w', '-o'] },
-  delete: { options: ['-f', '-l', '--cascade', '--wait', '--ignore-not-found'] },
+  delete: { options: ['-f', '-l', '--all', '--cascade', '--wait', '--ignore-not-found'] },
   scale: { options: ['--replicas'] },
   exec: { options: ['-c', '-i', '-t', '-it'], operands: POD },
   logs: { options: ['-c', '-f', '--tail', '-p', '--previous'], operands: POD },
