@@ -87,6 +87,8 @@ function assertKnown(program: Command, [typed = '', ...rest]: readonly string[])
   const isOfKubectl = isMeantForKubectl(typed, rest);
   const answer = isKnown && !isOfKubectl ? undefined : answerTo(typed);
   if (answer === undefined) return;
-  const fault = isKnown ? `ordinal ${typed} is not kubectl ${typed}` : `unknown command '${typed}'`;
+  const fault = isKnown
+    ? `Ordinal has no command like kubectl ${typed}`
+    : `unknown command '${typed}'`;
   program.error(`error: ${fault}\n(${withLocalInvocation(answer)})`);
 }

@@ -122,7 +122,7 @@ const OPTION_WAYS: readonly (readonly [command: string, options: string, way: st
   [
     'delete',
     '--dry-run',
-    'Omit it: the command asks before it deletes a PVC, and `ordinal get` with the same arguments lists the objects.',
+    '`ordinal get` with the same types, names or selector lists the objects, and deletes nothing.',
   ],
 ];
 

@@ -67,9 +67,9 @@ function rolloutLines(rollout: Rollout<string>, isAround: boolean): string[] {
     ? `done in ${aboutText(takesMs)}`
     : 'the rollout will not complete';
   const isQuiet = steps.length === 0 && mayRestart.length === 0;
-  const quiet = isAround ? '  the set itself restarts no pod' : '  no pod is affected';
+  const quiet = isAround ? '  after these steps, the set restarts no pod' : '  no pod is affected';
   const lines = isQuiet ? [quiet] : stepLines(steps);
-  if (isAround) lines.unshift('  with these steps:');
+  if (isAround && !isQuiet) lines.unshift('  after these steps:');
   if (newClaims.length > 0) lines.push(`  new PVCs: ${listText(newClaims)}`);
   if (grownClaims.length > 0) lines.push(`  PVCs to expand: ${listText(grownClaims)}`);
   if (mayRestart.length > 0) {
