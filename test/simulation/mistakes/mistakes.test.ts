@@ -90,6 +90,19 @@ test.each(
       [1, 'one-way-upgrade'],
       [20, 'scale-to-three'],
     ),
+    'OS-336: an ordered set removes two broken members whose hook is given up': story(
+      {
+        replicas: 5,
+        podManagementPolicy: 'OrderedReady',
+        minAvailable: undefined,
+        hooks: { leave: { command: ['leave'] } },
+      },
+      [1, 'rotate'],
+      [15, 'pod-fails', 3],
+      [40, 'new-image'],
+      [50, 'scale-to-three'],
+      [90, 'rotate'],
+    ),
     'OS-506: a pod that is lost after the adoption of a canary keeps its revision': story(
       rolling({ partition: 2 }),
       [1, 'broken-image'],

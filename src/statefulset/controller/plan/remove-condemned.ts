@@ -13,6 +13,7 @@ import {
   removalOrder,
   removalWait,
 } from './membership/removal-order.ts';
+import { skipsLeave } from './membership/skip-leave.ts';
 import { isOrdered, executionOrderOf } from './ordinals.ts';
 import type { Snapshot, PlanContribution, MemberTask, Wait } from './snapshot.ts';
 import type { GateName } from './waits/gates.ts';
@@ -130,7 +131,7 @@ function scaleDownWait(
   // OS-318: with `minAvailable`, only the quorum check can delay this pod's deletion.
   if (snapshot.set.spec?.minAvailable !== undefined) return undefined;
   // OS-307: leaving can make a pod unready for good, so two such pods would wait for each other.
-  if (isLeaving(snapshot.set, pod)) return undefined;
+  if (isLeaving(snapshot.set, pod) || skipsLeave(snapshot.set, ordinalOf(pod))) return undefined;
   return nameOf(pod) === firstUnavailable ? undefined : { ...own, gate: 'NotFirstUnavailable' };
 }
 
