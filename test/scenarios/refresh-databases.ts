@@ -64,19 +64,23 @@ async function startPostgresql(namespace: TestNamespace, objects: object[], ordi
   await sql(namespace, await primaryOf(namespace), 'create table ledger (id int primary key)');
 }
 
+const MEMBERS = ['postgresql-0', 'postgresql-1', 'postgresql-2'];
+
+async function startProduction(namespace: TestNamespace, objects: object[]) {
+  await startPostgresql(namespace, objects, [0, 1, 2]);
+  for (const pod of MEMBERS)
+    await sql(namespace, pod, 'alter system set log_connections = on', 'select pg_reload_conf()');
+  // The replicas connect again, so that the log has them.
+  const reconnect = 'select pg_terminate_backend(pid) from pg_stat_replication';
+  await sql(namespace, await primaryOf(namespace), reconnect);
+}
+
 const postgresql: RefreshedDatabase = {
   name: 'postgresql',
   word: 'oset/postgresql',
-  members: ['postgresql-0', 'postgresql-1', 'postgresql-2'],
+  members: MEMBERS,
   images: ['postgresql'],
-  async start(namespace) {
-    await startPostgresql(namespace, placedExample(namespace).objects, [0, 1, 2]);
-    for (const pod of this.members)
-      await sql(namespace, pod, 'alter system set log_connections = on', 'select pg_reload_conf()');
-    // The replicas connect again, so that the log has them.
-    const reconnect = 'select pg_terminate_backend(pid) from pg_stat_replication';
-    await sql(namespace, await primaryOf(namespace), reconnect);
-  },
+  start: (namespace) => startProduction(namespace, placedExample(namespace).objects),
   async startSmall(namespace) {
     const text = JSON.stringify(placedExample(namespace).objects)
       .replace('"replicas":3', '"replicas":1')
@@ -88,6 +92,28 @@ const postgresql: RefreshedDatabase = {
     await sql(namespace, await primaryOf(namespace), `insert into ledger values (${id})`),
   rowsIn: async (namespace, pod) => numbersIn(await sql(namespace, pod, 'select id from ledger')),
   connection: /connection received: host=([\d.]+)/g,
+};
+
+/** The example with Patroni's state in Endpoints, which the user `tenant` may write too. */
+function withEndpoints(namespace: TestNamespace, replicas: number): object[] {
+  const podIp = '"valueFrom":{"fieldRef":{"fieldPath":"status.podIP"}}}';
+  const text = JSON.stringify(placedExample(namespace).objects)
+    .replace('"replicas":3', `"replicas":${replicas}`)
+    .replace('"selector":{"app":"postgresql","role":"master"},', '')
+    .replace('  scope_label:', '  use_endpoints: true\\n  scope_label:')
+    .replace(podIp, `${podIp},{"name":"PATRONI_KUBERNETES_POD_IP",${podIp}`)
+    .replace('["configmaps"],"verbs":[', '["endpoints"],"verbs":["delete",')
+    .replace('"subjects":[', '"subjects":[{"kind":"ServiceAccount","name":"tenant"},');
+  return JSON.parse(text) as object[];
+}
+
+/** Its refresh is refused, with steps. */
+export const patroniWithEndpoints: RefreshedDatabase = {
+  ...postgresql,
+  name: 'endpoints',
+  start: (namespace) => startProduction(namespace, withEndpoints(namespace, 3)),
+  startSmall: (namespace) => startPostgresql(namespace, withEndpoints(namespace, 1), [0]),
+  otherSecret: '',
 };
 
 async function startMongodb(namespace: TestNamespace, members: number) {

@@ -8,7 +8,11 @@ import { until } from '../e2e/support/until.ts';
 import { quotedIn } from './advice/user.ts';
 import { outputOf, type Api } from './cluster.ts';
 import { expireJobs } from './recoveries.ts';
-import { refreshedDatabases, type RefreshedDatabase } from './refresh-databases.ts';
+import {
+  patroniWithEndpoints,
+  refreshedDatabases,
+  type RefreshedDatabase,
+} from './refresh-databases.ts';
 import { apiOf } from './retained-copies.ts';
 import { withoutLedger } from './scenario-ledger.ts';
 import type { Scenario, Stage } from './scenario.ts';
@@ -224,18 +228,24 @@ async function besideProduction(stage: Stage, db: RefreshedDatabase, refresh: ty
   }
 }
 
-export const refreshScenarios = refreshedDatabases.flatMap((db): Scenario[] => {
-  const scenario = (name: string, refresh: typeof refreshCopy): Scenario => ({
-    name,
-    profiles: ['hardened'],
-    runsAlone: true,
-    needsRealCluster: true,
-    timeoutMs: 1_800_000,
-    images: ['node', ...db.images],
-    run: (stage) => withoutLedger(() => besideProduction(stage, db, refresh)),
-  });
-  return [
-    { ...scenario(`refresh-${db.name}`, refreshCopy), alsoWithRestic: true },
-    ...(db.startSmall ? [scenario(`refresh-small-${db.name}`, refreshSmall)] : []),
-  ];
+const scenarioOf = (
+  name: string,
+  db: RefreshedDatabase,
+  refresh: typeof refreshCopy,
+): Scenario => ({
+  name: `${name}-${db.name}`,
+  profiles: ['hardened'],
+  runsAlone: true,
+  needsRealCluster: true,
+  timeoutMs: 1_800_000,
+  images: ['node', ...db.images],
+  run: (stage) => withoutLedger(() => besideProduction(stage, db, refresh)),
 });
+
+export const refreshScenarios: readonly Scenario[] = [
+  ...refreshedDatabases.flatMap((db) => [
+    { ...scenarioOf('refresh', db, refreshCopy), alsoWithRestic: true },
+    ...(db.startSmall ? [scenarioOf('refresh-small', db, refreshSmall)] : []),
+  ]),
+  scenarioOf('refresh-small', patroniWithEndpoints, refreshSmall),
+];
