@@ -3,7 +3,7 @@ import { expect } from 'vitest';
 import { askWhy, paste, quotedIn, saveManifest, untilWhy } from './advice/user.ts';
 import { counted } from './scenario-ledger.ts';
 import type { Scenario, Stage } from './scenario.ts';
-import { headlessService, sized, SLEEP } from './test-set.ts';
+import { headlessService, NEEDS_SPACE, sized, TAKE_ALL_SPACE } from './test-set.ts';
 
 /** Creates a copy of the class for local volumes that allows no expansion, and returns its name. */
 async function createFixedClass({ cluster, namespace: { name } }: Stage): Promise<string> {
@@ -90,9 +90,6 @@ const largerMigration: Scenario = {
   },
 };
 
-const WRITES_LOG = `head -c 4000000 /dev/zero >/data/log && sync /data/log || exit 1; touch /tmp/up; ${SLEEP}`;
-const FILL = 'rm /data/log; cat /dev/zero >/data/ballast || true; sync /data/ballast || true';
-
 const fullVolume = (kind: 'OrdinalSet' | 'StatefulSet'): Scenario => ({
   name: `way-out-of-full-volume-${kind.toLowerCase()}`,
   profiles: ['hardened'],
@@ -101,13 +98,9 @@ const fullVolume = (kind: 'OrdinalSet' | 'StatefulSet'): Scenario => ({
   async run(stage) {
     const { db, namespace } = stage;
     const data = { storageClassName: await createFixedClass(stage) };
-    const container = {
-      command: ['sh', '-c', WRITES_LOG],
-      readinessProbe: { exec: { command: ['test', '-e', '/tmp/up'] }, periodSeconds: 2 },
-    };
     await namespace.apply([headlessService('db')]);
-    await db.start(2, { kind, container, claims: { data } });
-    await db.shell(1, FILL);
+    await db.start(2, { kind, container: NEEDS_SPACE, claims: { data } });
+    await db.shell(1, TAKE_ALL_SPACE);
     const ballast = await db.shell(1, 'wc -c </data/ballast');
     await namespace.kubectl('delete', 'pod', 'db-1');
     const { reasons } = await untilWhy(stage, db.word, [

@@ -22,6 +22,16 @@ export interface SetOptions {
 /** The characters `&`, `<` and `>` are here on purpose: the API server escapes them in JSON. */
 export const SLEEP = 'trap exit TERM; sleep 86400 </dev/null >/dev/null & wait';
 
+const WRITES_LOG = 'dd if=/dev/zero of=/data/log bs=1M count=4 && sync /data/log || exit 1';
+
+/** A container that crashes at its next start after `TAKE_ALL_SPACE`. */
+export const NEEDS_SPACE = {
+  command: ['sh', '-c', `${WRITES_LOG}; touch /tmp/up; ${SLEEP}`],
+  readinessProbe: { exec: { command: ['test', '-e', '/tmp/up'] }, periodSeconds: 2 },
+};
+export const TAKE_ALL_SPACE =
+  'rm /data/log; cat /dev/zero >/data/ballast || true; sync /data/ballast || true';
+
 export const NEVER_READY = { readinessProbe: { tcpSocket: { port: 1 } } };
 export const sized = (storage: string) => ({ resources: { requests: { storage } } });
 export const withMemory = (memory: string) => ({

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect } from 'vitest';
 import { TIMEOUT } from '../backups.ts';
 import type { Stage } from '../scenario.ts';
-import { sized } from '../test-set.ts';
+import { NEEDS_SPACE, sized, TAKE_ALL_SPACE } from '../test-set.ts';
 import { HELD } from './set-problems.ts';
 import { STS, type Problem } from './situation.ts';
 import { askWhy, paste, quotedIn } from './user.ts';
@@ -81,6 +81,21 @@ const sizes: readonly Problem[] = [
     cause: async ({ db }) => (await db.start(2, STS)).shell(0, FILL),
     repeats: true,
     solved: ({ db }) => db.shell(0, WRITE),
+  },
+  {
+    name: 'full-volume-crash',
+    reasons: ['VolumeFull'],
+    async cause({ db, namespace }) {
+      await (await db.start(1, { ...STS, container: NEEDS_SPACE })).shell(0, TAKE_ALL_SPACE);
+      await namespace.kubectl('delete', 'pod', 'db-0');
+      const restarts = () => db.pod(0)?.status?.containerStatuses?.[0]?.restartCount ?? 0;
+      await namespace.until('the member keeps crashing', () => restarts() > 1);
+    },
+    says: [/it needs space on that volume/],
+    // The pod that had these logs may have been replaced by an earlier step.
+    declines: /see the logs/,
+    repeats: true,
+    solved: haveSize('64Mi'),
   },
   {
     name: 'full-fixed-volume',

@@ -102,7 +102,9 @@ describe('a pod', () => {
     expect(textAbout(running, { claims, fills })).toMatch(/PVC wal is full[^]*"storage":"2Gi"/);
     const logs = new Map([['shop/a/c', '/wal/7: No space left on device']]);
     const crashed = podNamed('a', { spec, container, status: CRASHED });
-    expect(textAbout(crashed, { claims, logs })).toContain('the volume of its PVC wal is full');
+    expect(textAbout(crashed, { claims, logs })).toMatch(
+      /PVC wal could not be measured[^]*"storage":"2Gi"/,
+    );
   });
 });
 

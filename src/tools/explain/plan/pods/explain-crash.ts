@@ -7,7 +7,7 @@ import type {
 import { goDurationMs } from '../../../../core/api/meta/go-duration.ts';
 import { formatTime, parseTime } from '../../../../core/base/pure/time.ts';
 import { LOGGED_CAUSES } from '../../../catalog/plan/log-signs.ts';
-import { NO_SPACE, possiblyFullClaims } from '../volumes/explain-full-volume.ts';
+import { explainFullClaims, NO_SPACE, possiblyFullClaims } from '../volumes/explain-full-volume.ts';
 import {
   containerOf,
   killingProbe,
@@ -202,6 +202,8 @@ function remedyOf(pod: Pod, status: ContainerStatus, facts: ClusterFacts): { ope
     };
   }
   const said = outputOf(pod, status, facts);
+  if (NO_SPACE.test(said) && explainFullClaims(pod, facts).length > 0)
+    return { opens: 'it needs space on that volume; see the logs:' };
   const outside = OUTSIDE.find(([pattern]) => pattern.test(said));
   if (outside) return { opens: outside[1](() => possiblyFullClaims(pod, said, facts)) };
   const logged = LOGGED_CAUSES.find(({ sign }) => sign.test(said));

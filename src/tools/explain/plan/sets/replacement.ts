@@ -42,6 +42,8 @@ export function explainReplacement(
     });
     return [stuck, ...others];
   }
+  // No template is at fault for that.
+  if (reasons.some(({ reason }) => reason === 'VolumeFull')) return [...reasons];
   const steps = [...stepsAfter(pod, snapshot, facts), ...forcedRolloutSteps(pod, snapshot)];
   return reasons.map((reason) =>
     reason === broken ? { ...reason, opens: [...reason.opens, ...steps] } : reason,

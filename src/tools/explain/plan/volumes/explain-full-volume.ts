@@ -1,17 +1,25 @@
 // Explains full volumes, which are identified by their PVCs.
 import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
-import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
+import type { Event, PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import { keyOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { parseQuantityToNumber } from '../../../../core/api/meta/quantity.ts';
 import { classOf } from '../../../../core/api/storage/match-volume.ts';
 import { sharesFileSystem } from '../../../../core/api/storage/volume-usage.ts';
 import { kubectl, resizeCommand } from '../command.ts';
 import { explainBreakage } from '../pods/explain-breakage.ts';
-import { logKey, type ClusterFacts, type ClaimUsageStats } from '../facts.ts';
+import {
+  eventTime,
+  logKey,
+  newestEvent,
+  type ClaimUsageStats,
+  type ClusterFacts,
+} from '../facts.ts';
 import { doubledSize, largerVolumeSteps } from './larger-volume.ts';
 import { pendingResize } from './pending-resize.ts';
 import { makeReason, type Reason } from '../reason.ts';
 import { canGrow } from '../forecast/workarounds.ts';
+import { parseTime } from '../../../../core/base/pure/time.ts';
+import { containerStatusesOf } from '../../../../core/workload/plan/working-pods.ts';
 
 const MIB = 2 ** 20;
 /**
@@ -52,6 +60,18 @@ export function explainFullClaim(
   const message = lacksBytes(fill)
     ? `${what} is full: all of its ${size} are used`
     : `${what} can take no more files: all of its ${fill?.inodes} inodes are used`;
+  const cleanUp = lacksBytes(fill) ? 'free up space' : 'delete files';
+  return [withRemedy(claim, { message, cleanUp }, facts)];
+}
+
+interface Fullness {
+  readonly message: string;
+  readonly cleanUp: string;
+}
+
+function withRemedy(claim: PersistentVolumeClaim, full: Fullness, facts: ClusterFacts): Reason {
+  const { message, cleanUp } = full;
+  const size = claim.status?.capacity?.['storage'] ?? '0';
   const requested = claim.spec?.resources?.requests?.['storage'] ?? size;
   if (parseQuantityToNumber(requested) > parseQuantityToNumber(size)) {
     const resize = pendingResize(claim, facts);
@@ -60,23 +80,19 @@ export function explainFullClaim(
       commands: [kubectl('describe', claim)],
     };
     const asked = `an expansion to ${requested} has been requested; ${opens}`;
-    return [makeReason('VolumeFull', { message, opens: asked, commands })];
+    return makeReason('VolumeFull', { message, opens: asked, commands });
   }
-  const cleanUp = lacksBytes(fill) ? 'free up space' : 'delete files';
-  if (!canGrow(claim, facts)) return [explainFixedClaim(claim, { message, cleanUp }, facts)];
-  const storage = doubledSize(claim);
-  return [
-    makeReason('VolumeFull', {
-      message,
-      opens: `${cleanUp}, or expand the volume:`,
-      commands: [resizeCommand(claim, storage)],
-    }),
-  ];
+  if (!canGrow(claim, facts)) return explainFixedClaim(claim, full, facts);
+  return makeReason('VolumeFull', {
+    message,
+    opens: `${cleanUp}, or expand the volume:`,
+    commands: [resizeCommand(claim, doubledSize(claim))],
+  });
 }
 
 function explainFixedClaim(
   claim: PersistentVolumeClaim,
-  { message, cleanUp }: { message: string; cleanUp: string },
+  { message, cleanUp }: Fullness,
   facts: ClusterFacts,
 ): Reason {
   const steps = largerVolumeSteps(claim, facts);
@@ -91,8 +107,8 @@ export const NO_SPACE = /no space left on device|ENOSPC|disk full|disk is full/i
 export const reportsNoSpace = (log: string) => NO_SPACE.test(log);
 
 /**
- * A volume that cannot be expanded, and that only a crash log shows to be full. Many kubelets
- * measure no volume, and `df` cannot run in a container that has crashed.
+ * A volume that only a crash log shows to be full. Many kubelets measure no volume, and `df` cannot
+ * run in a container that has crashed.
  */
 function explainUnmeasuredClaim(pod: Pod, facts: ClusterFacts): Reason[] {
   const { containers = [], initContainers = [] } = pod.spec ?? {};
@@ -102,9 +118,27 @@ function explainUnmeasuredClaim(pod: Pod, facts: ClusterFacts): Reason[] {
   const said = logs.find(reportsNoSpace);
   const names = said === undefined ? [] : possiblyFullClaims(pod, said, facts);
   const claim = facts.claims?.find((one) => names.length === 1 && nameOf(one) === names[0]);
-  if (!claim || facts.fills?.has(keyOf(claim)) || canGrow(claim, facts)) return [];
+  if (!claim || facts.fills?.has(keyOf(claim))) return [];
+  if (hasGrownSinceCrash(claim, pod, facts)) {
+    const message = `the volume of its PVC ${nameOf(claim)} has been expanded since the last crash`;
+    return [
+      makeReason('VolumeFull', { message, opens: 'wait for the next start', byItself: true }),
+    ];
+  }
   const message = `the volume of its PVC ${nameOf(claim)} could not be measured, but the log says that no space is left`;
-  return [explainFixedClaim(claim, { message, cleanUp: 'free up space' }, facts)];
+  return [withRemedy(claim, { message, cleanUp: 'free up space' }, facts)];
+}
+
+/** The log is then outdated, and a second expansion could not be taken back. */
+function hasGrownSinceCrash(claim: PersistentVolumeClaim, pod: Pod, facts: ClusterFacts): boolean {
+  const isGrowth = ({ reason = '' }: Event) => reason.endsWith('ResizeSuccessful');
+  const growth = newestEvent(facts, claim, isGrowth) ?? newestEvent(facts, pod, isGrowth);
+  const grownMs = growth && parseTime(eventTime(growth));
+  const starts = containerStatusesOf(pod).flatMap(
+    ({ state, lastState }) =>
+      parseTime((state?.terminated ?? lastState?.terminated)?.startedAt) ?? [],
+  );
+  return grownMs !== undefined && starts.every((startMs) => startMs < grownMs);
 }
 
 export function explainFullClaims(pod: Pod, facts: ClusterFacts): Reason[] {
