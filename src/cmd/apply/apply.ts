@@ -102,6 +102,17 @@ function assertKeepsData({ losses, unchecked }: ApplyReview): void {
   );
 }
 
+function actionFor(refused: ApplyReview['refused']): string {
+  if (refused.some(({ forecast }) => forecast.wayAround?.length))
+    return '`ordinal plan` with the same files prints the steps that make this change';
+  const stopsStatefulSet = refused.some(
+    ({ manifest, reason }) => manifest.kind === 'StatefulSet' && reason.includes('"spec.stopped"'),
+  );
+  return stopsStatefulSet
+    ? 'only an OrdinalSet has that field, so convert the set with `ordinal adopt` first'
+    : 'correct that, and run the same command again';
+}
+
 function assertAccepted({ refused }: ApplyReview, placeOf: PlaceOf): void {
   if (refused.length === 0) return;
   for (const { manifest, reason, forecast } of refused) {
@@ -110,10 +121,7 @@ function assertAccepted({ refused }: ApplyReview, placeOf: PlaceOf): void {
     const place = placeOf(manifest, immutable[0] ?? reason);
     warn(terminalLine(`${place}: ${kindAndNameOf(manifest)}: ${cause}`));
   }
-  const hasSteps = refused.some(({ forecast }) => forecast.wayAround?.length);
-  const action = hasSteps
-    ? '`ordinal plan` with the same files prints the steps that make this change'
-    : 'correct that, and run the same command again';
+  const action = actionFor(refused);
   const labels = refused.map(({ manifest }) => kindAndNameOf(manifest)).join(', ');
   const message = `nothing was applied, because the cluster would reject ${labels}`;
   throw new OrdinalError('ORD_APPLY_REFUSED', message, { action });

@@ -90,7 +90,7 @@ function rolloutLines(rollout: Rollout<string>, isAround: boolean): string[] {
   const starts = steps.some(({ does }) => does === 'start' || does === 'restart');
   const stops = steps.some(({ does }) => does === 'restart' || does === 'end');
   if (!isMeasured.start && starts) {
-    lines.push('  the startup time is unknown, because none of its pods has been ready yet');
+    lines.push('  the startup time is unknown, because it has no pod that has been ready');
   } else if (!isMeasured.stop && stops) {
     lines.push(
       '  no pod shutdown has been observed yet, so the estimate uses the full grace period',

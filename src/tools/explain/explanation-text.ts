@@ -20,7 +20,8 @@ function formatExplanation(explanation: Explanation, nowMs: number): string {
   const { object, namespace, summary, waits, members } = explanation;
   const place = namespace === '' ? '' : ` in ${namespace}`;
   const isQuiet = waits.length === 0 && members.every((member) => member.waits.length === 0);
-  const end = isQuiet ? '; nothing is pending' : '';
+  // The changes of a stopped set may be waiting for its start.
+  const end = isQuiet && summary !== 'stopped' ? '; nothing is pending' : '';
   const lines = [`${object.toLowerCase()}${place}: ${summary}${end}`];
   lines.push(...waits.flatMap((reason) => reasonLines(reason, nowMs, '  ')));
   for (const note of explanation.notes ?? []) lines.push(`  ${noteLine(note)}`);

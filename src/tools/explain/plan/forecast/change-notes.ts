@@ -1,7 +1,7 @@
 // The consequences of a change of a set that often surprise users.
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
-import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { isStopped, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { unknownOverrideFields } from '../../../../core/api/ordinal/overrides.ts';
 import type { Stall } from '../../../../core/api/ordinal/accepted-spec.ts';
 import { mountedClaim } from '../../../../statefulset/controller/plan/claims.ts';
@@ -37,6 +37,10 @@ function storageClassNote({ field }: FieldChange): string | undefined {
       'only new PVCs get the new class. An OrdinalSet with spec.volumeMigration can migrate them.'
   );
 }
+
+/** OS-209: the fields that a stopped set follows. */
+const AT_ONCE = /^metadata\.|^spec\.stopped$|\.whenDeleted$/;
+const WAITS_FOR_START = 'The set is stopped, so the changes take effect only after its next start.';
 
 export function notesOnChange({ live, wanted, fields, facts, keepsPods }: Change): string[] {
   const ofTemplate = fields.filter(({ field }) => field.startsWith('spec.template'));
@@ -75,7 +79,8 @@ export function notesOnChange({ live, wanted, fields, facts, keepsPods }: Change
         `to one volume. Rename the volume claim template ${ofOurs}.`,
     );
   }
-  return notes;
+  const waits = live && isStopped(wanted) && fields.some(({ field }) => !AT_ONCE.test(field));
+  return waits ? [WAITS_FOR_START, ...notes] : notes;
 }
 
 /** `stored` is the set with the edit, and `next` the one that the controller goes by. */

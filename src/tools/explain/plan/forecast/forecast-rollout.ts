@@ -109,9 +109,14 @@ export function rolloutOf(
   const touched = new Set(seen.steps.map(({ pod }) => pod));
   const left = broken.filter((pod) => !touched.has(nameOf(pod)) && !isTerminating(pod));
   const grown = new Set(seen.grownClaims);
-  const mayRestart = pods
+  const running = pods
     .filter((pod) => !touched.has(nameOf(pod)) && claimNames(pod).some((name) => grown.has(name)))
     .map(nameOf);
+  // The members of a stopped set start first, and their PVCs are expanded afterwards (OS-210).
+  const returning = [...(set.status?.stop ? touched : [])].filter((pod) =>
+    seen.grownClaims.some((name) => name.endsWith(`-${pod}`)),
+  );
+  const mayRestart = [...running, ...returning];
   const reverts = new Map(explainTemplateReverts(snapshot));
   const rollout: Rollout = {
     steps: seen.steps,
