@@ -17,6 +17,7 @@ import { howItEnded, lastLinesOf } from '../pods/explain-crash.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { ownersOf, objectDisplayName, type ClusterEvent } from './cluster-event.ts';
 import { isStoppedObject } from '../../../../core/api/ordinal/stopped-objects.ts';
+import { type AnySet } from '../../../../core/api/ordinal/any-set.ts';
 
 /** `text` follows the name of the object. */
 interface Change extends Pick<ClusterEvent, 'reason' | 'lastLines'> {
@@ -155,10 +156,17 @@ interface Workload extends KubernetesObject {
   readonly status?: Partial<types.StatefulSetStatus & types.DaemonSetStatus>;
 }
 
+function isOtherTemplate(before: Workload, workload: Workload): boolean {
+  if (workload.kind !== 'OrdinalSet')
+    return !semanticEqual(before.spec?.template, workload.spec?.template);
+  // The API server fills in no defaults for this kind, so equal templates can look different.
+  const [had, has] = [before, workload].map((set) => (set as AnySet).status?.updateRevision);
+  return had !== undefined && had !== has;
+}
+
 function tellWorkload(before: Workload | undefined, workload: Workload): Change[] {
   const [had, has] = [before?.spec?.replicas, workload.spec?.replicas];
-  const isChanged =
-    before !== undefined && !semanticEqual(before.spec?.template, workload.spec?.template);
+  const isChanged = before !== undefined && isOtherTemplate(before, workload);
   const count = doneWith(workload);
   const isDone =
     !isStoppedObject(workload) &&
