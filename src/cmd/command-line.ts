@@ -88,7 +88,7 @@ function assertKnown(program: Command, [typed = '', ...rest]: readonly string[])
   const answer = isKnown && !isOfKubectl ? undefined : answerTo(typed);
   if (answer === undefined) return;
   const fault = isKnown
-    ? `Ordinal has no command like kubectl ${typed}`
+    ? `Ordinal lacks kubectl's command '${typed}'`
     : `unknown command '${typed}'`;
   program.error(`error: ${fault}\n(${withLocalInvocation(answer)})`);
 }

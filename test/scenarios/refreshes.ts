@@ -243,7 +243,7 @@ const scenarioOf = (
 });
 
 export const refreshScenarios: readonly Scenario[] = [
-  ...refreshedDatabases.flatMap((db) => [
+  ...refreshedDatabases.flatMap((db): Scenario[] => [
     { ...scenarioOf('refresh', db, refreshCopy), alsoWithRestic: true },
     ...(db.startSmall ? [scenarioOf('refresh-small', db, refreshSmall)] : []),
   ]),
