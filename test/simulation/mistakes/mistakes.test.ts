@@ -90,6 +90,15 @@ test.each(
       [1, 'one-way-upgrade'],
       [20, 'scale-to-three'],
     ),
+    'OS-307: a removed member that has converted its data, and cannot leave, keeps its version': {
+      ...story(
+        { replicas: 5, hooks: { leave: { command: ['leave'] } } },
+        [1, 'rotate'],
+        [20, 'one-way-upgrade'],
+        [40, 'scale-to-three'],
+      ),
+      keepsSecrets: true,
+    },
     'OS-336: an ordered set removes two broken members whose hook is given up': story(
       {
         replicas: 5,

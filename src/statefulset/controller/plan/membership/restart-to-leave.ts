@@ -17,7 +17,7 @@ import {
   isBeyondReplicas,
   podNameOf,
 } from '../../../../core/api/ordinal/members.ts';
-import { failsToStart } from '../rollout/failed-revision.ts';
+import { failsToStart, hasPassedStartup } from '../rollout/failed-revision.ts';
 import { historyOf, revisionNamed } from '../rollout/history.ts';
 import {
   isBroken,
@@ -118,10 +118,9 @@ export function planRestartsToLeave(
     const triesHook =
       pod && !cannotRun(pod) && leaveFailure(pod) === undefined && isPlanned('run-hook');
     if (obstacle !== undefined || triesHook || isPlanned('delete-pod')) continue;
-    const revision = workingRevision(snapshot, members);
     const action = pod
-      ? restartOf(snapshot, pod, revision)
-      : creationOf(snapshot, ordinal, revision);
+      ? restartOf(snapshot, pod, members)
+      : creationOf(snapshot, ordinal, workingRevision(snapshot, members));
     if (action) tasks.push({ ordinal, actions: [action] });
   }
   return { stages: tasks.length > 0 ? [{ step: 'condemned', order: 'serial', tasks }] : [], waits };
@@ -151,6 +150,17 @@ function workingRevision(
   return revisionNamed(snapshot, names[0]) ?? (members.some(runsUpdate) ? update : undefined);
 }
 
+/**
+ * True if a removed member would have to go backwards, although it has passed its startupProbe and
+ * so may have converted its data (OS-337).
+ */
+export function keepsRevision(snapshot: Snapshot, pod: Pod, members: readonly Member[]): boolean {
+  if (!hasPassedStartup(pod)) return false;
+  const own = revisionNamed(snapshot, revisionOf(pod));
+  const working = workingRevision(snapshot, members) ?? snapshot.revisions.current;
+  return own !== undefined && own.revision > working.revision;
+}
+
 function creationOf(
   snapshot: Snapshot,
   ordinal: number,
@@ -172,14 +182,12 @@ function creationOf(
  * Deletes the pod so that it is recreated, if it has terminated, or if it is broken and was not
  * built from the `working` revision.
  */
-function restartOf(
-  { set, nowMs }: Snapshot,
-  pod: Pod,
-  working: ControllerRevision | undefined,
-): Action | undefined {
+function restartOf(snapshot: Snapshot, pod: Pod, members: readonly Member[]): Action | undefined {
+  const { set, nowMs } = snapshot;
+  const working = workingRevision(snapshot, members);
   const mayBeLeaving = isLeaving(set, pod) && !isPending(pod) && leaveFailure(pod) === undefined;
   const isOutdated =
-    (working && revisionOf(pod) !== nameOf(working)) ||
+    (working && revisionOf(pod) !== nameOf(working) && !keepsRevision(snapshot, pod, members)) ||
     !matchesOverridesAndVolumes(set, pod, ordinalOf(pod));
   const needsRestart = isTerminal(pod) || (isOutdated && failsToStart(pod, nowMs) && !mayBeLeaving);
   if (!needsRestart || isTerminating(pod)) return undefined;

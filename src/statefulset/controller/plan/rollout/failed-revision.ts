@@ -1,6 +1,6 @@
 // Tells whether a rollout without progress is the fault of its revision. Only then may
 // `onFailure: Undo` move members backwards, because they may have converted their data (OS-305).
-import type { Pod } from '../../../../core/api/generated/types.ts';
+import type { Container, Pod } from '../../../../core/api/generated/types.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { internedNameOf } from '../cache/pod-facts.ts';
 import { RESIZING_ANNOTATION } from '../identity.ts';
@@ -20,6 +20,14 @@ export function isStarting({ spec, status }: Pod): boolean {
     const runsToItsEnd = spec?.initContainers?.includes(container) && !container.restartPolicy;
     return runsToItsEnd || (container.startupProbe !== undefined && started !== true);
   });
+}
+
+/** True if the pod has a startupProbe, and keeps running after it. */
+export function hasPassedStartup({ spec, status }: Pod): boolean {
+  const probed = (spec?.containers ?? []).filter(({ startupProbe }) => startupProbe);
+  const hasStarted = ({ name }: Container) =>
+    status?.containerStatuses?.some((one) => one.name === name && one.started === true);
+  return probed.length > 0 && probed.every(hasStarted);
 }
 
 /** A pod that is broken, unless it may still be converting its data within its startupProbe. */

@@ -7,6 +7,7 @@ import { claimsOf } from '../claim-changes.ts';
 import type { FoundMembers } from '../find-members.ts';
 import { ordinalOf, revisionOf } from '../identity.ts';
 import { startedMembersOf } from '../membership/started-members.ts';
+import { keepsRevision } from '../membership/restart-to-leave.ts';
 import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import type { Snapshot, PlanStage, MemberTask } from '../snapshot.ts';
 import { startingMembers, failsToStart } from './failed-revision.ts';
@@ -55,7 +56,10 @@ export function rolloutRecord(
   // A removed member that is restarted in order to leave must not return with a revision that has
   // failed.
   for (const pod of condemned) {
-    const hasFailed = !isTerminating(pod) && failsToStart(pod, snapshot.nowMs);
+    const hasFailed =
+      !isTerminating(pod) &&
+      failsToStart(pod, snapshot.nowMs) &&
+      !keepsRevision(snapshot, pod, members);
     const ordinal = ordinalOf(pod);
     if (hasFailed && started.has(ordinal) && !desiredOrdinals(set).isMember(ordinal))
       revisions.delete(ordinal);
