@@ -4,6 +4,7 @@ import type {
   PersistentVolumeClaim,
 } from '../../../../core/api/generated/types.ts';
 import { buildSetWithClaims } from '../../../../statefulset/controller/plan/testing/rules-test-kit.ts';
+import { OLD_VOLUME_ANNOTATION } from '../../../../statefulset/controller/plan/claims.ts';
 import { terminatingClaimWarnings } from './deleted-claims.ts';
 import { isClaimOfSet } from '../../../../core/api/ordinal/members.ts';
 import { build, secondsAgo, textAbout } from '../objects.fixture.ts';
@@ -35,6 +36,8 @@ test('the advice to reassign a Released volume first moves the new PVC aside, so
   expect(about(claimOf('Pending'))).toContain(`again, ${back}`);
   expect(about(claimOf('Bound'))).toContain(`pvc/data --to data-newer -n shop\`, and ${back}`);
   expect(about(claimOf('Bound'), 'other')).not.toContain('Released');
+  const migrated = claimOf('Bound', { annotations: { [OLD_VOLUME_ANNOTATION]: 'old' } });
+  expect(about(migrated)).not.toContain('Released');
 });
 
 test("the PVCs of a set's members are recognized by their names", () => {

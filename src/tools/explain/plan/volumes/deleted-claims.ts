@@ -4,6 +4,7 @@ import type { PersistentVolumeClaim } from '../../../../core/api/generated/types
 import { isTerminating, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import type { ClusterFacts } from '../facts.ts';
+import { OLD_VOLUME_ANNOTATION } from '../../../../statefulset/controller/plan/claims.ts';
 
 /** Warns about terminating PVCs, which disappear as soon as the change stops `pods`. */
 export function terminatingClaimWarnings(
@@ -50,6 +51,9 @@ export function notesOnReleasedVolumes(
     const { name = '', namespace: place } = volume.spec?.claimRef ?? {};
     if (place !== namespace || !isMeant(name)) return [];
     const present = claims.find((one) => nameOf(one) === name && namespaceOf(one) === namespace);
+    // A migration has copied this volume, and keeps it only until the member works (OS-406).
+    const [migrated] = present?.metadata.annotations?.[OLD_VOLUME_ANNOTATION]?.split(' ') ?? [];
+    if (migrated === nameOf(volume)) return [];
     const reassign = (from: string, to: string) =>
       quotedCommand('ordinal', 'reassign', from, '--to', to, '-n', namespace);
     const back = reassign(`pv/${nameOf(volume)}`, name);
