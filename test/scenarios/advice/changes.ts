@@ -49,7 +49,7 @@ export const changes: readonly Change[] = [
   {
     name: 'scale-down',
     change: from({ ...STS, spec: deleting('whenScaled') }, { spec: { replicas: 1 } }),
-    says: [/PVCs of the removed pods are deleted/],
+    says: [/PVC data-db-1 .* is deleted, because .* whenScaled: Delete; its data is lost/],
     keeps: [0],
     solved: ({ namespace }) =>
       namespace.until('the PVC is gone', () => !namespace.claim('data-db-1')),
