@@ -260,6 +260,20 @@ test('OS-505: a set is not converted if an operator owns it, or if no controller
   await client.resource(ordinalSets).delete(name);
   await expect(adopt()).rejects.toThrow('OrdinalSet web is still being deleted');
 
+  // An attempt waits for that deletion. Its clock stands still until then.
+  let [isWaiting, releasedMs] = [false, Infinity];
+  const steadyNow = () => {
+    isWaiting = true;
+    return Math.max(performance.now() - releasedMs, 0) * 100;
+  };
+  const patient = { client, clock: { ...clock, steadyNow }, ...name, from: 'StatefulSet' } as const;
+  const attempt = adoptSet(patient).catch(String);
+  await expect.poll(() => isWaiting).toBe(true);
+  const release = { type: 'merge', body: { metadata: { finalizers: null } } } as const;
+  await client.resource(ordinalSets).patch(name, release);
+  releasedMs = performance.now();
+  expect(await attempt).toContain('no controller for OrdinalSets is running');
+
   const owner = await client.resource(namespaces).get({ name: 'default' });
   const body = {
     metadata: { uid: set.metadata.uid, ownerReferences: [controllerReference(owner)] },

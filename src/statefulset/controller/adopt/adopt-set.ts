@@ -71,7 +71,7 @@ export async function adoptSet(options: AdoptOptions): Promise<AnySet> {
   // Rewrite the revisions first, because the garbage collector will patch them. If the user lacks
   // the permission, the controller rewrites them instead.
   await rewriteRevisions(set, client).catch(ignoring(isForbidden));
-  const adopter = await keepOwners(set, await createAdopter(set, wanted, client), {
+  const adopter = await keepOwners(set, await createAdopter(set, wanted, options), {
     resource: wanted,
     client,
   });
@@ -140,7 +140,7 @@ async function requireController(
 async function createAdopter(
   old: AnySet,
   resource: ResourceDefinition<AnySet>,
-  client: Client,
+  options: AdoptOptions,
 ): Promise<AnySet> {
   const { metadata, spec } = old;
   const { namespace = '', name = '', uid = '', labels, ownerReferences } = metadata;
@@ -164,13 +164,17 @@ async function createAdopter(
     },
     spec,
   };
-  const api = client.resource(resource);
+  const api = options.client.resource(resource);
   try {
     return await api.create(adopter);
   } catch (error) {
     if (!isAlreadyExists(error)) throw error;
     const there = await api.get({ namespace, name });
-    if (isTerminating(there)) throw stillDeletedError(resource, there);
+    if (isTerminating(there)) {
+      // An earlier attempt that was taken back has deleted it.
+      await untilGone(there, resource, options);
+      return await api.create(adopter);
+    }
     if (there.metadata.annotations?.[ADOPTS] === uid) return there;
     throw new OrdinalError('ORD_ADOPT', `there is another ${resource.kind} called ${name}`, {
       action: 'delete one of the two with --cascade=orphan; the other one adopts its pods',
