@@ -35,6 +35,17 @@ test('the advice for a full volume is to expand the PVC, then to check the resiz
   expect(adviceFor('1Gi', [pending])).toBe('delete pod/db-0 -n shop');
 });
 
+test('no second expansion is advised on a measurement from before the first', () => {
+  const claim = {
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { namespace: 'shop', name: 'data' },
+    spec: { resources: { requests: { storage: '128Mi' } } },
+    status: { capacity: { storage: '128Mi' } },
+  } as PersistentVolumeClaim;
+  expect(explainFullClaim(claim, 'it', facts)).toMatchObject([{ opens: [{ commands: [] }] }]);
+});
+
 test('a volume without free inodes is reported as full, even if it has free space', () => {
   const claim = { metadata: { namespace: 'shop', name: 'data' }, kind: 'PersistentVolumeClaim' };
   const messagesFor = (inodesFree: number) => {

@@ -57,6 +57,16 @@ export function explainFullClaim(
     ];
   }
   const size = claim.status?.capacity?.['storage'] ?? '0';
+  // A kubelet measures about once a minute, and a second expansion could not be taken back.
+  if (fill && 2 * fill.capacityBytes <= parseQuantityToNumber(size)) {
+    return [
+      makeReason('VolumeFull', {
+        message: `${what} was full when its node last measured it, with at most half of its ${size}`,
+        opens:
+          'if it has just been expanded, wait for the next measurement; otherwise free up space',
+      }),
+    ];
+  }
   const message = lacksBytes(fill)
     ? `${what} is full: all of its ${size} are used`
     : `${what} can take no more files: all of its ${fill?.inodes} inodes are used`;
