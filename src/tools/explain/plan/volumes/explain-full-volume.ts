@@ -1,25 +1,24 @@
 // Explains full volumes, which are identified by their PVCs.
 import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
-import type { Event, PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
+import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import { keyOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { parseQuantityToNumber } from '../../../../core/api/meta/quantity.ts';
 import { classOf } from '../../../../core/api/storage/match-volume.ts';
 import { sharesFileSystem } from '../../../../core/api/storage/volume-usage.ts';
 import { kubectl, resizeCommand } from '../command.ts';
 import { explainBreakage } from '../pods/explain-breakage.ts';
-import {
-  eventTime,
-  logKey,
-  newestEvent,
-  type ClaimUsageStats,
-  type ClusterFacts,
-} from '../facts.ts';
+import { logKey, type ClaimUsageStats, type ClusterFacts } from '../facts.ts';
 import { doubledSize, largerVolumeSteps } from './larger-volume.ts';
 import { pendingResize } from './pending-resize.ts';
 import { makeReason, type Reason } from '../reason.ts';
 import { canGrow } from '../forecast/workarounds.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
 import { containerStatusesOf } from '../../../../core/workload/plan/working-pods.ts';
+import {
+  capacityOf,
+  isSmallerSize,
+  sizeOf,
+} from '../../../../statefulset/controller/plan/volumes/claim-size.ts';
 
 const MIB = 2 ** 20;
 /**
@@ -129,8 +128,8 @@ function explainUnmeasuredClaim(pod: Pod, facts: ClusterFacts): Reason[] {
   const names = said === undefined ? [] : possiblyFullClaims(pod, said, facts);
   const claim = facts.claims?.find((one) => names.length === 1 && nameOf(one) === names[0]);
   if (!claim || facts.fills?.has(keyOf(claim))) return [];
-  if (hasGrownSinceCrash(claim, pod, facts)) {
-    const message = `the volume of its PVC ${nameOf(claim)} has been expanded since the last crash`;
+  if (mayHaveGrownSinceCrash(claim, pod)) {
+    const message = `its PVC ${nameOf(claim)} has changed since the last crash, and may have enough space now`;
     return [
       makeReason('VolumeFull', { message, opens: 'wait for the next start', byItself: true }),
     ];
@@ -139,16 +138,20 @@ function explainUnmeasuredClaim(pod: Pod, facts: ClusterFacts): Reason[] {
   return [withRemedy(claim, { message, cleanUp: 'free up space' }, facts)];
 }
 
-/** The log is then outdated, and a second expansion could not be taken back. */
-function hasGrownSinceCrash(claim: PersistentVolumeClaim, pod: Pod, facts: ClusterFacts): boolean {
-  const isGrowth = ({ reason = '' }: Event) => reason.endsWith('ResizeSuccessful');
-  const growth = newestEvent(facts, claim, isGrowth) ?? newestEvent(facts, pod, isGrowth);
-  const grownMs = growth && parseTime(eventTime(growth));
+/**
+ * An expansion ends with a write to the PVC's status. The log is then outdated, and a second
+ * expansion could not be taken back.
+ */
+function mayHaveGrownSinceCrash(claim: PersistentVolumeClaim, pod: Pod): boolean {
+  if (isSmallerSize(capacityOf(claim), sizeOf(claim))) return false;
+  const writes = (claim.metadata.managedFields ?? [])
+    .filter(({ subresource }) => subresource === 'status')
+    .flatMap(({ time }) => parseTime(time) ?? []);
   const starts = containerStatusesOf(pod).flatMap(
     ({ state, lastState }) =>
       parseTime((state?.terminated ?? lastState?.terminated)?.startedAt) ?? [],
   );
-  return grownMs !== undefined && starts.every((startMs) => startMs < grownMs);
+  return writes.length > 0 && Math.max(...starts) <= Math.max(...writes);
 }
 
 export function explainFullClaims(pod: Pod, facts: ClusterFacts): Reason[] {
