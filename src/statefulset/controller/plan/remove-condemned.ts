@@ -14,6 +14,7 @@ import {
   removalWait,
 } from './membership/removal-order.ts';
 import { skipsLeave } from './membership/skip-leave.ts';
+import { keepsRevision } from './membership/restart-to-leave.ts';
 import { isOrdered, executionOrderOf } from './ordinals.ts';
 import type { Snapshot, PlanContribution, MemberTask, Wait } from './snapshot.ts';
 import type { GateName } from './waits/gates.ts';
@@ -26,6 +27,7 @@ import {
   targetOf,
   type Blocker,
 } from './waits/waits.ts';
+import { failsToStart } from './rollout/failed-revision.ts';
 
 export interface ScaleDownStep extends PlanContribution {
   /** In an ordered set, what the update has to wait for. */
@@ -66,11 +68,10 @@ interface ScaleDown {
 
 /** SS-330: the guarantee of order. Only the highest pod is deleted, and the others wait for it. */
 function planHighest(snapshot: Snapshot, found: FoundMembers): ScaleDown {
-  const { condemned, firstUnavailable, members } = found;
+  const { condemned, members } = found;
   const [highest, ...others] = condemned;
   if (!highest) return { tasks: [], waits: [], blocker: undefined };
-  const wait =
-    scaleDownWait(snapshot, highest, firstUnavailable) ?? removalWait(snapshot, members, highest);
+  const wait = scaleDownWait(snapshot, highest, found) ?? removalWait(snapshot, members, highest);
   const gone = targetOf('HigherCondemned', podWaitKey(nameOf(highest)));
   const blocker: Blocker = { waitsFor: gone, sinceMs: wait?.sinceMs };
   const behind = condemnedWaits(others, 'HigherCondemned', blocker);
@@ -124,7 +125,7 @@ function deletion(snapshot: Snapshot, pod: Pod): MemberTask {
 function scaleDownWait(
   snapshot: Snapshot,
   pod: Pod,
-  firstUnavailable: string | undefined,
+  { firstUnavailable, members }: FoundMembers,
 ): Wait | undefined {
   const own = podWait(snapshot, pod);
   if (!own || isTerminating(pod)) return own;
@@ -132,6 +133,9 @@ function scaleDownWait(
   if (snapshot.set.spec?.minAvailable !== undefined) return undefined;
   // OS-307: leaving can make a pod unready for good, so two such pods would wait for each other.
   if (isLeaving(snapshot.set, pod) || skipsLeave(snapshot.set, ordinalOf(pod))) return undefined;
+  // No restart will repair this pod, so it tries its hook as it is.
+  const staysBroken = failsToStart(pod, snapshot.nowMs) && keepsRevision(snapshot, pod, members);
+  if (snapshot.set.spec?.hooks?.leave && staysBroken) return undefined;
   return nameOf(pod) === firstUnavailable ? undefined : { ...own, gate: 'NotFirstUnavailable' };
 }
 
