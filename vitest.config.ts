@@ -28,13 +28,13 @@ const LONG_ALONE = [
 const NIGHTLY = [
   'test/e2e/clients/kubectl-{create,streams,versions,workloads}.test.ts',
   'test/e2e/guides/*.test.ts',
-  'test/e2e/lifecycle/container.test.ts',
+  'test/e2e/lifecycle/{container,survival}.test.ts',
   'test/e2e/network/{egress,ingress,link}.test.ts',
-  'test/e2e/nodes/{image-command,images,monitoring}.test.ts',
+  'test/e2e/nodes/{breakage,image-command,images,monitoring,nodes,pods,process-runtime}.test.ts',
   'test/e2e/package/operator-new.test.ts',
   'test/e2e/sets/{cassandra,controller-image,fencing,install,postgresql,several-clusters}.test.ts',
   'test/e2e/tools/{check,learn,ui,ui-access}.test.ts',
-  'test/e2e/volumes/{cloud-disks,volume-crashes}.test.ts',
+  'test/e2e/volumes/{cloud-disks,volume-crashes,volumes}.test.ts',
   'test/third-party/{helm/predictions,integrations/cluster,integrations/stopped-alerts}.test.ts',
   'test/{exhaustive/exhaustive,simulation/move/move}.test.ts',
 ];
