@@ -71,10 +71,10 @@ export async function adoptSet(options: AdoptOptions): Promise<AnySet> {
   // Rewrite the revisions first, because the garbage collector will patch them. If the user lacks
   // the permission, the controller rewrites them instead.
   await rewriteRevisions(set, client).catch(ignoring(isForbidden));
-  const adopter = await keepOwners(set, await createAdopter(set, wanted, options), {
-    resource: wanted,
-    client,
-  });
+  const created = await createAdopter(set, wanted, options);
+  // The set may have been changed during that wait, so it is read again.
+  if (!created) return await adoptSet(options);
+  const adopter = await keepOwners(set, created, { resource: wanted, client });
   await requireController(adopter, wanted, options);
   const revision = inProgressRevision(set);
   if (revision !== undefined && wanted === statefulSets) await requireStatus(adopter, options);
@@ -141,7 +141,7 @@ async function createAdopter(
   old: AnySet,
   resource: ResourceDefinition<AnySet>,
   options: AdoptOptions,
-): Promise<AnySet> {
+): Promise<AnySet | undefined> {
   const { metadata, spec } = old;
   const { namespace = '', name = '', uid = '', labels, ownerReferences } = metadata;
   const { [LAST_APPLIED]: applied, ...annotations } = metadata.annotations ?? {};
@@ -171,9 +171,9 @@ async function createAdopter(
     if (!isAlreadyExists(error)) throw error;
     const there = await api.get({ namespace, name });
     if (isTerminating(there)) {
-      // An earlier attempt that was taken back has deleted it.
+      // An earlier attempt that was taken back has deleted it. Nothing is created in this one.
       await untilGone(there, resource, options);
-      return await api.create(adopter);
+      return undefined;
     }
     if (there.metadata.annotations?.[ADOPTS] === uid) return there;
     throw new OrdinalError('ORD_ADOPT', `there is another ${resource.kind} called ${name}`, {
