@@ -114,27 +114,25 @@ describeWithKubectl('a plain `ordinal up`', () => {
     writeFileSync(file, '# mine\nclusters:\n- {name: prod, cluster: {server: "https://prod"}}\n');
     await kubectl('config', 'set-context', 'prod', '--cluster=prod');
     await kubectl('config', 'use-context', 'prod');
-    const write = async (name: string) => {
-      let written = 0;
+    const users = ['prod'];
+    const write = async (prefix: string) => {
       for (let index = 0; index < 15; index++) {
-        const words = ['config', 'set-context', name + index, '--cluster=prod'];
-        const { code } = await kubectl(...words);
-        if (code === 0) written += 1; // or it met our lock, and says so
+        const name = prefix + index;
+        const { code } = await kubectl('config', 'set-context', name, '--cluster=prod');
+        if (code === 0) users.push(name); // or it met our lock, and says so
       }
-      return written;
     };
-    const [first, up] = await Promise.all([
-      write('a'),
-      run('up', '--detach', '--kubeconfig', file),
-    ]);
-    expect(up.stdout).toContain('`kubectl --context ordinal` is configured');
-    expect(up.stdout).toContain(' ui --context ordinal` opens the dashboard');
-    // Not while kubectl writes: it empties the file first, and reads it so.
+    const up = () => run('up', '--detach', '--kubeconfig', file);
+    expect(await Promise.all([up(), write('a')])).toMatchObject([{ code: 0 }, undefined]);
+    expect(await Promise.all([run('down'), write('b')])).toMatchObject([{ code: 0 }, undefined]);
+    // kubectl reads the file before it takes the lock, so it may have undone either of our edits.
+    // The next `up` and `down` must work on whatever it has left.
+    const { stdout } = await up();
+    expect(stdout).toContain('`kubectl --context ordinal` is configured');
+    expect(stdout).toContain(' ui --context ordinal` opens the dashboard');
     expect(await kubectl('--context', 'ordinal', 'get', 'ns')).toMatchObject({ code: 0 });
-    const [second] = await Promise.all([write('b'), run('down')]);
-    const names = await contexts();
-    expect(names).toHaveLength(first + second + 1);
-    expect(names).toContain('prod');
+    await run('down');
+    expect(await contexts()).toEqual(users.toSorted());
     expect((await kubectl('config', 'current-context')).stdout).toBe('prod\n');
   });
 
