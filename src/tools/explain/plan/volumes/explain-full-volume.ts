@@ -94,7 +94,7 @@ function withRemedy(claim: PersistentVolumeClaim, full: Fullness, facts: Cluster
   if (!canGrow(claim, facts)) return explainFixedClaim(claim, full, facts);
   return makeReason('VolumeFull', {
     message,
-    opens: `${cleanUp}, or expand the volume:`,
+    opens: `${cleanUp}, or expand the volume, for which its pod may have to restart:`,
     commands: [resizeCommand(claim, doubledSize(claim))],
   });
 }
