@@ -553,8 +553,8 @@ export const ERRORS_BY_TOPIC = {
     },
     ORD_VOLUME_DATA: {
       cause:
-        'Reading or writing volume data in a helper pod failed, or the connection to that pod broke.',
-      remedy: 'Check the free space and file permissions of the volume, and run the command again.',
+        'A volume is too small for the backup, its data could not be read or written, or the connection to the helper pod broke.',
+      remedy: 'Expand the volume or check its file permissions, and run the command again.',
     },
     ORD_VOLUME_NOT_EMPTY: {
       cause:

@@ -19,10 +19,10 @@ const createNamespace = (reader: Reader, name: string) =>
     `echo '{apiVersion: v1, kind: Namespace, metadata: {name: ${name}}}' | ordinal apply -f -`,
   );
 
-async function startDatabase(reader: Reader, namespace: string): Promise<void> {
+async function startDatabase(reader: Reader, namespace: string, size = '1Gi'): Promise<void> {
   await createNamespace(reader, namespace);
-  const password = `s/change-me/${namespace}-password/`;
-  await reader.run(`sed ${password} db.yaml | ordinal apply -f - -n ${namespace} --wait`);
+  const edits = `-e s/change-me/${namespace}-password/ -e s/1Gi/${size}/`;
+  await reader.run(`sed ${edits} db.yaml | ordinal apply -f - -n ${namespace} --wait`);
 }
 
 async function sql(reader: Reader, namespace: string, query: string): Promise<string> {
@@ -43,6 +43,21 @@ async function startWeb(reader: Reader, page: string): Promise<void> {
 async function pageOfWeb(reader: Reader): Promise<string> {
   await reader.run('ordinal rollout status sts/web');
   return (await reader.run('ordinal exec web-0 -- cat /data/index.html')).trim();
+}
+
+/** Production has outgrown the volume of staging, so the first attempt is refused. */
+async function refreshSmallStaging(reader: Reader): Promise<void> {
+  await startDatabase(reader, 'staging', '320Mi');
+  await reader.run(`ordinal exec db-0 -n shop -- sh -c 'head -c 320M /dev/zero >/data/ballast'`);
+  await reader.run(`ordinal backup ${BACKUPS} sts/db -n shop`);
+  const refresh = `ordinal restore ${BACKUPS} sts/db -n shop --new-namespace staging --in-place`;
+  expect(await reader.run(refresh, 1)).toContain('PVC data-db-0 in namespace staging is too small');
+  await reader.follow("If staging's volume is too small");
+  const usage = () => reader.run('ordinal df -n staging');
+  await expect.poll(usage, { timeout: 120_000 }).toMatch(/data-db-0 +1Gi .* \d%/);
+  await reader.follow('Refresh staging from production');
+  expect(await sql(reader, 'staging', 'select count(*) from orders')).toBe('1000');
+  await reader.run('ordinal delete namespace staging --allow-data-loss');
 }
 
 describeUnless(noPods ?? noPostgresql ?? noSizes, 'the guides show real output', () => {
@@ -184,10 +199,7 @@ describeUnless(noPods ?? noPostgresql ?? noSizes, 'the guides show real output',
       await reader.follow('GitOps has already recreated it, empty');
       expect(await count('shop', 'orders')).toBe('1000');
 
-      await startDatabase(reader, 'staging');
-      await reader.follow('Refresh staging from production');
-      expect(await count('staging', 'orders')).toBe('1000');
-      await reader.run('ordinal delete namespace staging --allow-data-loss');
+      await refreshSmallStaging(reader);
       await reader.next("One member's node and disk are gone");
 
       await reader.run('ordinal delete namespace shop --allow-data-loss');

@@ -115,10 +115,12 @@ export class VolumeRefill {
     // An unfinished restore has passed this check, and may have written other entries itself.
     const mayBeShared = !this.#options.isClaimNamed && !unfinished;
     for (const [index, { files: volume, stored }] of this.#volumes.entries()) {
-      const { claim } = volume;
+      // In a refresh, the original has a PVC of the same name, which the user must not expand.
+      const where = this.#options.backup.original ? ` in namespace ${volume.namespace}` : '';
+      const claim = volume.claim + where;
       const path = mountPathOf(index);
       if (mayBeShared) await refuseForeignEntries(helper, { claim: stored, path, workloads });
-      this.#checked.set(claim, await target.planReplacement({ volume, claim, path }));
+      this.#checked.set(volume.claim, await target.planReplacement({ volume, claim, path }));
     }
   }
 
