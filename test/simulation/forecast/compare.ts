@@ -31,13 +31,15 @@ export interface Comparison {
   readonly others: readonly string[];
 }
 
+export const compareSeed = (seed: number) =>
+  compareStory(storyOf(seededRandom(seed), STATES[seed % STATES.length]!), seed);
+
 /** Undefined if the command refuses the change, or has nothing to change. */
-export async function compareSeed(seed: number): Promise<Comparison | undefined> {
-  const story = storyOf(seededRandom(seed), STATES[seed % STATES.length]!);
+export async function compareStory(story: Story, seed: number): Promise<Comparison | undefined> {
   const cluster = new ForecastCluster(seed);
   await cluster.start();
   const user = new User(cluster);
-  const { users, history } = cluster;
+  const { users } = cluster;
   const enforce = (level: string) => {
     const metadata = { labels: { 'pod-security.kubernetes.io/enforce': level } };
     const patch = { type: 'merge', body: { metadata } } as const;
@@ -49,13 +51,7 @@ export async function compareSeed(seed: number): Promise<Comparison | undefined>
   };
   await enforce('baseline');
   await createSecret('password');
-  for (const step of story.before) {
-    await cluster.until(user.take(step));
-    await cluster.pass(step.does === 'apply' ? ROLLOUT_SECONDS / 2 : 40);
-  }
-
-  const claims = () => [...history.objects(persistentVolumeClaims).values()];
-  const before = { pods: cluster.pods, claims: claims() };
+  const before = await takeSteps(story.before, user, cluster);
   const seen = record(cluster, before);
   const announced = await cluster.until(user.change(story.change));
   if (!announced) return undefined;
@@ -77,6 +73,22 @@ export async function compareSeed(seed: number): Promise<Comparison | undefined>
 interface Before {
   readonly pods: readonly Pod[];
   readonly claims: readonly PersistentVolumeClaim[];
+  /** The UIDs of the PVCs that have belonged to one of the replicas. */
+  readonly ofReplicas: ReadonlySet<string>;
+}
+
+async function takeSteps(steps: Story['before'], user: User, cluster: ForecastCluster) {
+  const claims = () => [...cluster.history.objects(persistentVolumeClaims).values()];
+  const ofReplicas = new Set<string>();
+  let replicas = 0;
+  for (const step of steps) {
+    await cluster.until(user.take(step));
+    await cluster.pass(step.does === 'apply' ? ROLLOUT_SECONDS / 2 : 40);
+    if (step.does === 'apply') ({ replicas } = step.settings);
+    for (const claim of claims())
+      if (Number(nameOf(claim).at(-1)) < replicas) ofReplicas.add(uidOf(claim));
+  }
+  return { pods: cluster.pods, claims: claims(), ofReplicas };
 }
 
 /** Records from now on what happens to pods and PVCs. */
@@ -169,9 +181,7 @@ function wrongAboutData(
   // that it is one, so the PVC of a stopped one may hold anything, and needs the question.
   const hasOwnData = (claim: PersistentVolumeClaim) =>
     !before.pods.some((pod) => nameOf(claim) === `data-${nameOf(pod)}`) ||
-    story.before.some(
-      (step) => step.does === 'apply' && Number(nameOf(claim).at(-1)) < step.settings.replicas,
-    );
+    before.ofReplicas.has(uidOf(claim));
   const lost = deleted.filter((claim) => existed.has(uidOf(claim)) && hasOwnData(claim));
   const named = (text: string) => text.match(/data-db-\d/g) ?? [];
   const asked = named((question.match(/PVC \S+( in \S+)? is (being )?deleted/g) ?? []).join());
