@@ -47,7 +47,7 @@ export class SimulatedPods {
   readonly blocked = new Map<string, Reason>();
   nowMs: number;
   readonly #startMs: number;
-  readonly #timings: PodTimings;
+  #timings: PodTimings;
   #obstacles: PodObstacles | undefined;
   readonly #pods: Map<string, Pod>;
   #list: readonly Pod[] | undefined;
@@ -79,6 +79,9 @@ export class SimulatedPods {
   /** From now on, every pod becomes ready. */
   recover(): void {
     this.#obstacles = undefined;
+    // An unmeasured start takes no time here. If it overtook every stop, the forecast would miss
+    // the surge member that a set adds only after a removed member is gone.
+    if (this.#timings.startMs === undefined) this.#timings = { ...this.#timings, stopMs: 0 };
     for (const pod of this.list) this.#expect(pod);
   }
 
