@@ -141,6 +141,10 @@ describe.skipIf(!hasGnuTar)('scripted stories', () => {
     );
   });
 
+  test("another's volume is refused if the answer to the creation of the PVC is lost", async () => {
+    await passes(runStatic(68), /^(?!.*was kept)/s);
+  });
+
   describe('a restore that is killed right after it has filled a reserved volume', () => {
     let run: BackupRun;
     beforeAll(async () => {

@@ -42,6 +42,7 @@ import {
   UNEXAMINED,
   isProvisioned,
   isUnexamined,
+  BOUND_BY_CONTROLLER,
   emptinessIfUnbound,
   type EmptinessProof,
   deletedWith,
@@ -337,7 +338,9 @@ async function fill(
       const [bound, path] = [(await rereadClaim(client, own)) ?? own, mountPathOf(index)];
       if (volumeUse === 'none' && !isProvisioned(bound))
         throw handWrittenVolumeError(bound, bound.spec?.volumeName);
-      const mayKeep = volumeUse === 'own-data' && !!own.spec?.volumeName;
+      // After a lost answer, `own` was read again, when Kubernetes may have bound any volume to it.
+      const isNamed = !!own.spec?.volumeName && !own.metadata.annotations?.[BOUND_BY_CONTROLLER];
+      const mayKeep = volumeUse === 'own-data' && isNamed;
       const reason = await checkVolumeWritable(client, {
         claim: bound,
         shell: helper,
