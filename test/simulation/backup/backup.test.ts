@@ -142,7 +142,8 @@ describe.skipIf(!hasGnuTar)('scripted stories', () => {
   });
 
   test("another's volume is refused if the answer to the creation of the PVC is lost", async () => {
-    await passes(runStatic(68), /^(?!.*was kept)/s);
+    const outage = { of: 'apiserver', step: /^after POST \S*claims /, durationMs: 20_000 } as const;
+    await passes(runStatic(1, { gets: 'any volume', outage }), /^(?!.*was kept)/s);
   });
 
   describe('a restore that is killed right after it has filled a reserved volume', () => {

@@ -12,6 +12,7 @@ import { backup } from '../../../src/tools/backup/create/backup.ts';
 import { restore } from '../../../src/tools/backup/restore/restore.ts';
 import { filesIn } from '../../support/ledger/data-ledger.ts';
 import type { Command, Interruption } from './command.ts';
+import type { Outage } from './network.ts';
 import { NAMESPACE, addressOf, contentsOf } from './owned-application.ts';
 import type { Site } from './site.ts';
 import { Stage, LEASE_OVER_MS, Violated, type BackupRun } from './stage.ts';
@@ -26,6 +27,8 @@ export interface StaticStory {
   readonly interruption?: Interruption | undefined;
   /** Only in scripts: interrupts the restore onto the volume that the user has reserved. */
   readonly onSpare?: Interruption;
+  /** Only in scripts: strikes the first restore that is not interrupted. */
+  readonly outage?: Outage;
 }
 
 export async function runStatic(seed: number, script?: StaticStory): Promise<BackupRun> {
@@ -119,7 +122,7 @@ class Run {
     const wanted = await this.#backUpAndLose();
     await this.#addOtherVolumes();
     if (interruption) await this.#restore(interruption);
-    const isRefused = await this.#restore();
+    const isRefused = await this.#restore(undefined, this.#story.outage);
     if (isRefused === gets.startsWith('own'))
       throw new Violated(
         'refusesVolumesWithFiles',
@@ -162,7 +165,7 @@ class Run {
       table,
       createHash('shake128', { outputLength: 200_000 }).update(random.uuid()).digest(),
     );
-    await this.#command('backup', undefined, ({ cluster, work }) =>
+    await this.#command('backup', { interruption: undefined }, ({ cluster, work }) =>
       backup(cluster, { to: this.#place, set: 'sts/db', withoutSnapshots: true, ...work }),
     );
     if (gets === 'own volume') writeFileSync(table, 'newer');
@@ -193,10 +196,10 @@ class Run {
   }
 
   /** Returns true if it has refused a volume. */
-  async #restore(interruption?: Interruption): Promise<boolean> {
+  async #restore(interruption?: Interruption, outage?: Outage): Promise<boolean> {
     const call = ({ cluster, work }: Command) =>
       restore(cluster, { from: this.#place, set: 'sts/db', ...work });
-    const isRefused = await this.#command('restore', interruption, call).then(
+    const isRefused = await this.#command('restore', { interruption, outage }, call).then(
       () => false,
       (error: OrdinalError) => {
         if (error.code !== 'ORD_VOLUME_NOT_EMPTY') throw error;
@@ -210,10 +213,10 @@ class Run {
 
   #command(
     title: string,
-    interruption: Interruption | undefined,
+    faults: { interruption: Interruption | undefined; outage?: Outage | undefined },
     call: (command: Command) => Promise<unknown>,
   ) {
     const options = { site: this.#site, namespace: NAMESPACE, unreadable: new Set<string>() };
-    return this.#stage.command(title, { ...options, interruption, admit: () => {} }, call);
+    return this.#stage.command(title, { ...options, ...faults, admit: () => {} }, call);
   }
 }
