@@ -37,17 +37,20 @@ export async function checkOnRealCluster(
   for (const image of ['node', ...APPLICATIONS[bug.application].images]) await loadImage(image);
   const kubeconfig = join(directory, 'kubeconfig');
   if (bug.scenario === 'drain') return await checkWithNodes(kubeconfig, bug, version);
-  const { context = '' } = loadKubeconfig({ path: kubeconfig });
-  const own = [
-    '--kubeconfig',
-    kubeconfig,
-    '--context',
-    context,
-    `--timeout=${RECOVERY_MS / 1000}s`,
-  ];
   // Files are not compared there, so only writes let a scenario pass.
   const args = bugArguments({ ...bug, needsWorkload: true }, version);
-  return await runCheckCommand([...args, ...own]);
+  return await runCheckCommand([...args, ...contextArguments(kubeconfig)]);
+}
+
+export async function stopAllOnRealCluster(directory: string, manifest: string): Promise<Report> {
+  const file = fileURLToPath(new URL(manifest, import.meta.url));
+  const args = ['-f', file, '--only=stop-all', '--workload=none'];
+  return await runCheckCommand([...args, ...contextArguments(join(directory, 'kubeconfig'))]);
+}
+
+function contextArguments(kubeconfig: string): string[] {
+  const { context = '' } = loadKubeconfig({ path: kubeconfig });
+  return ['--kubeconfig', kubeconfig, '--context', context, `--timeout=${RECOVERY_MS / 1000}s`];
 }
 
 /** `--context` never touches a node, so a drain needs the runner itself. */

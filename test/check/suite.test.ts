@@ -8,7 +8,7 @@ import { APPLICATIONS, type Bug } from './catalog.ts';
 import { chartVersion } from './chart-version.ts';
 import { applicationArguments, bugArguments, checkOnEmbeddedCluster } from './embedded-check.ts';
 import type { Report } from './embedded-check.ts';
-import { checkOnRealCluster } from './real-check.ts';
+import { checkOnRealCluster, stopAllOnRealCluster } from './real-check.ts';
 import { selectApplications, selectBugs, type Selection } from './selection.ts';
 
 const options = JSON.parse(process.env['CHECK_OPTIONS'] ?? '') as Selection & {
@@ -51,6 +51,16 @@ for (const bug of selectBugs(options)) {
     const scenario = await checkBug(bug, 'corrected');
     expect(scenario?.failures).toEqual([]);
     expect(scenario?.result).toBe('passed');
+  });
+}
+
+if (options.realCluster && selectBugs(options).some(({ scenario }) => scenario === 'stop-all')) {
+  test('the pods of a sound StatefulSet return in time, although many were refused', async () => {
+    const { scenarios } = await stopAllOnRealCluster(
+      options.realCluster ?? '',
+      'stops-in-turn.yaml',
+    );
+    expect(scenarios).toMatchObject([{ name: 'stop-all', failures: [], result: 'passed' }]);
   });
 }
 

@@ -1,16 +1,15 @@
 // The faults `restart` and `stop-all` delete pods, and record how they have stopped.
 import { nameOf } from '../../../core/api/meta/object.ts';
-import { ignoring, isNotFound } from '../../../core/api/meta/status-error.ts';
-import { resourceQuotas } from '../../../core/api/other-resources.ts';
 import { nodes } from '../../../core/api/resources.ts';
 import { monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { logOf } from '../observe/diagnose.ts';
 import { errorsLoggedDuringStop } from '../observe/follow-log.ts';
 import { GRACE_MS_MAX } from '../observe/until-ready.ts';
-import { CLIENT_LABELS, type Member } from '../plan/subject.ts';
+import type { Member } from '../plan/subject.ts';
 import type { Run } from '../run/run.ts';
 import { cordon } from './drain.ts';
 import type { Fault } from './fault.ts';
+import { forbidPods } from './forbid-pods.ts';
 
 const KILLED = 137;
 /**
@@ -65,7 +64,10 @@ async function deleteMember(run: Run, { pod, group }: Member): Promise<void> {
 /** Keeps all members down until the last has stopped, as the replacement of a node pool does. */
 export const stopAll: Fault = async (run, { members, begin }) => {
   const { namespace } = run.application.cluster;
-  const release = await (namespace === undefined ? cordonAll(run) : forbidPods(run, namespace));
+  const pods = members.map(({ pod }) => pod);
+  const release = await (namespace === undefined
+    ? cordonAll(run)
+    : forbidPods(run, namespace, pods));
   begin('delete all pods', 'all members were stopped');
   await Promise.all(members.map((member) => stopMember(run, member)));
   const heal = async () => {
@@ -82,23 +84,4 @@ async function cordonAll(run: Run) {
   return async () => {
     for (const name of names) await cordon(run, name, false);
   };
-}
-
-async function forbidPods(run: Run, namespace: string) {
-  const [api, name] = [
-    run.client.resource(resourceQuotas),
-    { namespace, name: 'ordinal-check-no-pods' },
-  ];
-  const metadata = { ...name, labels: CLIENT_LABELS };
-  await api.create({
-    apiVersion: 'v1',
-    kind: 'ResourceQuota',
-    metadata,
-    spec: { hard: { pods: '0' } },
-  });
-  await run.confirm(
-    'the ResourceQuota is not enforced',
-    async () => (await api.get(name)).status?.hard !== undefined,
-  );
-  return async () => void (await api.delete(name).catch(ignoring(isNotFound)));
 }
