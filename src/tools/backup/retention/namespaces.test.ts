@@ -28,75 +28,94 @@ const policies = fc.constantFrom<RetentionPolicy>(
   { keep: 3, keepWeekly: 2 },
 );
 
-test("other namespaces in the same backups do not affect a namespace's restore points or reported status", async () => {
-  const property = fc.asyncProperty(story, story, story, policies, async (own, a, z, policy) => {
-    const [alone, together] = [new NightlyLocation(), new NightlyLocation()];
-    const withSameNights = new NightlyLocation();
-    const everTaken: NightlyLocation['backups'] = [];
-    let lastComplete: string | undefined;
-    for (const [night, shop] of own.entries()) {
-      const name = await alone.night({ shop }, policy);
-      await together.night({ a: a[night]!, shop, z: z[night]! }, policy);
-      if (['healthy', 'verified', 'failing'].includes(shop)) lastComplete = name;
-      if (lastComplete) expect(together.names).toContain(lastComplete);
-      expect(together.names).toEqual(expect.arrayContaining(alone.withDataOf('shop')));
-      const expected = alone.answersFor('shop');
-      // A backup that only another namespace has kept counts as if this one had kept it too.
-      everTaken.push(alone.backups.at(-1)!);
-      withSameNights.nowMs = alone.nowMs;
-      withSameNights.backups = everTaken.filter((one) => together.names.includes(one.name));
-      const { restored } = withSameNights.answersFor('shop');
-      expect(together.answersFor('shop')).toEqual({ ...expected, restored });
-      if (restored === expected.restored) continue;
-      expect(shop).toMatch(/failing|excluded/);
-      expect(together.names.filter((one) => !alone.names.includes(one))).toContain(restored);
-      expect(expected.restored === 'refused' || expected.restored < restored).toBe(true);
-    }
-  });
-  await fc.assert(property, { numRuns: process.env['FULL_RUN'] === 'true' ? 150 : 6 });
-});
+/**
+ * Parts of the cases of a property. All of a full run would not fit in the time limit of one test.
+ * The `path` skips the cases of the earlier parts.
+ */
+const partsOf = (numRuns: number, inFullRun: number) =>
+  Array.from(
+    { length: process.env['FULL_RUN'] === 'true' ? inFullRun / numRuns : 1 },
+    (_, part) => ({
+      numRuns,
+      path: String(part * numRuns),
+    }),
+  );
+
+test.for(partsOf(6, 150))(
+  "other namespaces in the same backups do not affect a namespace's restore points or reported status (%#)",
+  async (part) => {
+    const property = fc.asyncProperty(story, story, story, policies, async (own, a, z, policy) => {
+      const [alone, together] = [new NightlyLocation(), new NightlyLocation()];
+      const withSameNights = new NightlyLocation();
+      const everTaken: NightlyLocation['backups'] = [];
+      let lastComplete: string | undefined;
+      for (const [night, shop] of own.entries()) {
+        const name = await alone.night({ shop }, policy);
+        await together.night({ a: a[night]!, shop, z: z[night]! }, policy);
+        if (['healthy', 'verified', 'failing'].includes(shop)) lastComplete = name;
+        if (lastComplete) expect(together.names).toContain(lastComplete);
+        expect(together.names).toEqual(expect.arrayContaining(alone.withDataOf('shop')));
+        const expected = alone.answersFor('shop');
+        // A backup that only another namespace has kept counts as if this one had kept it too.
+        everTaken.push(alone.backups.at(-1)!);
+        withSameNights.nowMs = alone.nowMs;
+        withSameNights.backups = everTaken.filter((one) => together.names.includes(one.name));
+        const { restored } = withSameNights.answersFor('shop');
+        expect(together.answersFor('shop')).toEqual({ ...expected, restored });
+        if (restored === expected.restored) continue;
+        expect(shop).toMatch(/failing|excluded/);
+        expect(together.names.filter((one) => !alone.names.includes(one))).toContain(restored);
+        expect(expected.restored === 'refused' || expected.restored < restored).toBe(true);
+      }
+    });
+    await fc.assert(property, part);
+  },
+);
 
 /** What else happens in the location after the backup of a night. */
 const DISTURBANCES = ['none', 'rehearsal', 'wrong clock', 'only a rehearsal'] as const;
 const KEPT_DAYS = 7;
 
-test("a namespace's last good daily backups are kept, despite another cluster's backups and a wrong clock", async () => {
-  const night = fc.record({
-    shop: fc.constantFrom<State>('healthy', 'verified', 'unread', 'failing', 'excluded'),
-    other: fc.constantFrom(...STATES),
-    disturbance: fc.constantFrom(...DISTURBANCES),
-  });
-  const nights = fc
-    .array(fc.tuple(night, fc.constantFrom(1, 2, 10)), { minLength: 5, maxLength: 9 })
-    .map((spans) => spans.flatMap(([one, count]) => Array.from({ length: count }, () => one)));
-  const property = fc.asyncProperty(nights, async (all) => {
-    const [location, policy] = [new NightlyLocation(), { keepDaily: KEPT_DAYS }];
-    // These lists are written from the story alone, without any code of the product.
-    const goodDays = [await location.night({ shop: 'healthy', other: 'healthy' }, policy)];
-    const rehearsals: string[] = [];
-    for (const { shop, other, disturbance } of all) {
-      const hasRun = disturbance !== 'only a rehearsal';
-      const isGood = hasRun && ['healthy', 'verified'].includes(shop);
-      const name = hasRun ? await location.night({ shop, other }, policy) : undefined;
-      if (!hasRun) location.nowMs += DAY_MS;
-      if (isGood) goodDays.push(name!);
-      const { nowMs } = location;
-      if (disturbance.endsWith('rehearsal')) {
-        const run = { policy, nowMs: nowMs + 60_000, identity: { system: 'rehearsal' } };
-        rehearsals.push(await location.backUp({ shop: 'healthy' }, run));
-      } else if (disturbance === 'wrong clock') {
-        const run = { policy: {}, nowMs: nowMs + 365 * DAY_MS, identity: here };
-        await location.backUp({ shop: 'healthy', other: 'healthy' }, run);
+test.for(partsOf(25, 300))(
+  "a namespace's last good daily backups are kept, despite another cluster's backups and a wrong clock (%#)",
+  async (part) => {
+    const night = fc.record({
+      shop: fc.constantFrom<State>('healthy', 'verified', 'unread', 'failing', 'excluded'),
+      other: fc.constantFrom(...STATES),
+      disturbance: fc.constantFrom(...DISTURBANCES),
+    });
+    const nights = fc
+      .array(fc.tuple(night, fc.constantFrom(1, 2, 10)), { minLength: 5, maxLength: 9 })
+      .map((spans) => spans.flatMap(([one, count]) => Array.from({ length: count }, () => one)));
+    const property = fc.asyncProperty(nights, async (all) => {
+      const [location, policy] = [new NightlyLocation(), { keepDaily: KEPT_DAYS }];
+      // These lists are written from the story alone, without any code of the product.
+      const goodDays = [await location.night({ shop: 'healthy', other: 'healthy' }, policy)];
+      const rehearsals: string[] = [];
+      for (const { shop, other, disturbance } of all) {
+        const hasRun = disturbance !== 'only a rehearsal';
+        const isGood = hasRun && ['healthy', 'verified'].includes(shop);
+        const name = hasRun ? await location.night({ shop, other }, policy) : undefined;
+        if (!hasRun) location.nowMs += DAY_MS;
+        if (isGood) goodDays.push(name!);
+        const { nowMs } = location;
+        if (disturbance.endsWith('rehearsal')) {
+          const run = { policy, nowMs: nowMs + 60_000, identity: { system: 'rehearsal' } };
+          rehearsals.push(await location.backUp({ shop: 'healthy' }, run));
+        } else if (disturbance === 'wrong clock') {
+          const run = { policy: {}, nowMs: nowMs + 365 * DAY_MS, identity: here };
+          await location.backUp({ shop: 'healthy', other: 'healthy' }, run);
+        }
+        // A backup counts as a good day until its verification fails, so it may push one day out.
+        const certain = [...goodDays.slice(1 - KEPT_DAYS), ...rehearsals.slice(-KEPT_DAYS)];
+        expect(location.names).toEqual(expect.arrayContaining(certain));
+        expect(location.stale({ namespace: 'shop' })).toHaveLength(isGood ? 0 : 1);
+        if (isGood) expect(location.answersFor('shop').restored).toBe(name);
       }
-      // A backup counts as a good day until its verification fails, so it may push one day out.
-      const certain = [...goodDays.slice(1 - KEPT_DAYS), ...rehearsals.slice(-KEPT_DAYS)];
-      expect(location.names).toEqual(expect.arrayContaining(certain));
-      expect(location.stale({ namespace: 'shop' })).toHaveLength(isGood ? 0 : 1);
-      if (isGood) expect(location.answersFor('shop').restored).toBe(name);
-    }
-  });
-  await fc.assert(property, { numRuns: process.env['FULL_RUN'] === 'true' ? 300 : 25 });
-});
+    });
+    await fc.assert(property, part);
+  },
+);
 
 test('a namespace keeps all its restore points after ten nightly backups that could not read it', async () => {
   const [location, good] = [new NightlyLocation(), [] as string[]];
