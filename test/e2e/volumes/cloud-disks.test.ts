@@ -154,7 +154,9 @@ describeWithPods('a cloud disk', () => {
     await waitsForDisk('b');
     // The event can come before the kubelet's first status.
     await server.untilField('pod b', '{..waiting.reason}', { is: 'ContainerCreating' });
-    expect((await run('why', 'pod/b')).text).toMatch(/Multi-Attach[^]*get volumeattachments/);
+    expect((await run('why', 'pod/b')).text).toMatch(
+      /attached to node ordinal-0, where pod a has it \(Multi-Attach[^]*its own PVC/,
+    );
     await server.kubectl('delete', 'pod', 'a');
     await runs('b');
     expect(await writersSeenBy('b')).toBe('a\nb\n');
