@@ -117,7 +117,7 @@ const stoppedPostgresql: Scenario = {
     const [primary, claims] = [await primaryOf(namespace), namespace.claimNames()];
     await patch(stage, 'oset/postgresql', { stopped: true });
     await backUpStopped(stage, 'oset/postgresql', claims);
-    expect(db.stops.at(-1)).toBe(primary);
+    expect(db.stops.at(-3)).toBe(primary);
     await patch(stage, 'oset/postgresql', { stopped: false });
     await db.running([0, 1, 2]);
     const acknowledged = await moreRows(namespace);
@@ -149,7 +149,7 @@ const stoppedMongodb: Scenario = {
     } finally {
       acknowledged = await stopWriting();
     }
-    expect(namespace.stops.at(-1)?.pod).toBe(primary);
+    expect(namespace.stops.at(-3)?.pod).toBe(primary);
     await shop.change({ members: 1 });
     await backUpStopped(stage, 'mongodb/shop', claims);
     const verified = await verify(stage, 'mongodb/shop');

@@ -44,6 +44,9 @@ describe('a stopped OrdinalSet', () => {
       .map(({ metadata }) => metadata.ownerReferences?.map(({ kind }) => kind).join() ?? '');
   const deletions = () =>
     kit.writes().flatMap((text) => /^DELETE pods\/(.*)/.exec(text)?.[1] ?? []);
+  const holdPods = async () => {
+    for (const name of ALL) await kit.patchPod(name, { metadata: { finalizers: ['a.b/slow'] } });
+  };
   const running = async (spec: Partial<AnySetSpec> = {}) => {
     await kit.create({
       template: templateOf('v1'),
@@ -56,7 +59,7 @@ describe('a stopped OrdinalSet', () => {
   };
 
   it.each(['Parallel', 'OrderedReady'])(
-    'OS-208: stops the leader last, without a hook or the quorum, with the policy %s',
+    'OS-208: stops all pods at once and the leader first, without a hook or the quorum, with the policy %s',
     async (podManagementPolicy) => {
       await running({
         podManagementPolicy,
@@ -65,13 +68,24 @@ describe('a stopped OrdinalSet', () => {
         hooks: { leave: { command: ['leave'] }, handOver: { command: ['hand-over'] } },
       });
       await kit.patchPod('web-1', { metadata: { labels: { role: 'primary' } } });
+      await holdPods();
       await edit({ stopped: true });
-      expect(deletions()).toEqual(['web-2', 'web-0', 'web-1']);
+      expect(deletions()).toEqual(['web-1', 'web-2', 'web-0']);
       expect(hooks).toEqual([]);
       expect(owners()).toEqual(['OrdinalSet', 'OrdinalSet', 'OrdinalSet']);
       expect(kit.api.list(podDisruptionBudgets, namespace)).toEqual([]);
     },
   );
+
+  it.each([
+    ['OrderedReady', ['web-2']],
+    ['Parallel', ['web-2', 'web-1', 'web-0']],
+  ])('OS-208: keeps the order of %s without a leader', async (podManagementPolicy, deleted) => {
+    await running({ podManagementPolicy });
+    await holdPods();
+    await edit({ stopped: true });
+    expect(deletions()).toEqual(deleted);
+  });
 
   it('OS-211: is Ready once its pods are gone, and counts no available member', async () => {
     await running();

@@ -1,5 +1,5 @@
-// Deletes the pods of a stopped set, with the leader last (OS-208). Neither the quorum nor the
-// health of a member delays that.
+// Deletes the pods of a stopped set (OS-208). Neither the quorum nor the health of a member delays
+// that.
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import { ordinalOf } from '../identity.ts';
@@ -10,16 +10,12 @@ import type { MemberTask, PlanContribution, Snapshot, Wait } from '../snapshot.t
 import { podWait, podWaitKey, targetOf } from '../waits/waits.ts';
 
 export function planStop(snapshot: Snapshot): PlanContribution {
-  const { set, pods, nowMs } = snapshot;
-  // A leader gives up its labels when it loses its quorum, but still has the latest writes.
-  const leads = (pod: Pod) => isLeaderPod(set, pod) || nameOf(pod) === snapshot.leader?.name;
+  const { pods, nowMs } = snapshot;
   const leftMs = (pod: Pod) => terminationLeftMs(snapshot, pod);
   const descending = pods
     .filter((pod) => !isTerminating(pod) || leftMs(pod) > 0)
     .toSorted((a, b) => ordinalOf(b) - ordinalOf(a));
-  const followers = descending.filter((pod) => !leads(pod));
-  const next = followers.length > 0 ? followers : descending;
-  const now = new Set(isOrdered(set) ? next.slice(0, 1) : next);
+  const now = new Set(deletedNow(snapshot, descending));
   const [first] = now;
   const later = descending.filter((pod) => !now.has(pod) && !isTerminating(pod));
   const lostInMs = descending.map(leftMs).filter((ms) => ms > 0);
@@ -32,6 +28,16 @@ export function planStop(snapshot: Snapshot): PlanContribution {
     ],
     dueAtMs: lostInMs.length > 0 ? nowMs + Math.min(...lostInMs) : undefined,
   };
+}
+
+/**
+ * A leader that outlives its replicas may acknowledge writes that only it has, and a replica that
+ * outlives the leader may take over alone. So they all stop in one step, beginning with the leader.
+ */
+function deletedNow({ set }: Snapshot, descending: readonly Pod[]): readonly Pod[] {
+  if (!set.spec?.leader) return isOrdered(set) ? descending.slice(0, 1) : descending;
+  const leads = (pod: Pod) => isLeaderPod(set, pod);
+  return [...descending.filter(leads), ...descending.filter((pod) => !leads(pod))];
 }
 
 const deletion = (pod: Pod): MemberTask => ({

@@ -35,7 +35,7 @@ export const GATES = {
   StopOrder: {
     rule: 'OS-208',
     ...GONE,
-    why: 'The pods of a stopped set stop in order, with the leader last.',
+    why: 'An ordered set without a leader stops one pod at a time.',
   },
   RecreateGateOff: {
     rule: 'SS-500',

@@ -137,6 +137,17 @@ describe('forecast steps', () => {
     expect(notes).toEqual(['The update waits for its turn in the rollout group zones.']);
   });
 
+  it.each([
+    [{ selector: { matchLabels: { role: 'primary' } } }, ['web-1 0', 'web-2 0', 'web-0 0']],
+    [undefined, ['web-2 0', 'web-1 1', 'web-0 2']],
+  ])('of a stop with the leader %j have the turns %j', (leader, turns) => {
+    const set = withObservedStatus({ ...buildSet({ leader } as never), kind: 'OrdinalSet' });
+    const pods = readyPods(set);
+    pods[1]!.metadata.labels = { ...pods[1]!.metadata.labels, role: 'primary' };
+    const { rollout } = forecast(set, { stopped: true } as never, { pods });
+    expect(rollout.steps.map(({ pod, turn }) => `${pod} ${turn}`)).toEqual(turns);
+  });
+
   it('warn when another set has PVCs with the same names', () => {
     const other = buildSetWithClaims();
     other.metadata = { ...other.metadata, name: 'a-web', uid: 'other' };
