@@ -4,7 +4,7 @@ import { DecodeError, type ValuePath } from '../../core/api/meta/decode-context.
 import { decodeObject } from '../../core/api/meta/decode.ts';
 import { nameOf, type JsonObject, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { builtinTypes } from '../../core/api/meta/type-model.ts';
-import { isBuiltIn } from '../lint/plan/object-names.ts';
+import { isBuiltIn } from '../../core/api/meta/built-in.ts';
 
 /**
  * The line of the field that `problem` names. If the manifest lacks that field, it is the line of

@@ -11,7 +11,7 @@ import { fatesAfterScaling, type ScaleChange } from '../objects/plan/claim-fates
 import { mayHoldData, reviewData, uncheckedText, type DataReview } from '../objects/review-data.ts';
 import { lintRemarks } from './plan/lint-remarks.ts';
 import { otherWarningsOf } from './review.ts';
-import { isBuiltIn } from '../lint/plan/object-names.ts';
+import { isBuiltIn } from '../../core/api/meta/built-in.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 
 export interface ChangeReview extends DataReview {

@@ -6,7 +6,7 @@ import { ignoring, isForbidden, isNotFoundOrForbidden } from '../../core/api/met
 import { persistentVolumes } from '../../core/api/resources.ts';
 import { errorMessage } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
-import { isBuiltIn } from '../lint/plan/object-names.ts';
+import { isBuiltIn } from '../../core/api/meta/built-in.ts';
 import { fateOfData, isRetained } from '../owners/plan/storage.ts';
 import type { ClaimFate, KnownClaims } from './plan/claim-fates.ts';
 import { readClaims } from './read-claims.ts';

@@ -14,9 +14,9 @@ import {
   serverIn,
   type Directory,
   type DatabaseContainer,
-} from '../../lint/plan/data-directories.ts';
+} from '../../catalog/plan/data/data-directories.ts';
 import { identityOf, kindAndNameOf } from '../../lint/plan/object-names.ts';
-import type { Workload } from '../../lint/plan/workload.ts';
+import type { Workload } from '../../catalog/plan/data/workload.ts';
 import { listOf, WORKLOAD_RESOURCES, type Inventory } from './inventory.ts';
 import { isActive, type Volume } from './volume.ts';
 

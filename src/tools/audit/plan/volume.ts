@@ -15,7 +15,7 @@ import {
 import type { Usage } from '../../../core/api/storage/volume-usage.ts';
 import { append } from '../../../core/base/pure/lists.ts';
 import { kindAndNameOf } from '../../lint/plan/object-names.ts';
-import { podWorkloadOf } from '../../lint/plan/workload.ts';
+import { podWorkloadOf } from '../../catalog/plan/data/workload.ts';
 import { createdMsOf, listOf, WORKLOAD_RESOURCES, type Inventory } from './inventory.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { ordinalsIn, parseOrdinals } from '../../../core/api/ordinal/ordinal-ranges.ts';

@@ -3,8 +3,12 @@
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { databaseOf } from '../../catalog/plan/catalog.ts';
 import { applicationOf, type Application } from '../../lint/plan/application.ts';
-import { directoriesOffPvc, outlivesPod, serverIn } from '../../lint/plan/data-directories.ts';
-import { podWorkloadOf } from '../../lint/plan/workload.ts';
+import {
+  directoriesOffPvc,
+  outlivesPod,
+  serverIn,
+} from '../../catalog/plan/data/data-directories.ts';
+import { podWorkloadOf } from '../../catalog/plan/data/workload.ts';
 import { mainContainerOf } from './application-state.ts';
 import { isSet, type PodGroup, type CheckedApplication } from './subject.ts';
 import type { Database } from './workloads/find-databases.ts';

@@ -7,8 +7,9 @@ import { builtinTypes } from '../../../core/api/meta/type-model.ts';
 import { type AnySet, type AnySetSpec } from '../../../core/api/ordinal/any-set.ts';
 import { DATABASES_GROUP } from '../../../core/api/ordinal/operator-names.ts';
 import { append } from '../../../core/base/pure/lists.ts';
-import { identityOf, isBuiltIn } from './object-names.ts';
-import { workloadOf, type Workload } from './workload.ts';
+import { identityOf } from './object-names.ts';
+import { isBuiltIn } from '../../../core/api/meta/built-in.ts';
+import { workloadOf, type Workload } from '../../catalog/plan/data/workload.ts';
 
 export interface Application {
   /** The decoded objects, including hooks, by `identityOf`. */
@@ -150,13 +151,4 @@ export function objectsOfKind<T extends KubernetesObject>(
   kind: string,
 ): T[] {
   return [...objects.values()].filter((one) => one.kind === kind && isBuiltIn(one)) as T[];
-}
-
-/** An object of a built-in kind in the namespace of a workload. */
-export function objectInNamespaceOf<T extends KubernetesObject>(
-  { objects }: Application,
-  { namespace }: Workload,
-  [kind, name]: readonly [kind: string, name: string | undefined],
-): T | undefined {
-  return objects.get(`${kind}/${namespace}/${name}`) as T | undefined;
 }

@@ -3,8 +3,9 @@ import { namespaceOf, type KubernetesObject } from '../../../core/api/meta/objec
 import { deletionWithPods } from '../../owners/plan/recreation.ts';
 import type { Change } from './change.ts';
 import type { Command } from './finding.ts';
-import { identityOf, isBuiltIn, kindAndNameOf } from './object-names.ts';
-import type { Workload } from './workload.ts';
+import { identityOf, kindAndNameOf } from './object-names.ts';
+import { isBuiltIn } from '../../../core/api/meta/built-in.ts';
+import type { Workload } from '../../catalog/plan/data/workload.ts';
 
 /** Runs in the namespace of the object. */
 export function kubectlInNamespaceOf(object: KubernetesObject, ...args: string[]): Command {

@@ -4,9 +4,10 @@ import { isJsonObject, type Json, type KubernetesObject } from '../../../core/ap
 import { base64 } from '../../../core/base/pure/text.ts';
 import { databaseOf } from '../../catalog/plan/catalog.ts';
 import { secretKindOf, type SecretKind } from '../../catalog/plan/secret-names.ts';
-import { objectInNamespaceOf, objectsOfKind, type Application } from './application.ts';
+import { objectsOfKind, type Application } from './application.ts';
+import { objectInNamespaceOf } from '../../catalog/plan/data/workload.ts';
 import { identityOf } from './object-names.ts';
-import { allContainers, podWorkloadOf, type Workload } from './workload.ts';
+import { allContainers, podWorkloadOf, type Workload } from '../../catalog/plan/data/workload.ts';
 
 export interface Credential {
   /**

@@ -4,7 +4,8 @@ import { operatedStoreOf } from '../../catalog/plan/operated-store.ts';
 import { isHook, objectsOfKind } from './application.ts';
 import type { Change } from './change.ts';
 import { runsScript } from './effect/hook-script.ts';
-import { identityOf, isBuiltIn } from './object-names.ts';
+import { identityOf } from './object-names.ts';
+import { isBuiltIn } from '../../../core/api/meta/built-in.ts';
 
 export interface ExaminedCounts {
   /** The number of workloads in either version. */

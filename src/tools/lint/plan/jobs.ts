@@ -4,7 +4,7 @@ import { append } from '../../../core/base/pure/lists.ts';
 import { isHook, objectsOfKind, type Application } from './application.ts';
 import { deleteCommand, kubectlInNamespaceOf } from './commands.ts';
 import type { Command } from './finding.ts';
-import { podWorkloadOf, type Workload } from './workload.ts';
+import { podWorkloadOf, type Workload } from '../../catalog/plan/data/workload.ts';
 
 /**
  * Caches each application's Jobs by the `NAMESPACE/NAME` of their PVCs, which keeps the rules

@@ -1,11 +1,15 @@
 // Pairs the containers of two versions that work on the same files.
 import { CATALOG, databaseOf, catalogEntryOf } from '../../catalog/plan/catalog.ts';
 import type { Change } from './change.ts';
-import { directoriesOf, locateVolume, serverIn } from './data-directories.ts';
-import { commandAndConfigTextsOf, variablesOf, type ContainerInVersion } from './data-paths.ts';
+import { directoriesOf, locateVolume, serverIn } from '../../catalog/plan/data/data-directories.ts';
+import {
+  commandAndConfigTextsOf,
+  variablesOf,
+  type ContainerInVersion,
+} from '../../catalog/plan/data/data-paths.ts';
 import { identityOf } from './object-names.ts';
 import { successorContainerOf, successionsOf } from './successors.ts';
-import { allContainers } from './workload.ts';
+import { allContainers } from '../../catalog/plan/data/workload.ts';
 
 export interface ContainerPair {
   readonly old: ContainerInVersion;

@@ -1,7 +1,6 @@
 // Decides whether a container still finds its files on a volume that it keeps.
 import type { Container } from '../../../core/api/generated/types.ts';
 import { imageNameOf } from '../../catalog/plan/image.ts';
-import type { Application } from './application.ts';
 import {
   comparablePathsOf,
   isDataSetting,
@@ -9,7 +8,7 @@ import {
   volumePathOf,
   commandAndConfigTextsOf,
   withSubPaths,
-} from './data-paths.ts';
+} from '../../catalog/plan/data/data-paths.ts';
 import { successorContainerOf } from './successors.ts';
 import {
   allContainers,
@@ -17,11 +16,12 @@ import {
   mountsOf,
   type PvcVolume,
   type Workload,
-} from './workload.ts';
+  type KnownObjects,
+} from '../../catalog/plan/data/workload.ts';
 
 /** A disk in one version of the application. */
 export interface DiskInVersion {
-  readonly application: Application;
+  readonly application: KnownObjects;
   readonly workload: Workload;
   readonly disk: PvcVolume;
 }

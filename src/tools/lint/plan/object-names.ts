@@ -1,4 +1,5 @@
 // How objects are told apart and named in findings.
+import { isBuiltIn } from '../../../core/api/meta/built-in.ts';
 import {
   isJsonObject,
   nameOf,
@@ -18,9 +19,6 @@ export function identityOf(object: KubernetesObject): string {
   const group = isBuiltIn(object) ? '' : `.${object.apiVersion.split('/')[0]}`;
   return `${object.kind}${group}/${namespaceOf(object)}/${nameOf(object)}`;
 }
-
-export const isBuiltIn = ({ apiVersion }: KubernetesObject) =>
-  /^([^./]*|(?!gateway\.|snapshot\.)[a-z.]+\.k8s\.io)(\/|$)/.test(apiVersion);
 
 /** `example.com/Cluster`. */
 export const groupKindOf = ({ apiVersion, kind }: KubernetesObject) =>

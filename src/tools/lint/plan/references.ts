@@ -1,5 +1,5 @@
 // The objects that the pods of a workload refer to.
-import { allContainers, type Workload } from './workload.ts';
+import { allContainers, type Workload } from '../../catalog/plan/data/workload.ts';
 
 interface Reference {
   /** As `identityOf` gives it. */

@@ -10,7 +10,7 @@ import {
   mountsOf,
   type PvcVolume,
   type Workload,
-} from './workload.ts';
+} from '../../catalog/plan/data/workload.ts';
 
 export interface WorkloadSuccessor {
   readonly old: Workload;

@@ -4,7 +4,7 @@ import { nameOf } from '../../../core/api/meta/object.ts';
 import { redact, secretsInContainer, secretsInSecrets } from '../../catalog/plan/hide-secrets.ts';
 import type { Change } from './change.ts';
 import type { Finding } from './finding.ts';
-import { allContainers, podWorkloadOf } from './workload.ts';
+import { allContainers, podWorkloadOf } from '../../catalog/plan/data/workload.ts';
 
 export const objectsOf = ({ before, after }: Change) => [
   ...before.objects.values(),

@@ -2,7 +2,8 @@
 import { hookEventsOf } from '../../../core/api/helm-hooks.ts';
 import { namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
-import { identityOf, isBuiltIn, listText } from '../plan/object-names.ts';
+import { identityOf, listText } from '../plan/object-names.ts';
+import { isBuiltIn } from '../../../core/api/meta/built-in.ts';
 import { inputError, type ApplicationSource } from '../render/application-source.ts';
 import { renderSource } from '../render/render-source.ts';
 import type { ApplicationSources } from '../render/resolve-sources.ts';

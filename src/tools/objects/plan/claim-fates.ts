@@ -10,12 +10,8 @@ import {
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { parsePodName } from '../../../statefulset/controller/plan/identity.ts';
 import { isBeyondReplicas } from '../../../core/api/ordinal/members.ts';
-import {
-  definedKindOf,
-  groupKindOf,
-  isBuiltIn,
-  kindAndNameOf,
-} from '../../lint/plan/object-names.ts';
+import { definedKindOf, groupKindOf, kindAndNameOf } from '../../lint/plan/object-names.ts';
+import { isBuiltIn } from '../../../core/api/meta/built-in.ts';
 import { holdersOf, type ClaimWithVolume, type FindObject } from '../../owners/plan/deleters.ts';
 
 export interface KnownClaim extends Omit<ClaimWithVolume, 'persistent'> {

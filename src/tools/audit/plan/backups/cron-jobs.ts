@@ -11,7 +11,7 @@ import {
 } from '../../../../core/api/meta/object.ts';
 import { append } from '../../../../core/base/pure/lists.ts';
 import { DUMP_PROGRAMS } from '../../../catalog/plan/contents.ts';
-import type { DatabaseContainer } from '../../../lint/plan/data-directories.ts';
+import type { DatabaseContainer } from '../../../catalog/plan/data/data-directories.ts';
 import { kindAndNameOf } from '../../../lint/plan/object-names.ts';
 import { databaseOn, podSpecOf, serverNameOf } from '../content.ts';
 import { isAnyUnread, listOf, timeOf, type Inventory, WORKLOAD_RESOURCES } from '../inventory.ts';

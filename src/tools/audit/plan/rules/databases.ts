@@ -2,8 +2,8 @@
 // or in memory.
 import type { PersistenceOption } from '../../../catalog/plan/database.ts';
 import { imageFamilyOf } from '../../../catalog/plan/families.ts';
-import { commandAndConfigTextsOf, variablesOf } from '../../../lint/plan/data-paths.ts';
-import { hasPvc } from '../../../lint/plan/data-directories.ts';
+import { commandAndConfigTextsOf, variablesOf } from '../../../catalog/plan/data/data-paths.ts';
+import { hasPvc } from '../../../catalog/plan/data/data-directories.ts';
 import { inlineVolumesOf, type AuditedDatabase } from '../databases.ts';
 import type { AuditRule } from '../finding.ts';
 

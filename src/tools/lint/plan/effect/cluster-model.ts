@@ -8,7 +8,7 @@ import { append } from '../../../../core/base/pure/lists.ts';
 import type { KnownStorage } from '../../../owners/plan/storage.ts';
 import { definedKindOf, groupKindOf, identityOf } from '../object-names.ts';
 import type { KindRulesLookup } from '../renders.ts';
-import { templateClaimsOf } from '../workload.ts';
+import { templateClaimsOf } from '../../../catalog/plan/data/workload.ts';
 import { blockedExpansionOf } from './growth.ts';
 import {
   changesOnlyMutableFields,

@@ -3,7 +3,8 @@ import type { Job, PersistentVolume, StorageClass } from '../../../../core/api/g
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { isRetained, volumeOf, type KnownStorage } from '../../../owners/plan/storage.ts';
 import { applicationOf } from '../application.ts';
-import { identityOf, isBuiltIn } from '../object-names.ts';
+import { identityOf } from '../object-names.ts';
+import { isBuiltIn } from '../../../../core/api/meta/built-in.ts';
 import type { RenderedVersions, KindRulesLookup } from '../renders.ts';
 import { ClusterModel } from './cluster-model.ts';
 import type { Deployer, ApplicationVersion } from './deployer.ts';

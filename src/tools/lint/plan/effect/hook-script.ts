@@ -2,8 +2,8 @@
 // of an immutable field.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { Application } from '../application.ts';
-import { commandAndConfigTextsOf } from '../data-paths.ts';
-import { allContainers, podWorkloadOf } from '../workload.ts';
+import { commandAndConfigTextsOf } from '../../../catalog/plan/data/data-paths.ts';
+import { allContainers, podWorkloadOf } from '../../../catalog/plan/data/workload.ts';
 import type { ClusterModel } from './cluster-model.ts';
 
 const KINDS: Readonly<Record<string, RegExp>> = {

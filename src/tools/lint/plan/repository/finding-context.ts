@@ -9,7 +9,7 @@ import type { Finding } from '../finding.ts';
 import { identityOf } from '../object-names.ts';
 import { rejectedFields } from '../rejected-fields.ts';
 import { RULE_TRAITS } from '../rule-traits.ts';
-import { templateClaimsOf } from '../workload.ts';
+import { templateClaimsOf } from '../../../catalog/plan/data/workload.ts';
 import { isChangedAndRendered, upgradedObjects, type RenderedApplicationPair } from './pairs.ts';
 import type { Removal } from './removals.ts';
 import type { ControllerName } from './rendered-application.ts';

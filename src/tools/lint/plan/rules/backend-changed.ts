@@ -6,11 +6,11 @@ import {
   outlivesPod,
   serverIn,
   type DatabaseContainer,
-} from '../data-directories.ts';
-import { settingsText } from '../data-paths.ts';
+} from '../../../catalog/plan/data/data-directories.ts';
+import { settingsText } from '../../../catalog/plan/data/data-paths.ts';
 import type { Problem } from '../finding.ts';
 import { movesFiles } from '../moved-path.ts';
-import { allContainers } from '../workload.ts';
+import { allContainers } from '../../../catalog/plan/data/workload.ts';
 
 export const backendChanged: Rule = ({ before, after }) =>
   [...before.workloads].flatMap(([identity, workload]) => {

@@ -10,7 +10,7 @@ import { budgetedWorkloads } from '../budgeted-workloads.ts';
 import type { Rule } from '../change.ts';
 import type { Problem } from '../finding.ts';
 import { listText } from '../object-names.ts';
-import type { Workload } from '../workload.ts';
+import type { Workload } from '../../../catalog/plan/data/workload.ts';
 
 export const budgetsOverlap: Rule = ({ after }) => {
   const byWorkload = new Map<Workload, PodDisruptionBudget[]>();

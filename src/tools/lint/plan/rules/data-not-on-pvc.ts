@@ -13,11 +13,11 @@ import {
   unmountedTemplatesOf,
   type Directory,
   type DatabaseContainer,
-} from '../data-directories.ts';
-import { volumePathOf } from '../data-paths.ts';
+} from '../../../catalog/plan/data/data-directories.ts';
+import { volumePathOf } from '../../../catalog/plan/data/data-paths.ts';
 import type { Problem } from '../finding.ts';
 import { listText } from '../object-names.ts';
-import type { Workload } from '../workload.ts';
+import type { Workload } from '../../../catalog/plan/data/workload.ts';
 import { unmountedText } from '../../../../core/api/ordinal/unmounted-templates.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 

@@ -13,7 +13,7 @@ import { isDeletedOrReplaced, type ObjectOutcome } from '../effect/outcome.ts';
 import type { Problem, Step } from '../finding.ts';
 import { identityOf, kindAndNameOf, listText } from '../object-names.ts';
 import { successionsOf } from '../successors.ts';
-import { containersOn, type Workload } from '../workload.ts';
+import { containersOn, type Workload } from '../../../catalog/plan/data/workload.ts';
 import { successorOf } from './left-with-operator.ts';
 
 type Clients = ReadonlyMap<string, readonly Workload[]>;

@@ -7,7 +7,7 @@ import {
   commandAndConfigTextsOf,
   variablesOf,
   type ContainerInVersion,
-} from '../data-paths.ts';
+} from '../../../catalog/plan/data/data-paths.ts';
 import type { Problem } from '../finding.ts';
 import { containersWithFiles, containerPairsOf, dataVolumeNamesOf } from '../kept-files.ts';
 

@@ -9,14 +9,14 @@ import {
 } from '../../../catalog/plan/families.ts';
 import { imageNameOf } from '../../../catalog/plan/image.ts';
 import type { Rule } from '../change.ts';
-import { locateVolume, outlivesPod } from '../data-directories.ts';
+import { locateVolume, outlivesPod } from '../../../catalog/plan/data/data-directories.ts';
 import {
   dataPathsOf,
   isDataSetting,
   volumePathOf,
   settingsText,
   type ContainerInVersion,
-} from '../data-paths.ts';
+} from '../../../catalog/plan/data/data-paths.ts';
 import type { Problem } from '../finding.ts';
 import { containersWithFiles, containerPairsOf, type ContainerPair } from '../kept-files.ts';
 

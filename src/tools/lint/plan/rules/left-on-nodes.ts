@@ -6,8 +6,8 @@ import {
   locateContainerPath,
   serverIn,
   type DatabaseContainer,
-} from '../data-directories.ts';
-import { comparablePathsOf, DATA_DIRECTORY } from '../data-paths.ts';
+} from '../../../catalog/plan/data/data-directories.ts';
+import { comparablePathsOf, DATA_DIRECTORY } from '../../../catalog/plan/data/data-paths.ts';
 import type { Problem } from '../finding.ts';
 
 export const dataLeftOnNodes: Rule = ({ before, after }) =>

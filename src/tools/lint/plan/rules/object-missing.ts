@@ -1,7 +1,8 @@
 // Finds objects that pods need, and that the upgrade deletes or never creates.
 import type { Secret } from '../../../../core/api/generated/types.ts';
 import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { isHook, objectInNamespaceOf, type Application } from '../application.ts';
+import { isHook, type Application } from '../application.ts';
+import { objectInNamespaceOf } from '../../../catalog/plan/data/workload.ts';
 import type { Change, Rule } from '../change.ts';
 import { valuesOf } from '../credentials.ts';
 import {
@@ -14,9 +15,14 @@ import {
 import { runsScript } from '../effect/hook-script.ts';
 import type { ObjectOutcome } from '../effect/outcome.ts';
 import type { Problem } from '../finding.ts';
-import { identityOf, isBuiltIn, kindAndNameOf } from '../object-names.ts';
+import { identityOf, kindAndNameOf } from '../object-names.ts';
+import { isBuiltIn } from '../../../../core/api/meta/built-in.ts';
 import { referencesOf } from '../references.ts';
-import { allContainers, podWorkloadOf, type Workload } from '../workload.ts';
+import {
+  allContainers,
+  podWorkloadOf,
+  type Workload,
+} from '../../../catalog/plan/data/workload.ts';
 import { deletedSecrets } from './secret-regenerated.ts';
 
 export const objectMissing: Rule = (change) => [...missingObjects(change), ...missingKeys(change)];

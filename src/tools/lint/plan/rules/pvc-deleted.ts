@@ -15,8 +15,9 @@ import {
 } from '../deletions.ts';
 import type { ObjectOutcome } from '../effect/outcome.ts';
 import type { Problem } from '../finding.ts';
-import { identityOf, isBuiltIn, kindAndNameOf, listText } from '../object-names.ts';
-import type { Workload } from '../workload.ts';
+import { identityOf, kindAndNameOf, listText } from '../object-names.ts';
+import { isBuiltIn } from '../../../../core/api/meta/built-in.ts';
+import type { Workload } from '../../../catalog/plan/data/workload.ts';
 
 const KIND = 'PersistentVolumeClaim';
 

@@ -10,7 +10,7 @@ import type { Rule } from '../change.ts';
 import { kubectlDeployer } from '../effect/kubectl.ts';
 import type { Problem } from '../finding.ts';
 import { suggestedField } from '../meant-field.ts';
-import { isBuiltIn } from '../object-names.ts';
+import { isBuiltIn } from '../../../../core/api/meta/built-in.ts';
 
 interface FieldMistake {
   readonly path: ValuePath;

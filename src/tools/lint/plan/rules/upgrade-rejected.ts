@@ -27,7 +27,7 @@ import type { ObjectOutcome, ObjectRefusal } from '../effect/outcome.ts';
 import type { Problem, Step } from '../finding.ts';
 import { identityOf, kindAndNameOf, listText } from '../object-names.ts';
 import { fieldsText, rejectedFields } from '../rejected-fields.ts';
-import type { Workload } from '../workload.ts';
+import type { Workload } from '../../../catalog/plan/data/workload.ts';
 import { losesDirectory } from './data-not-on-pvc.ts';
 
 /** Deleting one of these loses data. */

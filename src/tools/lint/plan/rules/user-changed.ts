@@ -2,8 +2,11 @@
 import { databaseOf } from '../../../catalog/plan/catalog.ts';
 import { ownerOfFiles } from '../../../catalog/plan/families.ts';
 import type { Rule } from '../change.ts';
-import { hasPvc } from '../data-directories.ts';
-import { commandAndConfigTextsOf, type ContainerInVersion } from '../data-paths.ts';
+import { hasPvc } from '../../../catalog/plan/data/data-directories.ts';
+import {
+  commandAndConfigTextsOf,
+  type ContainerInVersion,
+} from '../../../catalog/plan/data/data-paths.ts';
 import type { Problem } from '../finding.ts';
 import {
   containersWithFiles,

@@ -1,13 +1,8 @@
-// Answers where a workload keeps its data, for `lint`, `audit` and `check`.
-import type { Container, VolumeMount } from '../../../core/api/generated/types.ts';
-import { databaseOf } from '../../catalog/plan/catalog.ts';
-import type { Database } from '../../catalog/plan/database.ts';
-import {
-  defaultDataDirectoryOf,
-  imageFamilyOf,
-  imageVolumeOf,
-} from '../../catalog/plan/families.ts';
-import { objectInNamespaceOf, type Application } from './application.ts';
+// Answers where a workload keeps its data.
+import type { Container, VolumeMount } from '../../../../core/api/generated/types.ts';
+import { databaseOf } from '../catalog.ts';
+import type { Database } from '../database.ts';
+import { defaultDataDirectoryOf, imageFamilyOf, imageVolumeOf } from '../families.ts';
 import {
   dataPathsOf,
   isDataSetting,
@@ -19,8 +14,14 @@ import {
   withSubPaths,
   type ContainerInVersion,
 } from './data-paths.ts';
-import { containersOn, type PvcVolume, type Workload } from './workload.ts';
-import { unmountedClaimTemplates } from '../../../core/api/ordinal/unmounted-templates.ts';
+import {
+  containersOn,
+  objectInNamespaceOf,
+  type KnownObjects,
+  type PvcVolume,
+  type Workload,
+} from './workload.ts';
+import { unmountedClaimTemplates } from '../../../../core/api/ordinal/unmounted-templates.ts';
 
 export interface DatabaseContainer extends ContainerInVersion {
   readonly database: Database;
@@ -61,7 +62,7 @@ export const outlivesPod = ({ storage }: PathLocation) =>
 
 export function serverIn(
   workload: Workload,
-  application: Application,
+  application: KnownObjects,
 ): DatabaseContainer | undefined {
   // Further containers with the image of a database are usually its clients.
   const container = workload.pod.containers?.find(databaseOf);

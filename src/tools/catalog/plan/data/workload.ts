@@ -5,11 +5,11 @@ import type {
   PersistentVolumeClaim,
   Pod,
   PodSpec,
-} from '../../../core/api/generated/types.ts';
-import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
-import { ORDINAL_GROUP, type AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { claimName, ordinalsOf, podNameOf } from '../../../core/api/ordinal/members.ts';
-import { isBuiltIn } from './object-names.ts';
+} from '../../../../core/api/generated/types.ts';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { ORDINAL_GROUP, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { claimName, ordinalsOf, podNameOf } from '../../../../core/api/ordinal/members.ts';
+import { isBuiltIn } from '../../../../core/api/meta/built-in.ts';
 
 /** A volume of the pods that is a PVC. */
 export interface PvcVolume {
@@ -109,3 +109,17 @@ export const allContainers = ({ pod }: Workload) => [
   ...(pod.containers ?? []),
   ...(pod.initContainers ?? []),
 ];
+
+/** The objects that are known beside a workload, by `KIND/NAMESPACE/NAME` for built-in kinds. */
+export interface KnownObjects {
+  readonly objects: ReadonlyMap<string, KubernetesObject>;
+}
+
+/** An object of a built-in kind in the namespace of a workload. */
+export function objectInNamespaceOf<T extends KubernetesObject>(
+  { objects }: KnownObjects,
+  { namespace }: Workload,
+  [kind, name]: readonly [kind: string, name: string | undefined],
+): T | undefined {
+  return objects.get(`${kind}/${namespace}/${name}`) as T | undefined;
+}

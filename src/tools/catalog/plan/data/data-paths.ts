@@ -1,15 +1,14 @@
 // Finds the settings that tell a container where its data is, and the volume that has such a path.
-import type { ConfigMap, Container } from '../../../core/api/generated/types.ts';
-import { databaseOf } from '../../catalog/plan/catalog.ts';
-import { defaultDataDirectoryOf, imageFamilyOf } from '../../catalog/plan/families.ts';
-import { objectInNamespaceOf, type Application } from './application.ts';
-import type { Workload } from './workload.ts';
+import type { ConfigMap, Container } from '../../../../core/api/generated/types.ts';
+import { databaseOf } from '../catalog.ts';
+import { defaultDataDirectoryOf, imageFamilyOf } from '../families.ts';
+import { objectInNamespaceOf, type KnownObjects, type Workload } from './workload.ts';
 
 /** A container in one version of the application. */
 export interface ContainerInVersion {
   readonly container: Container;
   readonly workload: Workload;
-  readonly application: Application;
+  readonly application: KnownObjects;
 }
 
 export interface VolumePath {
@@ -53,7 +52,7 @@ export function volumePathOf(
  * Returns the data paths that a container is configured with, by the name of the variable, flag or
  * configuration key.
  */
-export function dataPathsOf(container: Container, workload: Workload, application: Application) {
+export function dataPathsOf(container: Container, workload: Workload, application: KnownObjects) {
   const inTexts = commandAndConfigTextsOf(container, workload, application).flatMap((text) =>
     Array.from(text.matchAll(SETTING), ([, name = '', path = '']) => [name, path] as const),
   );
@@ -85,7 +84,7 @@ export const DATA_DIRECTORY = 'the data directory';
 export function comparablePathsOf(
   container: Container,
   workload: Workload,
-  application: Application,
+  application: KnownObjects,
 ) {
   const paths = dataPathsOf(container, workload, application);
   const { option, variable } = databaseOf(container)?.files ?? {};
@@ -113,7 +112,7 @@ export function valueOfOption(option: RegExp, texts: readonly string[]): string 
 }
 
 /** Fills in the variables of each `subPathExpr`, as far as the manifests give their values. */
-export function withSubPaths(container: Container, workload: Workload, application: Application) {
+export function withSubPaths(container: Container, workload: Workload, application: KnownObjects) {
   const variables = variablesOf(container, workload, application);
   const volumeMounts = (container.volumeMounts ?? []).map((mount) => {
     const subPathExpr = mount.subPathExpr?.replaceAll(
@@ -131,7 +130,7 @@ export function withSubPaths(container: Container, workload: Workload, applicati
 export function commandAndConfigTextsOf(
   container: Container,
   workload: Workload,
-  application: Application,
+  application: KnownObjects,
 ) {
   const { command = [], args = [], volumeMounts = [] } = container;
   const files = (workload.pod.volumes ?? [])
@@ -151,7 +150,7 @@ export function settingsText({ container, workload, application }: ContainerInVe
   ].join('\n');
 }
 
-export function variablesOf(container: Container, workload: Workload, application: Application) {
+export function variablesOf(container: Container, workload: Workload, application: KnownObjects) {
   const variables = new Map<string, string>();
   for (const { prefix = '', configMapRef } of container.envFrom ?? []) {
     const entries = Object.entries(dataOf(configMapRef?.name, workload, application));
@@ -172,5 +171,5 @@ export function variablesOf(container: Container, workload: Workload, applicatio
 /** Linux's PATH_MAX. It also stops the exponential expansion of nested variables. */
 const PATH_LENGTH_MAX = 4096;
 
-const dataOf = (name: string | undefined, workload: Workload, application: Application) =>
+const dataOf = (name: string | undefined, workload: Workload, application: KnownObjects) =>
   objectInNamespaceOf<ConfigMap>(application, workload, ['ConfigMap', name])?.data ?? {};
