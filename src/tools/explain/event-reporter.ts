@@ -19,7 +19,7 @@ import type { ClusterEvent } from './plan/events/cluster-event.ts';
 import { newCrashes, describeChange } from './plan/events/describe-change.ts';
 import { describeNextMember, describeWaits } from './plan/events/describe-waits.ts';
 import { readClaimUsage } from './read-claim-usage.ts';
-import { withSetDefaults } from './read-for-kind.ts';
+import { withSetDefaults } from '../../statefulset/controller/plan/observed-set.ts';
 import { readLog } from './read-logs.ts';
 import { explainAll } from './why.ts';
 

@@ -1,5 +1,4 @@
 // Reads the facts needed to explain one kind, or all kinds.
-import { DEFAULT_VERSION } from '../../core/api/emulated-version.ts';
 import type { Pod, Ingress } from '../../core/api/generated/types.ts';
 import {
   nameOf,
@@ -10,7 +9,7 @@ import {
 import { ignoring, isNotFoundOrForbidden, isNotFound } from '../../core/api/meta/status-error.ts';
 import { readKeyPair, type UnusableSecret } from '../../core/api/networking/tls-secret.ts';
 import { isDividedSet, ordinalSets, type AnySet } from '../../core/api/ordinal/any-set.ts';
-import { withDefaults } from '../../core/api/ordinal/ordinalset-defaults.ts';
+import { withSetDefaults } from '../../statefulset/controller/plan/observed-set.ts';
 import * as others from '../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import {
@@ -174,12 +173,6 @@ async function unlessUnserved<T>(list: Promise<T[]>): Promise<T[]> {
     throw error;
   }
 }
-
-/** Applies the defaults that the OrdinalSet controller applies. */
-export const withSetDefaults = withDefaults({
-  featureGates: new Map(),
-  emulatedVersion: DEFAULT_VERSION,
-});
 
 /**
  * Lists the OrdinalSets, or returns none if they are forbidden or not served. Most clusters do not

@@ -16,7 +16,7 @@ import type { Command } from '../../../src/tools/explain/plan/command.ts';
 import { snapshotOf } from '../../../src/tools/explain/plan/sets/engine-view.ts';
 import { explainPendingLeave } from '../../../src/tools/explain/plan/sets/explain-leaving.ts';
 import { forcedRolloutSteps } from '../../../src/tools/explain/plan/sets/forced-rollout.ts';
-import { withSetDefaults } from '../../../src/tools/explain/read-for-kind.ts';
+import { withSetDefaults } from '../../../src/statefulset/controller/plan/observed-set.ts';
 import type { Cluster } from '../cluster.ts';
 import { changeSpec } from '../quorum/story.ts';
 import { NAMESPACE } from '../random-set.ts';

@@ -4,9 +4,9 @@ import { controllerOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { membersOf } from '../../explain/plan/sets/engine-view.ts';
+import { membersOf } from '../../../statefulset/controller/plan/observed-set.ts';
 import type { ClusterFacts } from '../../explain/plan/facts.ts';
-import { withSetDefaults } from '../../explain/read-for-kind.ts';
+import { withSetDefaults } from '../../../statefulset/controller/plan/observed-set.ts';
 import type { Ref } from '../protocol.ts';
 import type { ClusterCache } from './cluster-cache.ts';
 

@@ -3,7 +3,7 @@ import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/typ
 import { controllerReference } from '../../../core/api/meta/object.ts';
 import type { AnySet, AnySetSpec } from '../../../core/api/ordinal/any-set.ts';
 import { plannerOptions } from '../../../statefulset/controller/engine-options.ts';
-import { withSetDefaults } from '../../explain/read-for-kind.ts';
+import { withSetDefaults } from '../../../statefulset/controller/plan/observed-set.ts';
 import type { Usage } from '../cluster/usage-history.ts';
 import { refOf, type Workload } from '../cluster/workloads.ts';
 

@@ -9,7 +9,7 @@ import { neededObjectKey, type ClusterFacts, type NeededObject } from '../facts.
 import { missingConfig } from '../pods/explain-containers.ts';
 import { explainPod } from '../pods/explain-pod.ts';
 import type { Reason } from '../reason.ts';
-import { membersOf } from '../sets/engine-view.ts';
+import { membersOf } from '../../../../statefulset/controller/plan/observed-set.ts';
 import { hasStarted } from '../../../../statefulset/controller/plan/rollout/pod-health.ts';
 import { templateAtRevision } from '../../../../statefulset/controller/plan/revisions.ts';
 

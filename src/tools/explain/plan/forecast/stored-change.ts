@@ -3,7 +3,7 @@ import type { Pod } from '../../../../core/api/generated/types.ts';
 import type { AnySet, AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
 import { changedFields, type FieldChange } from '../../../../core/api/meta/changed-fields.ts';
 import { effectOnSet, type EffectOnSet } from '../../../owners/plan/recreation.ts';
-import { membersOf } from '../sets/engine-view.ts';
+import { membersOf } from '../../../../statefulset/controller/plan/observed-set.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { withAssumedObjects } from './assumed-objects.ts';
 import type { Step } from '../reason.ts';

@@ -19,7 +19,7 @@ import { ordinalOf } from '../../../../statefulset/controller/plan/identity.ts';
 import { desiredOrdinals, podNameOf } from '../../../../core/api/ordinal/members.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import { kubectl, applyCommand, whyCommand, type Command } from '../command.ts';
-import { membersOf } from '../sets/engine-view.ts';
+import { membersOf } from '../../../../statefulset/controller/plan/observed-set.ts';
 import { explainPod, stateOf } from '../pods/explain-pod.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { mergeMembers } from '../sets/merge-members.ts';

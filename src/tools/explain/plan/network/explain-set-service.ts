@@ -13,7 +13,7 @@ import {
   rolloutCommand,
   type Command,
 } from '../command.ts';
-import { membersOf } from '../sets/engine-view.ts';
+import { membersOf } from '../../../../statefulset/controller/plan/observed-set.ts';
 import { makeReason, type Reason, type Step } from '../reason.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
 import { updatePaceText } from '../sets/restarts.ts';

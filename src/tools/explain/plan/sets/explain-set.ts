@@ -27,7 +27,8 @@ import { podWaitKey } from '../../../../statefulset/controller/plan/waits/waits.
 import { quoted } from '../../../../core/base/pure/command.ts';
 import { kubectl } from '../command.ts';
 import { notesOnReleasedVolumes } from '../volumes/deleted-claims.ts';
-import { membersOf, setWithRunningSpec, snapshotOf } from './engine-view.ts';
+import { setWithRunningSpec, snapshotOf } from './engine-view.ts';
+import { membersOf } from '../../../../statefulset/controller/plan/observed-set.ts';
 import { editedObjectOf } from './edited-object.ts';
 import { explainStop, notesOnStop, stoppedSummary } from './explain-stop.ts';
 import { notesOnBudgets } from './explain-budgets.ts';
@@ -58,7 +59,7 @@ import {
 import { explainReplacement, isStuck } from './replacement.ts';
 import { undoStep } from './undo-step.ts';
 import { notesOnData } from './data-notes.ts';
-import { plannedSet } from './planned-set.ts';
+import { plannedSet } from '../../../../statefulset/controller/plan/observed-set.ts';
 
 /** Explains what each member of a set waits for. The function is pure. */
 export function explainSet(set: AnySet, facts: ClusterFacts): ExplainedSet {
