@@ -97,7 +97,8 @@ export { openClusterAsController as openCluster } from './cluster/host/connectio
 export type { ClusterOptions, OpenCluster } from './core/client/open-cluster.ts';
 export { backup, restore } from './tools/backup/from-programs.ts';
 export type { BackupOptions, BackupResult } from './tools/backup/create/backup.ts';
-export type { RestoreOptions, RestoreResult } from './tools/backup/restore/restore.ts';
+export type { RestoreOptions } from './tools/backup/restore/restore-options.ts';
+export type { RestoreResult } from './tools/backup/restore/restore-result.ts';
 export { createClient } from './core/client/create-client.ts';
 export type {
   Client,

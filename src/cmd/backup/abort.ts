@@ -14,7 +14,7 @@ import { printJson, printUntrusted as print } from '../print-untrusted.ts';
 import { announceChange } from '../chosen-cluster.ts';
 import type { RestoreCommandOptions } from './restore.ts';
 import { backupReadOptionsOf } from './source-options.ts';
-import { parseNonSetSubject } from '../../tools/backup/objects/set-name.ts';
+import { requestOf, targetWord } from '../../tools/backup/restore/plan/restore-request.ts';
 
 /**
  * Aborts interrupted restores. Users may append `--abort` to their restore command, so `first` is
@@ -26,12 +26,11 @@ export async function abort(
   options: RestoreCommandOptions,
 ) {
   const isSet = /^([a-z][a-z0-9.-]*\/)?[a-z0-9][a-z0-9.-]*$/.test(first) && !existsSync(first);
-  const named = options.newName ?? second ?? (isSet ? first : undefined);
-  // The namespace that the command of a copy names is that of the original.
-  const isOriginal =
-    options.newNamespace && parseNonSetSubject(named ?? '', '')?.kind === 'Namespace';
-  const set = isOriginal ? `namespace/${options.newNamespace}` : named;
-  const namespace = options.newNamespace ?? options.namespace;
+  const { target } = requestOf(options);
+  const named = second ?? (isSet ? first : undefined);
+  // The command of a copy names the original.
+  const set = named === undefined ? target?.name : targetWord(named, target);
+  const namespace = target?.namespace ?? options.namespace;
   const cluster = openCluster({ ...options, ...(namespace && { namespace }) });
   announceChange('calling off the restore', cluster);
   const restores = await abortRestores(

@@ -2,13 +2,8 @@
 import { keyOf } from '../../core/api/meta/object.ts';
 import { countWithNoun } from '../../core/base/pure/text.ts';
 import { abbreviatedList } from '../../core/volume-copy/plan/tar-messages.ts';
-import { namespaceIn, scopeOf } from '../../tools/backup/format/backup-format.ts';
-import type {
-  PreviousDataOptions,
-  ReplacedData,
-} from '../../tools/backup/restore/in-place/previous-data.ts';
 import { previewRestore, type PlannedObject } from '../../tools/backup/restore/restore-preview.ts';
-import { restore, type RestoreOptions } from '../../tools/backup/restore/restore.ts';
+import { decideAndRestore } from '../../tools/backup/restore/restore.ts';
 import { refuseRemoteTarget } from '../../tools/backup/storage/mistaken-target.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
@@ -22,6 +17,13 @@ import { type CopyIsolation } from '../../tools/backup/restore/isolated/isolate-
 import { commandWriter } from '../../core/shell/command-writer.ts';
 import { terminalConfirmation } from '../confirm.ts';
 import { announceChange } from '../chosen-cluster.ts';
+import { isForCopy, type RestoreDecision } from '../../tools/backup/restore/plan/decide-restore.ts';
+import { requestOf } from '../../tools/backup/restore/plan/restore-request.ts';
+import type {
+  PreviousDataOptions,
+  ReplacedData,
+  RestoreOptions,
+} from '../../tools/backup/restore/restore-options.ts';
 
 export interface RestoreCommandOptions
   extends
@@ -29,6 +31,7 @@ export interface RestoreCommandOptions
     Pick<RestoreOptions, 'newName' | 'newNamespace' | 'ordinal' | 'image' | 'ignorePlacement'>,
     Pick<RestoreOptions, 'inPlace' | 'allowFailed' | 'suspend' | 'storageClass'>,
     Pick<RestoreOptions, 'excludeNamespace' | 'excludeKind' | 'isolated' | 'mayReachOriginal'>,
+    Pick<RestoreOptions, 'allowDataLoss'>,
     PreviousDataOptions {
   readonly abort?: boolean;
   readonly dryRun?: boolean;
@@ -39,9 +42,9 @@ export async function restoreFrom(
   set: string | undefined,
   options: RestoreCommandOptions,
 ): Promise<void> {
+  const { extent, target } = requestOf(options);
   if (
-    !options.inPlace &&
-    options.ordinal === undefined &&
+    extent.of === 'missing' &&
     (options.previousTo || options.keepPrevious || options.discardPrevious)
   ) {
     const message =
@@ -51,7 +54,7 @@ export async function restoreFrom(
   if (options.previousTo) refuseRemoteTarget(options.previousTo, warn);
   const [cluster, wanted] = [openCluster(options), backupReadOptionsOf(from, set, options)];
   if (options.dryRun) return await printPlan(cluster, wanted);
-  const into = options.newNamespace ? ` into namespace ${options.newNamespace}` : '';
+  const into = target?.namespace ? ` into namespace ${target.namespace}` : '';
   announceChange(`restoring ${set ?? 'the backup'}${into}`, cluster);
   const write = commandWriter(options);
   let replaced: { source: string; undo: readonly string[] } | undefined;
@@ -63,19 +66,20 @@ export async function restoreFrom(
       ? `The replaced data is kept. To undo this restore, run:\n  ${replaced.undo.join('\n  ')}\n`
       : '';
   const confirm = terminalConfirmation(wanted.signal);
-  const result = await restore(cluster, { ...wanted, onReplaced, confirm }).catch(
-    (error: unknown) => {
-      if (!replaced) throw error;
-      // The undo command is what the user needs next, so it comes last.
-      process.stderr.write(errorText(error) + undoText());
-      return process.exit(1);
-    },
-  );
+  const { decision, result } = await decideAndRestore(cluster, {
+    ...wanted,
+    onReplaced,
+    confirm,
+  }).catch((error: unknown) => {
+    if (!replaced) throw error;
+    // The undo command is what the user needs next, so it comes last.
+    process.stderr.write(errorText(error) + undoText());
+    return process.exit(1);
+  });
   const { backup, member, made, kept, volumes } = result;
   if (!result.hasWritten) {
     const message = `nothing was restored from ${backup}: all its objects and PVCs already exist`;
-    const isCopy = options.newName !== undefined || options.newNamespace !== undefined;
-    const action = isCopy
+    const action = isForCopy(decision)
       ? (result.toRefresh ?? 'for a fresh copy, delete this one or choose another name')
       : 'to replace the data of a running application, use --in-place';
     throw new OrdinalError('ORD_RESTORE_NOTHING', message, { action });
@@ -92,7 +96,7 @@ export async function restoreFrom(
       : `the data of ${member}${made === 0 ? '' : ` and ${countWithNoun(made, 'missing object')}`}`;
   print(`restored ${what} from backup ${backup}${older}${existing}\n${undoText()}`);
   if (isolation) print(isolationText(isolation));
-  if (member === undefined) print(readinessText(backup, options));
+  if (member === undefined) print(readinessText(decision, options));
   if (result.toApplyAgain.length === 0) return;
   print(
     'The namespace also had these, which were not restored. Apply them again, with the Secrets and permissions that they need:\n',
@@ -104,9 +108,10 @@ function kubectlCommand(options: RestoreCommandOptions, ...args: string[]): stri
   return commandWriter(options).command({ program: 'kubectl', args });
 }
 
-function readinessText(backup: string, options: RestoreCommandOptions): string {
-  const scope = scopeOf(backup);
-  const namespace = options.newNamespace ?? (scope === 'all' ? undefined : namespaceIn(scope));
+function readinessText(
+  { to: { namespace } }: RestoreDecision,
+  options: RestoreCommandOptions,
+): string {
   const where = namespace ? ['-n', namespace] : ['--all-namespaces'];
   const command = kubectlCommand(options, 'get', 'pods', ...where);
   return `The restore has not waited for the pods. To see whether they are ready, run: ${command}\n`;
@@ -142,7 +147,7 @@ async function printPlan(
   cluster: OpenCluster,
   options: RestoreOptions & SourceOptions,
 ): Promise<void> {
-  const { backup, objects: planned } = await previewRestore(cluster, options);
+  const { backup, decision, objects: planned } = await previewRestore(cluster, options);
   const write = commandWriter(options);
   const objects = planned.map((one) => ({ ...one, remark: write.message(one.remark) }));
   if (options.output === 'json') {
@@ -164,7 +169,7 @@ async function printPlan(
   const wide = created.filter(({ isClusterScoped }) => isClusterScoped);
   if (objects.some(({ action }) => action === 'conflict')) {
     print(`\nA restore of ${backup} would be refused, because it never overwrites a PVC.\n`);
-  } else if (options.ordinal !== undefined || options.inPlace) {
+  } else if (decision.extent.of !== 'missing') {
     const volumes = countWithNoun(objects.length - created.length, 'volume');
     print(`\nA restore of ${backup} would overwrite ${volumes}.\n`);
   } else

@@ -32,6 +32,7 @@ const RESTORE_OPTIONS = [
   'newName',
   'isolated',
   'mayReachOriginal',
+  'allowDataLoss',
   'ignorePlacement',
   'suspend',
   'storageClass',
@@ -143,6 +144,10 @@ function addRestoreOptions(command: Command): void {
     .option(
       '--may-reach-original',
       "restore even if the result can write to the original's files or connect to it",
+    )
+    .option(
+      '--allow-data-loss',
+      'do not ask before a restore that may lose data, such as that of a copy over its original',
     )
     .option(
       '--ignore-placement',

@@ -291,7 +291,7 @@ export const ERRORS_BY_TOPIC = {
     },
     ORD_DATA_LOSS: {
       cause:
-        '`ordinal delete`, `scale` or `rollout` changed nothing, because a bound PVC or its data would be deleted, or because that could not be checked.',
+        '`ordinal delete`, `scale`, `rollout` or `restore` changed nothing, because a bound PVC or its data would be lost, or because that could not be checked.',
       remedy: 'Confirm the loss in a terminal, or with `--allow-data-loss`.',
     },
     ORD_OBJECT: {

@@ -1,8 +1,9 @@
 // Backup and restore for programs. They are loaded on first use, which most programs never reach.
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import type { BackupOptions, BackupResult } from './create/backup.ts';
-import type { RestoreOptions, RestoreResult } from './restore/restore.ts';
 import { keepAlive, systemClock } from '../../core/base/clock.ts';
+import type { RestoreOptions } from './restore/restore-options.ts';
+import type { RestoreResult } from './restore/restore-result.ts';
 
 /** Backs up a set or the whole cluster. Throws OrdinalError; see `leftOut` for a partial backup. */
 export async function backup(cluster: OpenCluster, options: BackupOptions): Promise<BackupResult> {

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { nameOf, controllerReference } from '../../../src/core/api/meta/object.ts';
-import type { RestoreOptions } from '../../../src/tools/backup/restore/restore.ts';
+import { planRestore } from '../../../src/tools/backup/restore/restore.ts';
 import {
   addressOf,
   CLAIM,
@@ -20,12 +20,12 @@ import {
   refusalWith,
   VOLUMES,
 } from './small-application.ts';
-import { openBackup } from '../../../src/tools/backup/restore/open-backup.ts';
 import { planInPlace } from '../../../src/tools/backup/restore/in-place/in-place-plan.ts';
 import { replaceData } from '../../../src/tools/backup/restore/in-place/replace-data.ts';
 import { previousData } from '../../../src/tools/backup/restore/in-place/previous-data.ts';
 import type { BackupOutput } from '../../../src/tools/backup/create/part-writer.ts';
 import { pluralOf } from './site.ts';
+import type { RestoreOptions } from '../../../src/tools/backup/restore/restore-options.ts';
 
 const OTHER_POD = { containers: containersOf(), volumes: VOLUMES, nodeName: 'source-0' };
 const podOf = (name: string, labels: object = { app: 'other' }) => ({
@@ -306,14 +306,16 @@ describe.skipIf(!hasGnuTar)('a restore', () => {
       await app.start();
       await app.backUp();
       const outcome = await app.run(async ({ cluster, work }) => {
-        const options = { from: app.location, set: 'sts/db' };
-        const { backup, set } = await openBackup(cluster, options);
+        const options = { from: app.location, set: 'sts/db', inPlace: true };
+        const { backup, decision } = (await planRestore(cluster, options)).prepared;
+        const set = decision.to.subject;
         const { members } = await planInPlace(cluster, { backup, subject: set! }, work);
-        await expect(replaceData(cluster, { backup, members }, work)).rejects.toThrow(
+        await expect(replaceData(cluster, { backup, decision, members }, work)).rejects.toThrow(
           'only a restore in place',
         );
         const replaced = {
           options,
+          decision,
           backup,
           subject: set!,
           members,

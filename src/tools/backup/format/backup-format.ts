@@ -6,6 +6,7 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Compression, DataKind } from '../../../core/volume-copy/archive-scripts.ts';
 import type { HistoryBreak, VolumeRecord } from './volume-record.ts';
 import type { ResticSnapshot } from './restic-snapshot.ts';
+import type { ClusterIdentity } from '../plan/cluster-identity.ts';
 
 export const SUMS_FILE = 'SHA256SUMS';
 export const INFO_FILE = 'backup.yaml';
@@ -118,15 +119,7 @@ export interface BackupInfo {
   readonly snapshots?: readonly ResticSnapshot[];
 }
 
-export interface ClusterIdentity {
-  /** The UID of the namespace kube-system. */
-  readonly system?: string;
-  /** The UIDs of the set's namespace and of its default ServiceAccount. */
-  readonly namespace?: string;
-  readonly account?: string;
-  /** The digest of the cluster's CA, which outlives a namespace and which every tenant can read. */
-  readonly authority?: string;
-}
+export type { ClusterIdentity };
 
 export interface PreviousData {
   /** The backup whose restore has replaced this data. */

@@ -5,6 +5,7 @@ import { ignoring, isNotFoundOrForbidden } from '../../../core/api/meta/status-e
 import { configMaps, namespaces, serviceAccounts } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { sha256, type BackupInfo, type ClusterIdentity } from './backup-format.ts';
+import { compareClusters } from '../plan/cluster-identity.ts';
 
 /** What identifies this cluster, as far as the user may read it. */
 export async function identityOf(
@@ -46,20 +47,8 @@ export const recordedIdentity = ({ identity, cluster }: BackupInfo): ClusterIden
   identity ?? (cluster === undefined ? {} : { account: cluster });
 
 /** Whether a backup was taken in the cluster `here`. */
-export function originOf(
-  info: BackupInfo | undefined,
-  here: ClusterIdentity,
-): 'own' | 'other' | 'unknown' {
-  const there = info ? recordedIdentity(info) : {};
-  if (there.system && here.system) return there.system === here.system ? 'own' : 'other';
-  const uidsOf = ({ system, namespace, account }: ClusterIdentity) => [system, namespace, account];
-  if (uidsOf(there).some((uid) => uid && uidsOf(here).includes(uid))) return 'own';
-  if (!there.authority || !here.authority) return 'unknown';
-  if (there.authority === here.authority) return 'own';
-  // A different CA means another cluster only if the namespace still exists. Otherwise this may be
-  // the same cluster with a rotated CA.
-  return here.namespace || here.account ? 'other' : 'unknown';
-}
+export const originOf = (info: BackupInfo | undefined, here: ClusterIdentity) =>
+  compareClusters(info ? recordedIdentity(info) : {}, here);
 
 interface WithInfo {
   readonly name: string;

@@ -41,7 +41,6 @@ import type { VolumeReader } from './volume-data.ts';
 import { systemClock } from '../../../core/base/clock.ts';
 import { futureWarnings, inOrderOfTime } from './future-backups.ts';
 import { refuseSeveralClusters } from '../retention/several-clusters.ts';
-import type { SetName } from '../objects/set-name.ts';
 
 export interface ReadBackup {
   readonly name: string;
@@ -50,13 +49,6 @@ export interface ReadBackup {
   readonly volumes: readonly VolumeFiles[];
   readonly namespace?: NamespaceFacts | undefined;
   readonly reader: VolumeReader;
-  /** In a refresh, this object describes the copy, and this field what the backup was taken of. */
-  readonly original?: {
-    readonly backup: ReadBackup;
-    readonly subject: SetName;
-    /** The namespace of the copy is isolated. */
-    readonly isIsolated: boolean;
-  };
   /** The archive of a volume in the plain format. Throws OrdinalError `ORD_BACKUP_DAMAGED`. */
   data(volume: VolumeFiles): AsyncIterable<Buffer>;
 }

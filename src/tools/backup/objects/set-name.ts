@@ -7,15 +7,9 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { findCustomKind } from '../../../core/client/served-kinds.ts';
+import type { SetName } from '../plan/subject.ts';
 
-export interface SetName {
-  /** `StatefulSet`, `OrdinalSet`, the kind of `custom`, or a key of `OTHER_SUBJECTS`. */
-  readonly kind: string;
-  /** Present for an object whose operator creates the sets. */
-  readonly custom?: ResourceDefinition;
-  readonly namespace: string;
-  readonly name: string;
-}
+export type { SetName };
 
 /** `sts/web`, `statefulset/web`, `web`, `oset/web` or `cassandra/shop`. */
 export async function readSetName(

@@ -33,10 +33,13 @@ export interface RestoreRecord {
 
 const NAMESPACE_TYPE = /^(ns|namespaces?)(\.|\/|$)/;
 
+/** True for a word such as `namespace/shop`. */
+export const namesNamespace = (word: string) => word.includes('/') && NAMESPACE_TYPE.test(word);
+
 export function restoreArguments(record: RestoreRecord, namespace: string): string[] {
   const { source, set, flags, original } = record;
   if (original === undefined) return ['restore', source, set, '-n', namespace, ...flags];
-  const word = set.includes('/') && NAMESPACE_TYPE.test(set) ? `namespace/${original}` : set;
+  const word = namesNamespace(set) ? `namespace/${original}` : set;
   return ['restore', source, word, '-n', original, '--new-namespace', namespace, ...flags];
 }
 

@@ -8,27 +8,21 @@ import type { Client } from '../../../core/client/client.ts';
 import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { commandOf, quoted } from '../../../core/base/pure/command.ts';
-import type { ReadBackup } from '../format/read-backup.ts';
 import { subjectObjects } from '../objects/named-objects.ts';
-import type { SetName } from '../objects/set-name.ts';
 import { isSet } from '../objects/set-objects.ts';
 import { titleOf } from '../objects/stored-objects.ts';
 import { restoreArguments } from '../plan/restore-record.ts';
 import { storedSubject, stallNote } from './in-place/in-place-plan.ts';
-import { restoreRecordFor, type ReplaceOptions } from './in-place/previous-data.ts';
+import { restoreRecordFor, type DecidedRestore } from './restore-command.ts';
 import { liveSet } from './in-place/restored-members.ts';
-
-interface Restore {
-  readonly backup: ReadBackup;
-  readonly subject: SetName | undefined;
-  readonly options: ReplaceOptions;
-}
 
 export async function warnOfFewerMembers(
   client: Client,
-  { backup, subject, options }: Restore,
+  restore: DecidedRestore,
   { warn }: OperationContext,
 ) {
+  const { backup, options } = restore;
+  const { subject } = restore.decision.to;
   const objects = subject
     ? subjectObjects(backup.objects, storedSubject(backup, subject))
     : backup.objects;
@@ -43,7 +37,10 @@ export async function warnOfFewerMembers(
     const absent = ordinalsOf(stored)
       .slice(now)
       .map((ordinal) => `${nameOf(live)}-${ordinal}`);
-    const record = { ...restoreRecordFor({ options, backup }), set: options.set ?? set };
+    const record = restoreRecordFor({
+      ...restore,
+      options: { ...options, set: options.set ?? set },
+    });
     const again = commandOf('ordinal', ...restoreArguments(record, namespace));
     const scale = commandOf('kubectl', 'scale', set, `--replicas=${before}`, '-n', namespace);
     const owner = controllerOf(live);

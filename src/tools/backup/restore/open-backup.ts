@@ -43,6 +43,7 @@ import { storedSubject } from './in-place/in-place-plan.ts';
 import { openClusterBackups } from './open-cluster-backups.ts';
 import { systemClock } from '../../../core/base/clock.ts';
 import type { CommandForBackup } from '../retention/candidates.ts';
+import type { NamedTarget } from './plan/restore-request.ts';
 
 export interface BackupSource extends Partial<OperationContext>, DecryptionOptions {
   /** A backup location, which selects its latest backup, or the path of one backup in it. */
@@ -77,11 +78,11 @@ export async function openBackup(
   source: BackupSource &
     Pick<ReadOptions, 'isRehearsal' | 'onSmaller'> & {
       readonly mayContinue?: boolean;
-      /** The namespace of the copy that is refreshed. No other has to be readable. */
-      readonly refreshed?: string | undefined;
+      /** The copy that is refreshed. No namespace but its own has to be readable. */
+      readonly refreshed?: NamedTarget | undefined;
     },
 ): Promise<OpenBackup> {
-  const { refreshed } = source;
+  const refreshed = source.refreshed?.namespace;
   const set = source.set === undefined ? undefined : await readBackupSubject(source.set, cluster);
   if (set && set.namespace === refreshed) {
     const message = `--new-namespace ${refreshed} is the namespace of the original, so there is no copy to refresh`;

@@ -20,8 +20,7 @@ import { KindFinder, type ServedKind } from '../../../core/client/kind-finder.ts
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { operationContextOf } from '../../../core/volume-copy/operation-context.ts';
 import { listVolumes } from '../../../core/volume-guard/guard.ts';
-import type { ReadBackup } from '../format/read-backup.ts';
-import { CLAIM_SUBJECT, type SetName } from '../objects/set-name.ts';
+import { CLAIM_SUBJECT } from '../objects/set-name.ts';
 import { checkFreeSpace, oversizeWarningOf } from './in-place/foresee-space.ts';
 import { userAdditionsPatch, differsFromLiveObject } from './objects/existing-objects.ts';
 import { groupKindOf, isClaim, titleOf } from '../objects/stored-objects.ts';
@@ -33,11 +32,15 @@ import { missingMembers, planMember } from './in-place/restore-member.ts';
 import { conflictsOf } from './objects/restore-objects.ts';
 import { objectsToRestore } from './isolated/isolated-objects.ts';
 import type { ObjectToRestore } from './objects/restore-selection.ts';
-import { openForRestore, setOfMember, type RestoreOptions } from './restore.ts';
+import { planRestore } from './restore.ts';
 import type { RestoredMember } from './in-place/restored-members.ts';
 import { prepareForOperators } from './operators/for-operators.ts';
 import { subPathsOf } from './in-place/foreign-entries.ts';
 import { findEarlierCopy } from './copies/earlier-copy.ts';
+import { setOfMember } from './in-place/set-of-member.ts';
+import { isForCopy, selectionOf, type RestoreDecision } from './plan/decide-restore.ts';
+import type { DecidedRestore } from './restore-command.ts';
+import type { RestoreOptions } from './restore-options.ts';
 
 export interface PlannedObject {
   readonly object: KubernetesObject;
@@ -48,6 +51,7 @@ export interface PlannedObject {
 
 export interface RestorePreview {
   readonly backup: string;
+  readonly decision: RestoreDecision;
   readonly objects: readonly PlannedObject[];
 }
 
@@ -58,53 +62,57 @@ export async function previewRestore(
   asked: RestoreOptions,
 ): Promise<RestorePreview> {
   const work = operationContextOf(asked);
-  const { backup, set, parts, options } = await openForRestore(cluster, {
-    ...asked,
-    confirm: undefined,
-  });
-  if (set && options.ordinal !== undefined) {
-    const { ordinal } = options;
+  const { prepared } = await planRestore(cluster, { ...asked, confirm: undefined });
+  const { backup, decision } = prepared;
+  const {
+    extent,
+    to: { subject: set },
+  } = decision;
+  const previewOf = (objects: PlannedObject[]) => ({ backup: backup.name, decision, objects });
+  if (set && extent.of === 'member') {
+    const { ordinal } = extent;
     const { members } = await planMember(
       cluster,
       { backup, set: setOfMember(backup, set, ordinal), ordinal },
       work,
     );
     await checkFreeSpace(cluster, { backup, members }, work);
-    return { backup: backup.name, objects: members.flatMap(replacedClaims) };
+    return previewOf(members.flatMap(replacedClaims));
   }
-  if (set && options.inPlace) {
-    const { members, missing } = await planInPlace(cluster, { backup, subject: set }, work);
+  if (set && extent.of === 'all-data') {
+    const { members, missing } = await planInPlace(
+      cluster,
+      { backup, subject: set, isCopy: isForCopy(decision) },
+      work,
+    );
     await checkFreeSpace(cluster, { backup, members }, work);
     const remark = 'with its other missing objects';
     const created = missing.map(
       (object) => ({ object, action: 'create', isClusterScoped: false, remark }) as const,
     );
     if (set.kind !== CLAIM_SUBJECT) for (const one of members.flatMap(subPathTexts)) work.warn(one);
-    return { backup: backup.name, objects: [...members.flatMap(replacedClaims), ...created] };
+    return previewOf([...members.flatMap(replacedClaims), ...created]);
   }
   const objects: PlannedObject[] = [];
-  for (const part of parts)
-    objects.push(...(await previewMissing(cluster, { backup: part, set, options })));
-  return { backup: backup.name, objects };
+  for (const part of prepared.parts)
+    objects.push(...(await previewMissing(cluster, { ...prepared, backup: part })));
+  return previewOf(objects);
 }
 
 async function previewMissing(
   cluster: OpenCluster,
-  {
-    backup,
-    set,
-    options,
-  }: { backup: ReadBackup; set: SetName | undefined; options: RestoreOptions },
+  restore: DecidedRestore,
 ): Promise<PlannedObject[]> {
+  const { backup, decision, options } = restore;
   const work = operationContextOf(options);
   const all = await withExistingClasses(
     cluster.client,
-    prepareForOperators(objectsToRestore(backup, { ...options, set })),
+    prepareForOperators(objectsToRestore(backup, selectionOf(decision))),
     work,
   );
   const conflicts = await conflictsOf(cluster, all, backup.name);
-  const isCopy = options.newName !== undefined || options.newNamespace !== undefined;
-  const earlier = await findEarlierCopy(cluster.client, { backup, wanted: all, options });
+  const isCopy = isForCopy(decision);
+  const earlier = await findEarlierCopy(cluster.client, { ...restore, wanted: all });
   for (const live of earlier?.abandoned ?? [])
     conflicts.set(
       earlier!.claims.find((one) => keyOf(one) === keyOf(live))!,

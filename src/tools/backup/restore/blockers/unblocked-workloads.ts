@@ -1,6 +1,6 @@
 // Handles a workload that no blocker can keep from starting: it has to be stopped, and whatever
 // would start it again has to be suspended.
-import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { namespaceOf } from '../../../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../../../core/api/meta/status-error.ts';
 import { sleep, systemClock } from '../../../../core/base/clock.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
@@ -11,6 +11,7 @@ import { resumeCommands, suspendCommands, type Owner } from '../../../owners/pla
 import { refuseHarmfulSuspension, suspendOwners } from '../../../owners/suspend-owners.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import type { ClaimWorkload } from './claim-workloads.ts';
+import { titleOf } from '../../objects/stored-objects.ts';
 
 /** The owners of the workloads, and then the workloads themselves, which own their pods. */
 export async function ownersOf(
@@ -43,60 +44,76 @@ const SUSPENSIONS_MAX = 5;
  */
 export async function stopUnblockableWorkloads(
   client: Client,
-  { workloads, suspend, isDryRun }: UnblockableWorkloads,
+  unblockable: UnblockableWorkloads,
   work: OperationContext,
 ) {
-  const [[first, reason] = []] = [...workloads].toSorted(([a], [b]) => +b.isLive - +a.isLive);
-  if (!first) return;
-  const namespace = namespaceOf(first.object);
-  const title = (object: KubernetesObject) => `${object.kind} ${namespace}/${nameOf(object)}`;
-  const refusal = (action: string, { object } = first, cause = reason) =>
-    new OrdinalError(
-      'ORD_OWNER',
-      `${title(object)} could start on partly restored data, and the restore cannot prevent that: ${cause}`,
-      { action },
-    );
-  const all = await ownersOf(client, [...workloads.keys()]);
-  const isOperated = all.some(({ role }) => role === 'operator');
-  for (const [workload, cause] of workloads) {
-    const { object, isLive } = workload;
-    if (isLive && object.kind === 'Pod' && !isOperated)
-      throw refusal('delete the pod first', workload, cause);
-  }
-  const owners = all.filter((one) => !isSuspended(one));
-  const unknown = owners.find((one) => !canSuspend(one));
-  if (unknown?.role === 'workload') throw refusal(`delete ${unknown.title} first`);
-  if (unknown && first.isLive) {
-    throw refusal(`tell ${unknown.title} to stop its pods, and run the restore again`);
-  }
-  const known = owners.filter(canSuspend);
-  for (const owner of known) refuseHarmfulSuspension(owner);
-  if (known.length > 0 && !suspend) {
-    throw refusal(
-      `before the restore, run${suspendCommands(known)}and after it, run${resumeCommands(known)}or add --suspend, which does both`,
-    );
-  }
-  if (isDryRun) return;
-  const claims = [...new Set([...workloads.keys()].flatMap((one) => one.claims))];
-  const suspension = {
-    purpose: { command: 'restore', namespace, claims },
-    report: work.warn,
-  } as const;
+  const workloads = [...unblockable.workloads.keys()];
+  // Messages name a workload that exists, if there is one.
+  const named = workloads.find(({ isLive }) => isLive) ?? workloads[0];
+  if (!named) return;
+  const owners = await ownersOf(client, workloads);
+  refuseBarePods(unblockable, owners);
+  const active = owners.filter((one) => !isSuspended(one));
+  refuseUnlessSuspendable(unblockable, named, active);
+  if (unblockable.isDryRun) return;
+
+  const toSuspend = active.filter(canSuspend);
+  const namespace = namespaceOf(named.object);
+  const claims = [...new Set(workloads.flatMap((one) => one.claims))];
+  const purpose = { command: 'restore', namespace, claims } as const;
+  const suspend = (some: readonly Owner[]) =>
+    suspendOwners(client, { purpose, report: work.warn, owners: some });
   // Owners that another command has already suspended are included, so that it does not resume them
   // while this restore relies on their suspension.
-  const wanted = all.filter((one) => known.includes(one) || isSuspendedByOrdinal(one));
-  const suspended = await suspendOwners(client, { ...suspension, owners: wanted });
-  if (known.every(({ role }) => role === 'workload')) return;
+  const suspended = await suspend(
+    owners.filter((one) => toSuspend.includes(one) || isSuspendedByOrdinal(one)),
+  );
+  if (toSuspend.every(({ role }) => role === 'workload')) return;
+
   for (let round = 0; round < SUSPENSIONS_MAX; round++) {
     await sleep(systemClock, LAST_SYNC_MS, work.signal);
     const present = await Promise.all(suspended.map((one) => readAgain(client, one)));
     const undone = present.filter((one) => one.live && !isSuspended(one));
     if (undone.length === 0) return;
-    await suspendOwners(client, { ...suspension, owners: undone });
+    await suspend(undone);
   }
-  throw refusal(
-    'something keeps undoing the suspension; find and stop it, and run the restore again',
-  );
+  const action =
+    'something keeps undoing the suspension; find and stop it, and run the restore again';
+  throw refusal(unblockable, named, action);
+}
+
+/** Nothing would bring such a pod back after the restore. */
+function refuseBarePods(unblockable: UnblockableWorkloads, owners: readonly Owner[]): void {
+  if (owners.some(({ role }) => role === 'operator')) return;
+  for (const workload of unblockable.workloads.keys()) {
+    if (workload.isLive && workload.object.kind === 'Pod')
+      throw refusal(unblockable, workload, 'delete the pod first');
+  }
+}
+
+function refuseUnlessSuspendable(
+  unblockable: UnblockableWorkloads,
+  named: ClaimWorkload,
+  active: readonly Owner[],
+): void {
+  const unknown = active.find((one) => !canSuspend(one));
+  if (unknown?.role === 'workload')
+    throw refusal(unblockable, named, `delete ${unknown.title} first`);
+  if (unknown && named.isLive) {
+    const action = `tell ${unknown.title} to stop its pods, and run the restore again`;
+    throw refusal(unblockable, named, action);
+  }
+  const known = active.filter(canSuspend);
+  for (const owner of known) refuseHarmfulSuspension(owner);
+  if (known.length > 0 && !unblockable.suspend) {
+    const action = `before the restore, run${suspendCommands(known)}and after it, run${resumeCommands(known)}or add --suspend, which does both`;
+    throw refusal(unblockable, named, action);
+  }
+}
+
+function refusal({ workloads }: UnblockableWorkloads, workload: ClaimWorkload, action: string) {
+  const message = `${titleOf(workload.object)} could start on partly restored data, and the restore cannot prevent that: ${workloads.get(workload)}`;
+  return new OrdinalError('ORD_OWNER', message, { action });
 }
 
 async function readAgain(client: Client, owner: Owner): Promise<Owner> {

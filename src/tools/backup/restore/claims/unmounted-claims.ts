@@ -1,11 +1,6 @@
 // A restore leaves an existing workload as it is. If that has other PVCs than in the backup, it
 // would never see the restored data.
-import {
-  keyOf,
-  nameOf,
-  namespaceOf,
-  type KubernetesObject,
-} from '../../../../core/api/meta/object.ts';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import type { Client } from '../../../../core/client/client.ts';
@@ -56,10 +51,9 @@ export const workloadKeyOf = (one: KubernetesObject) =>
 /** Throws OrdinalError `ORD_RESTORE`, whose message begins with `outcome`. */
 export async function refuseUnmountedClaims(
   client: Client,
-  wanted: readonly ObjectToRestore[],
+  { wanted, isCopy }: { wanted: readonly ObjectToRestore[]; isCopy: boolean },
   outcome: string,
 ): Promise<void> {
-  const isCopy = wanted.some(({ object, original = object }) => keyOf(object) !== keyOf(original));
   const workloads = wanted
     .map(({ object }) => object)
     .filter((one) => isSet(one) || groupKindOf(one) === 'apps/Deployment');

@@ -73,17 +73,10 @@ function isSpare(claim: string, live: KubernetesObject): boolean {
   return !!parts && isBeyondReplicas(live, Number(parts.ordinal));
 }
 
-export const subjectIn = (subject: SetName, namespace: string): SetName => ({
-  ...subject,
-  namespace,
-  ...(subject.kind === 'Namespace' && { name: namespace }),
-});
-
 export function backupForCopy(
-  original: NonNullable<ReadBackup['original']>,
+  { backup, subject }: { readonly backup: ReadBackup; readonly subject: SetName },
   { namespace, workloads }: Pick<PresentCopy, 'workloads'> & { readonly namespace: string },
 ): ReadBackup {
-  const { backup, subject } = original;
   const { claimsWithoutData = [], volumes = [] } = backup.info;
   const prefix = `${subject.namespace}/`;
   const moved = (key: string) =>
@@ -91,7 +84,6 @@ export function backupForCopy(
   const near = backup.objects.filter((one) => namespaceOf(one) === subject.namespace);
   const forCopy: ReadBackup = {
     ...backup,
-    original,
     info: {
       ...backup.info,
       ...(backup.info.set && { set: moved(backup.info.set)[0] ?? backup.info.set }),

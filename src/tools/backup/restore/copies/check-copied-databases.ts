@@ -37,6 +37,8 @@ interface CopiedDatabases {
   /** The backup and the subject for the copy. */
   readonly backup: ReadBackup;
   readonly set: SetName;
+  /** The objects of the original's namespace, as the backup has them. */
+  readonly originals: readonly KubernetesObject[];
   /** All workloads in the namespace of the copy. */
   readonly workloads: readonly KubernetesObject[];
   /** The command of this refresh. */
@@ -81,13 +83,10 @@ const patchCommand = (object: KubernetesObject, patch: object) =>
 
 async function checkMongodb(
   client: Client,
-  { backup, live, again }: CopiedSet,
+  { originals, live, again }: CopiedSet,
   work: OperationContext,
 ): Promise<void> {
-  const original = backup.original!;
-  const { namespace } = original.subject;
-  const near = original.backup.objects.filter((one) => namespaceOf(one) === namespace);
-  const hosts = hostsOfMongodb(nameOf(live), near);
+  const hosts = hostsOfMongodb(nameOf(live), originals);
   const mongodb = await readMongodb(client, live);
   const spec = mongodb?.spec?.template?.spec ?? memberOf(live, 0).template.spec;
   if (!blocksHosts(spec, hosts)) {

@@ -18,13 +18,13 @@ import type { ReadBackup } from '../../format/read-backup.ts';
 import { byNamespace } from '../../objects/claim-users.ts';
 import { isMemberClaim, isSet } from '../../objects/set-objects.ts';
 import { groupOf } from '../../objects/stored-objects.ts';
-import { REPLACED_DATA, restoreArguments } from '../../plan/restore-record.ts';
+import { REPLACED_DATA } from '../../plan/restore-record.ts';
 import { listWorkloads } from '../blockers/claim-workloads.ts';
 import { viewNamespace } from '../claims/claim-facts.ts';
 import { patchClaim } from '../claims/claim-identity.ts';
-import { restoreRecordFor, type ReplaceOptions } from '../in-place/previous-data.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
 import { serversUsing } from './backup-for-copy.ts';
+import { refreshCommand, type DecidedRestore } from '../restore-command.ts';
 
 /** On a PVC of a copy: its own UID, once the workload that may change its data has existed. */
 const STARTED_UID = 'ordinal.dev/started-uid';
@@ -48,10 +48,8 @@ export async function markClaimsOfStartedCopy(
   }
 }
 
-interface WantedCopy {
-  readonly backup: ReadBackup;
+interface WantedCopy extends DecidedRestore {
   readonly wanted: readonly ObjectToRestore[];
-  readonly options: ReplaceOptions & { readonly newName?: string | undefined };
 }
 
 interface EarlierCopy {
@@ -92,15 +90,15 @@ export async function withEarlierCopy<T>(
   }
 }
 
-/** Undefined if the objects keep their names and their namespace, or have no data. */
+/** Undefined unless the restore creates a copy that has data. */
 export async function findEarlierCopy(
   client: Client,
   copy: WantedCopy,
 ): Promise<EarlierCopy | undefined> {
-  const { backup, wanted, options } = copy;
+  const { backup, wanted, decision } = copy;
   const withData = wanted.filter(({ volume }) => volume);
-  const { object: first, volume } = withData[0] ?? {};
-  if (!first || !volume || keyOf(first) === `${volume.namespace}/${volume.claim}`) return undefined;
+  const first = withData[0]?.object;
+  if (!first || decision.purpose !== 'create-copy') return undefined;
   const namespace = namespaceOf(first);
   const claims = withData.map(({ object }) => object);
   const objects = wanted.map(({ object }) => object);
@@ -111,9 +109,6 @@ export async function findEarlierCopy(
       names.includes(nameOf(claim)) ||
       objects.some((one) => isSet(one) && isMemberClaim(claim, one)),
   );
-  const original = volume.namespace;
-  const record = { ...restoreRecordFor(copy), set: options.set ?? subjectOf(backup, original) };
-  const refresh = restoreArguments({ ...record, original }, namespace);
   const abandoned = present
     .filter((claim) => wasStarted(claim) && names.includes(nameOf(claim)))
     .filter((claim) => serversUsing([nameOf(claim)], workloads).length === 0)
@@ -123,17 +118,12 @@ export async function findEarlierCopy(
   const toRefresh =
     abandoned.length === 0 && present.every(isRefreshed)
       ? 'the copy has been refreshed from this backup; to do that once more, add --in-place'
-      : `to replace the data of the copy, run ${quoted(commandOf('ordinal', ...refresh))}`;
+      : `to replace the data of the copy, run ${quoted(refreshCommand(copy))}`;
   const advice =
-    options.newName === undefined ? toRefresh : deletionAdvice(present, { backup, workloads });
+    decision.target?.name === undefined
+      ? toRefresh
+      : deletionAdvice(present, { backup, workloads });
   return { claims, advice, abandoned };
-}
-
-/** The word for what the backup was taken of, such as `sts/db` or `mongodb/shop`. */
-function subjectOf({ info, objects }: ReadBackup, namespace: string): string {
-  const set = objects.find((one) => isSet(one) && keyOf(one) === info.set);
-  if (set) return `${set.kind.toLowerCase()}/${nameOf(set)}`;
-  return info.set?.split('/')[1]?.replace('.', '/') ?? `namespace/${namespace}`;
 }
 
 function deletionAdvice(

@@ -69,7 +69,7 @@ export function storedSubject({ objects }: ReadBackup, subject: SetName): SetNam
 /** Changes nothing. Throws OrdinalError unless all data of the application can be replaced. */
 export async function planInPlace(
   cluster: OpenCluster,
-  { backup, subject }: { readonly backup: ReadBackup; readonly subject: SetName },
+  { backup, subject, isCopy = false }: { backup: ReadBackup; subject: SetName; isCopy?: boolean },
   work: OperationContext,
 ): Promise<InPlacePlan> {
   const { client } = cluster;
@@ -87,7 +87,7 @@ export async function planInPlace(
   const isOfClaim = subject.kind === CLAIM_SUBJECT;
   const { workloads, missing } = isOfClaim
     ? { workloads: await usersOfClaims(client, { namespace, claims }), missing: [] }
-    : await presentWorkloads(cluster, { stored, claims, refuse, isCopy: !!backup.original });
+    : await presentWorkloads(cluster, { stored, claims, refuse, isCopy });
   if (isOfClaim) for (const one of workloads) refuseMembersElsewhere(one, refuse);
   const isWanted = (claim: string) => claims.includes(claim);
   const members = await restoredMembers(client, backup, { namespace, workloads, isWanted });
@@ -117,7 +117,7 @@ export async function planInPlace(
   // Objects of an operator that keeps data records need no warning, because it makes the restored
   // data accept the present Secrets.
   const unmanaged = stored.filter((one) => !operated.some(({ objects }) => objects.includes(one)));
-  await warnOfSecrets(cluster, { stored: unmanaged, isCopy: !!backup.original }, work);
+  await warnOfSecrets(cluster, { stored: unmanaged, isCopy }, work);
   return plan;
 }
 

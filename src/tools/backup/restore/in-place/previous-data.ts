@@ -1,6 +1,5 @@
 // The data that a restore replaces is stored as a backup, so that the restore can be undone. No
 // restore picks such a backup unless it is named.
-import { resolve } from 'node:path';
 import { uidOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
@@ -17,14 +16,11 @@ import { type RestoreRecord, undoArguments } from '../../plan/restore-record.ts'
 import { replacedDataOf } from '../../plan/unfinished-restore.ts';
 import type { BackupLocation } from '../../storage/backup-location.ts';
 import { identityOf, originOf } from '../../format/cluster-id.ts';
-import type { BlockerOptions } from '../blockers/blockers.ts';
 import { coordinationRecords } from './coordination-records.ts';
 import { isClaim } from '../../objects/stored-objects.ts';
-import type { BackupSource } from '../open-backup.ts';
 import { isFolder, isRemote, openLocation } from '../../storage/open-location.ts';
 import type { BackupOutput } from '../../create/part-writer.ts';
 import { isRestic } from '../../plan/restic-names.ts';
-import type { ReadBackup } from '../../format/read-backup.ts';
 import type { VolumeRefill } from './refill-volumes.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
 import { storedSubject } from './in-place-plan.ts';
@@ -34,25 +30,8 @@ import type { RestoredMember } from './restored-members.ts';
 import { systemClock } from '../../../../core/base/clock.ts';
 import { removeBackups } from '../../retention/remove-old.ts';
 import { expiredDataOfCopy } from '../../retention/retention.ts';
-
-export interface PreviousDataOptions {
-  /** The folder or bucket for the data that is replaced. Default: that of the backup. */
-  readonly previousTo?: string | undefined;
-  /** Keep the replaced data indefinitely. By default, retention may delete it after seven days. */
-  readonly keepPrevious?: boolean | undefined;
-  /** Do not store that data at all. */
-  readonly discardPrevious?: boolean | undefined;
-}
-
-export interface ReplacedData {
-  /** The source from which it can be restored. */
-  readonly source: string;
-  /**
-   * The arguments of the `ordinal` command that brings the replaced data back, as a list with one
-   * entry.
-   */
-  readonly undo: readonly (readonly string[])[];
-}
+import { restoreRecordFor, sourceOf, type DecidedRestore } from '../restore-command.ts';
+import type { ReplacedData } from '../restore-options.ts';
 
 export interface PreviousData {
   readonly record: RestoreRecord;
@@ -64,19 +43,8 @@ export interface PreviousData {
   expire?(own: ReplacedData | undefined): Promise<void>;
 }
 
-export interface ReplaceOptions extends BackupSource, PreviousDataOptions, BlockerOptions {
-  /** Restores only the member with this ordinal, in place. */
-  readonly ordinal?: number | undefined;
-  /** Fill volumes on any node, for a cluster that cannot meet the members' own constraints. */
-  readonly ignorePlacement?: boolean | undefined;
-  /** Called when data has been replaced, also if the application then fails to start. */
-  readonly onReplaced?: (replaced: ReplacedData) => void;
-}
-
-interface Replaced {
-  readonly options: ReplaceOptions;
+interface Replaced extends DecidedRestore {
   readonly members: readonly RestoredMember[];
-  readonly backup: ReadBackup;
   readonly subject: SetName;
   readonly sets: readonly AnySet[];
   /** The workloads that only the backup has. */
@@ -154,28 +122,6 @@ export async function previousData(
   };
 }
 
-function sourceOf(location: string, name: string): string {
-  const path = isRemote(location) ? location.replace(/\/+$/, '') : resolve(location);
-  return path.endsWith(name) ? path : `${path}/${name}`;
-}
-
-export function restoreRecordFor({
-  options,
-  backup,
-}: Pick<Replaced, 'options' | 'backup'>): RestoreRecord {
-  const { from, set = '', ordinal, suspend, image, identityFiles = [] } = options;
-  const flags = [
-    ordinal === undefined ? '--in-place' : `--ordinal=${ordinal}`,
-    ...(suspend ? ['--suspend'] : []),
-    ...(options.ignorePlacement ? ['--ignore-placement'] : []),
-    ...(options.shareCredentials ? ['--share-credentials'] : []),
-    ...(image ? [`--image=${image}`] : []),
-    ...identityFiles.map((file) => `--identity=${resolve(file)}`),
-  ];
-  const original = backup.original?.subject.namespace;
-  return { source: sourceOf(from, backup.name), set, flags, ...(original && { original }) };
-}
-
 /**
  * Returns the location for the replaced data. A backup file holds only one backup, so in that case
  * the data goes into a folder beside the file.
@@ -205,6 +151,7 @@ async function collectPrevious(
   cluster: OpenCluster,
   {
     options,
+    decision,
     backup,
     subject,
     sets,
@@ -230,7 +177,7 @@ async function collectPrevious(
   if (item) throw new OrdinalError('ORD_VOLUME_DATA', `it would lack ${item.what}: ${item.reason}`);
   const known = new Set(objects.map(uidOf));
   const isKept = options.keepPrevious === true;
-  const isOfCopy = !!backup.original || isReplacedDataOfCopy(backup);
+  const isOfCopy = decision.purpose === 'refresh-copy' || isReplacedDataOfCopy(backup);
   return {
     objects: [
       ...objects.filter((object) => !isClaim(object)),

@@ -41,6 +41,8 @@ export function helperFor(
 interface RefillOptions {
   readonly cluster: OpenCluster;
   readonly backup: ReadBackup;
+  /** The PVCs belong to a copy. */
+  readonly isCopy?: boolean;
   readonly target: RestoredMember;
   readonly isClaimNamed?: boolean | undefined;
   /** The name and the owner of the helper's Job. */
@@ -116,7 +118,7 @@ export class VolumeRefill {
     const mayBeShared = !this.#options.isClaimNamed && !unfinished;
     for (const [index, { files: volume, stored }] of this.#volumes.entries()) {
       // In a refresh, the original has a PVC of the same name, which the user must not expand.
-      const where = this.#options.backup.original ? ` in namespace ${volume.namespace}` : '';
+      const where = this.#options.isCopy ? ` in namespace ${volume.namespace}` : '';
       const claim = volume.claim + where;
       const path = mountPathOf(index);
       if (mayBeShared) await refuseForeignEntries(helper, { claim: stored, path, workloads });

@@ -63,9 +63,11 @@ import { helperFor, VolumeRefill } from './refill-volumes.ts';
 import type { RestoredMember } from './restored-members.ts';
 import { withoutPlacement } from '../../../../core/volume-copy/plan/placement.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
+import { isForCopy, type RestoreDecision } from '../plan/decide-restore.ts';
 
 export interface DataReplacement extends BlockerOptions {
   readonly backup: ReadBackup;
+  readonly decision: RestoreDecision;
   /** All members are in one namespace. */
   readonly members: readonly RestoredMember[];
   /** The names of the application's PVCs that stay as they are. */
@@ -100,7 +102,7 @@ export async function replaceData(
   wanted: DataReplacement,
   work: OperationContext,
 ) {
-  const { backup, suspend, kept, isClaimNamed } = wanted;
+  const { backup, decision, suspend, kept, isClaimNamed } = wanted;
   const members = wanted.members.map((one) => (wanted.ignorePlacement ? placedAnywhere(one) : one));
   const { client } = cluster;
   for (const { member } of members) await assertNodeResponds(client, member.pod, work);
@@ -115,6 +117,7 @@ export async function replaceData(
   const placeholderSpec = () => Promise.resolve(template.spec);
   const holder = { job: lease.name, backup: backup.name, placeholderSpec };
   const annotations = { [RESTORE_RECORD]: JSON.stringify(wanted.previous?.record ?? {}) };
+  const common = { cluster, backup, isClaimNamed, isCopy: isForCopy(decision) };
   const steps = members.map((target, index) => {
     const marks = {
       ...annotations,
@@ -128,7 +131,7 @@ export async function replaceData(
         { namespace, name: target.member.name },
         { ...holder, annotations: marks },
       );
-    const refill = new VolumeRefill({ cluster, backup, target, job: own, isClaimNamed }, work);
+    const refill = new VolumeRefill({ ...common, target, job: own }, work);
     return { target, held, refill };
   });
   const intact = steps.flatMap(({ refill }) => refill.claims.map(nameOf));

@@ -7,7 +7,6 @@ import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import { retryIfHelperLost } from '../../../../core/volume-copy/start-again.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
-import type { ReadBackup } from '../../format/read-backup.ts';
 import { CLAIM_SUBJECT, type SetName } from '../../objects/set-name.ts';
 import { isClaimOfActiveMember } from '../../objects/claim-users.ts';
 import { isMemberClaim, isSet } from '../../objects/set-objects.ts';
@@ -24,7 +23,7 @@ import {
 import { planInPlace, storedSubject } from './in-place-plan.ts';
 import { awaitPodsOfDeletedNodes } from './lost-claims.ts';
 import { restoreDataRecords } from './operated-sets.ts';
-import { previousData, type ReplaceOptions } from './previous-data.ts';
+import { previousData } from './previous-data.ts';
 import { replaceData } from './replace-data.ts';
 import { restoreObjects } from '../objects/restore-objects.ts';
 import { selectObjects, type ObjectToRestore } from '../objects/restore-selection.ts';
@@ -35,22 +34,24 @@ import {
 } from '../operators/await-operators.ts';
 import type { RestoredMember } from './restored-members.ts';
 import { markClaimsOfStartedCopy } from '../copies/earlier-copy.ts';
-import { objectsToRestore } from '../isolated/isolated-objects.ts';
 import { withStorageAccess } from '../isolated/storage-access.ts';
+import { isForCopy } from '../plan/decide-restore.ts';
+import type { PreparedRestore } from '../prepare-restore.ts';
+import { objectsForRefresh } from '../copies/open-refresh.ts';
 
-interface InPlace {
-  readonly backup: ReadBackup;
+interface InPlace extends Pick<PreparedRestore, 'backup' | 'decision' | 'options' | 'refresh'> {
   readonly subject: SetName;
-  readonly options: ReplaceOptions;
 }
 
 /** Resolves when the application works with the data of the backup. */
 export async function restoreInPlace(
   cluster: OpenCluster,
-  { backup, subject, options }: InPlace,
+  restore: InPlace,
   work: OperationContext,
 ): Promise<{ members: string[]; made: number; claims: PersistentVolumeClaim[] }> {
   const { client } = cluster;
+  const { backup, subject, decision, options } = restore;
+  const isRefresh = decision.purpose === 'refresh-copy';
   const all = selectObjects(backup, { set: storedSubject(backup, subject) });
   // Only the replacement of the data is retried. Once the application may have started on its new
   // data, nothing is written again.
@@ -58,14 +59,13 @@ export async function restoreInPlace(
     work,
     (attempt) =>
       withStorageAccess(client, { backup, namespace: subject.namespace, work: attempt }, (source) =>
-        planAndReplace(cluster, { backup: source, subject, options, all }, attempt),
+        planAndReplace(cluster, { ...restore, backup: source, all }, attempt),
       ),
   );
   const replaced = await previous.find();
   if (replaced) options.onReplaced?.(replaced);
-  const made =
-    missing.length === 0 ? 0 : await createMissing(cluster, { backup, subject, all }, work);
-  if (backup.original) await markClaimsOfStartedCopy(client, restored);
+  const made = missing.length === 0 ? 0 : await createMissing(cluster, { ...restore, all }, work);
+  if (isRefresh) await markClaimsOfStartedCopy(client, restored);
   const explain = async (cause: unknown) => {
     work.signal.throwIfAborted();
     await assertClaimsStillExist(client, restored, backup.name);
@@ -78,7 +78,7 @@ export async function restoreInPlace(
   };
   const pods = await awaitApplication(cluster, { subject, members }, work).catch(explain);
   await awaitOperators(client, { objects, before }, work).catch(explain);
-  if (backup.original)
+  if (isRefresh)
     await previous.expire?.(replaced).catch((cause: unknown) => {
       work.signal.throwIfAborted();
       work.warn(`the replaced data of earlier refreshes was not deleted: ${errorMessage(cause)}`);
@@ -89,26 +89,18 @@ export async function restoreInPlace(
   return { members: [...new Set(names)], made, claims: restored };
 }
 
-/** A copy gets its objects as a new copy would, so they are isolated if its namespace is. */
 async function createMissing(
   cluster: OpenCluster,
-  { backup, subject, all }: Omit<InPlace, 'options'> & { readonly all: readonly ObjectToRestore[] },
+  { backup, decision, refresh, all }: InPlace & { readonly all: readonly ObjectToRestore[] },
   work: OperationContext,
 ): Promise<number> {
-  const { original } = backup;
-  const objects = original
-    ? objectsToRestore(original.backup, {
-        set: original.subject,
-        newNamespace: subject.namespace,
-        isolated: original.isIsolated,
-      })
-    : all;
+  const objects = refresh ? objectsForRefresh(refresh, decision) : all;
   // The records of a copy were reset with its data.
   const sets = objects.map(({ object }) => object).filter(isSet);
   const wanted = objects.filter(
-    ({ object, volume }) => !volume && !(original && isCoordinationRecord(object, sets)),
+    ({ object, volume }) => !volume && !(refresh && isCoordinationRecord(object, sets)),
   );
-  const restore = { backup, wanted, ignorePlacement: false, isOriginal: !original };
+  const restore = { backup, wanted, ignorePlacement: false, isOriginal: !refresh };
   return (await restoreObjects(cluster, restore, work)).made;
 }
 
@@ -122,22 +114,29 @@ function userNames({ member, set, volumes, workloads }: RestoredMember): string[
 
 async function planAndReplace(
   cluster: OpenCluster,
-  { backup, subject, options, all }: InPlace & { readonly all: readonly ObjectToRestore[] },
+  {
+    backup,
+    subject,
+    decision,
+    options,
+    all,
+  }: InPlace & { readonly all: readonly ObjectToRestore[] },
   work: OperationContext,
 ) {
   const { client } = cluster;
   const { namespace } = subject;
   const claims = all.flatMap(({ volume }) => volume?.claim ?? []);
   await awaitPodsOfDeletedNodes(client, { namespace, claims }, work);
-  let plan = await planInPlace(cluster, { backup, subject }, work);
+  const isCopy = isForCopy(decision);
+  let plan = await planInPlace(cluster, { backup, subject, isCopy }, work);
   refuseOtherBackup(plan.members, { backup, options });
   if (await bindOwnVolumes(client, plan.members, work))
-    plan = await planInPlace(cluster, { backup, subject }, { ...work, warn: () => {} });
+    plan = await planInPlace(cluster, { backup, subject, isCopy }, { ...work, warn: () => {} });
   const { workloads, members, missing, operated } = plan;
   const sets = workloads.filter(isSet);
   const previous = await previousData(
     cluster,
-    { options, backup, subject, members, sets, missing },
+    { options, decision, backup, subject, members, sets, missing },
     work,
   );
   const objects = all.map(({ object }) => object);
@@ -145,7 +144,7 @@ async function planAndReplace(
   const beforeStart = async () => {
     before = await readOperatorManagedObjects(client, objects);
     for (const one of operated) await restoreDataRecords(client, one);
-    const reset = backup.original ? resetRecordsOfCopy : resetCoordinationRecords;
+    const reset = isCopy ? resetRecordsOfCopy : resetCoordinationRecords;
     const names = await reset(client, { sets, stored: backup.objects });
     if (names.length > 0)
       work.warn(`the application's records in these ConfigMaps were reset: ${names.join(', ')}`);
@@ -155,6 +154,7 @@ async function planAndReplace(
     cluster,
     {
       backup,
+      decision,
       members,
       suspend,
       ignorePlacement,
@@ -177,7 +177,7 @@ async function planAndReplace(
 
 function refuseOtherBackup(
   members: readonly { readonly unfinished: string | undefined }[],
-  { backup, options }: Omit<InPlace, 'subject'>,
+  { backup, options }: Pick<InPlace, 'backup' | 'options'>,
 ): void {
   const other = members.find(({ unfinished }) => (unfinished ?? backup.name) !== backup.name);
   if (!other || options.from.includes(backup.name)) return;

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { statusError } from '../../../../core/api/meta/status-error.ts';
 import { checkMember } from '../operators/check-own-databases.ts';
-import { setOfMember } from '../restore.ts';
+import { setOfMember } from './set-of-member.ts';
 import { isVolumeLost } from './lost-claims.ts';
 
 const GROUP = 'databases.ordinal.dev';

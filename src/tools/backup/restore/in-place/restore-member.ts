@@ -11,7 +11,7 @@ import { checkMember } from '../operators/check-own-databases.ts';
 import { membersWithMissingClaims } from '../plan/claim-state.ts';
 import { awaitPodsOfDeletedNodes } from './lost-claims.ts';
 import { restoreClaimRecords } from './operated-sets.ts';
-import { type ReplaceOptions, previousData } from './previous-data.ts';
+import { previousData } from './previous-data.ts';
 import { replaceData } from './replace-data.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
 import { liveSet, restoredMembers, type RestoredMember } from './restored-members.ts';
@@ -20,6 +20,7 @@ import { isSet } from '../../objects/set-objects.ts';
 import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
 import { refuseUnsafeStops } from './unsafe-stops.ts';
 import { isStopped } from '../../../../core/api/ordinal/any-set.ts';
+import type { DecidedRestore } from '../restore-command.ts';
 
 export interface MemberName {
   readonly set: SetName;
@@ -55,10 +56,10 @@ export async function planMember(
 /** Resolves when the member may start with its data. */
 export async function restoreMember(
   cluster: OpenCluster,
-  { backup, options, ...member }: MemberName & { backup: ReadBackup; options: ReplaceOptions },
+  { backup, decision, options, set: subject, ordinal }: MemberName & DecidedRestore,
   work: OperationContext,
 ): Promise<{ name: string; claims: PersistentVolumeClaim[] }> {
-  const { set: subject, ordinal } = member;
+  const member = { set: subject, ordinal };
   const claims = backup.volumes
     .map(({ claim }) => claim)
     .filter((claim) => claim.endsWith(`-${subject.name}-${ordinal}`));
@@ -80,7 +81,7 @@ export async function restoreMember(
   };
   const previous = await previousData(
     cluster,
-    { options: ofSet, backup, subject, members, sets: [set], missing: [] },
+    { options: ofSet, decision, backup, subject, members, sets: [set], missing: [] },
     work,
   );
   const stored = members.flatMap(({ volumes }) => volumes.map((volume) => volume.stored));
@@ -88,7 +89,7 @@ export async function restoreMember(
   const { suspend, ignorePlacement } = options;
   const restored = await replaceData(
     cluster,
-    { backup, members, previous, beforeStart, suspend, ignorePlacement },
+    { backup, decision, members, previous, beforeStart, suspend, ignorePlacement },
     work,
   );
   const replaced = await previous.find();

@@ -1,0 +1,159 @@
+// The precautions against objects that would affect the original once a restore has created them.
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { ignoring, isForbidden } from '../../../../core/api/meta/status-error.ts';
+import { OrdinalError } from '../../../../core/base/errors.ts';
+import { isClaim, titleOf } from '../../objects/stored-objects.ts';
+import type { ObjectToRestore } from '../objects/restore-selection.ts';
+import { waysToReachOriginal, servicesByNamespace, sharedFilesOf } from './reach.ts';
+import { isolationChanges } from '../isolated/isolation-changes.ts';
+import { quotedCommand } from '../../../../core/base/pure/command.ts';
+import { isMemberClaim, isSet } from '../../objects/set-objects.ts';
+import { runsPatroni } from '../copies/patroni.ts';
+import { coordinationRecords, isCoordinationRecord } from '../in-place/coordination-records.ts';
+import { restoreRecordFor } from '../restore-command.ts';
+import { isForCopy } from '../plan/decide-restore.ts';
+import { warning, type CheckedRestore, type Concern, type Selected } from './precaution.ts';
+
+export const REACHES_ORIGINAL = 'it can reach the original';
+const ADVICE_FOR_COPY =
+  'for a copy that cannot reach the original, use --isolated with --new-namespace';
+const ADVICE_FOR_CLUSTER =
+  'this backup is of another cluster; if that still runs, leave these objects out with --exclude-kind, or use --isolated with --new-namespace';
+
+export async function sharedFiles(restore: CheckedRestore): Promise<Concern[]> {
+  if (!isForCopy(restore.decision) || restore.isIsolated) return [];
+  const texts: string[] = [];
+  for (const part of restore.created) texts.push(...(await sharedFileTexts(part, restore)));
+  if (texts.length > 0 && !restore.options.mayReachOriginal) throw sharesFiles(texts);
+  return texts.map(warning);
+}
+
+export async function sharedRecords(restore: CheckedRestore): Promise<Concern[]> {
+  if (!isForCopy(restore.decision)) return [];
+  const texts: string[] = [];
+  for (const part of restore.created) texts.push(...(await sharedRecordTexts(part, restore)));
+  if (texts.length > 0 && !restore.options.mayReachOriginal) throw sharesRecords(texts, restore);
+  return texts.map(warning);
+}
+
+export async function reachOfNewObjects(restore: CheckedRestore): Promise<Concern[]> {
+  const { created, decision, isIsolated, options } = restore;
+  if (isIsolated) return [];
+  const isCopy = isForCopy(decision);
+  const notes: Concern[] = [];
+  const reaching: string[] = [];
+  for (const part of created) {
+    reaching.push(...(await reachingObjects(part, restore)));
+    const source = { backup: part.backup, set: decision.from.subject };
+    for (const { object, text } of isCopy ? isolationChanges(part.wanted, source) : []) {
+      // A NetworkPolicy gives a plain copy no access that it would lack without it.
+      if (object.kind === 'NetworkPolicy') notes.push({ message: `${titleOf(object)} ${text}` });
+      else reaching.push(`${titleOf(object)} ${text}`);
+    }
+  }
+  if (reaching.length === 0) return notes;
+  const doubt = options.mayReachOriginal ? undefined : REACHES_ORIGINAL;
+  const message = isCopy ? ADVICE_FOR_COPY : ADVICE_FOR_CLUSTER;
+  return [...notes, ...reaching.map(warning), { message, doubt }];
+}
+
+const willRun = ({ skipped }: ObjectToRestore) => !skipped || skipped.by === 'operator';
+
+/** Only an original that still exists in this cluster counts. */
+async function sharedFileTexts(
+  { backup, wanted }: Selected,
+  { exists }: CheckedRestore,
+): Promise<string[]> {
+  const texts: string[] = [];
+  const originals = wanted.flatMap(({ original }) => original ?? []);
+  for (const { object, earlier, original } of wanted.filter(willRun)) {
+    const versions = [object, ...(earlier ?? [])];
+    const volumes = new Set(versions.flatMap((one) => sharedFilesOf(one, originals)));
+    if (volumes.size === 0 || !original) continue;
+    // A set may have changed its kind since the backup, so its PVCs count as the original too.
+    const signs = [
+      original,
+      ...backup.objects.filter(isClaim).filter((one) => originals.includes(one)),
+    ];
+    if (!(await someExists(signs, exists))) continue;
+    texts.push(`${titleOf(object)} can write to the original's ${[...volumes].join(' and ')}`);
+  }
+  return texts;
+}
+
+/** A set under another name still has the original's configuration, which names those records. */
+async function sharedRecordTexts(
+  { backup, wanted }: Selected,
+  { cluster: { client }, exists }: CheckedRestore,
+): Promise<string[]> {
+  const texts: string[] = [];
+  for (const { object, original, skipped } of wanted) {
+    if (skipped || !original || !isSet(original) || namespaceOf(object) !== namespaceOf(original))
+      continue;
+    const live = await coordinationRecords(client, [original]).catch(ignoring(isForbidden));
+    const stored = backup.objects.filter((one) => isCoordinationRecord(one, [original]));
+    const names = [...new Set([...(live ?? []), ...stored].map(nameOf))];
+    const claims = backup.objects.filter(
+      (one) =>
+        isClaim(one) && namespaceOf(one) === namespaceOf(original) && isMemberClaim(one, original),
+    );
+    if (names.length === 0 && !runsPatroni(original)) continue;
+    if (!(await someExists([original, ...claims], exists))) continue;
+    const where = names.length > 0 ? `ConfigMap ${names.join(', ')}` : "Patroni's store";
+    texts.push(`${titleOf(object)} would share the original's coordination records in ${where}`);
+  }
+  return texts;
+}
+
+function sharesRecords(texts: readonly string[], restore: CheckedRestore): OrdinalError {
+  const { decision, options } = restore;
+  const { source } = restoreRecordFor(restore);
+  const namespace = decision.from.namespace ?? '';
+  const own = `${namespace}-${decision.target?.name}`.replaceAll('.', '-');
+  const subject = options.set ? [options.set] : [];
+  const words = [
+    'restore',
+    source,
+    ...subject,
+    '-n',
+    namespace,
+    '--new-namespace',
+    own,
+    '--isolated',
+  ];
+  const message = `the copy could join the original and take over as its leader: ${texts.join('; ')}`;
+  const action = `restore an isolated copy, from which you can also get single tables back, with ${quotedCommand('ordinal', ...words)}; or add --may-reach-original`;
+  return new OrdinalError('ORD_RESTORE_REACH', message, { action });
+}
+
+async function someExists(objects: readonly KubernetesObject[], exists: CheckedRestore['exists']) {
+  for (const object of objects) if ((await exists(object)) !== false) return true;
+  return false;
+}
+
+function sharesFiles(texts: readonly string[]): OrdinalError {
+  const message = `the copy could change or delete the original's files: ${texts.join('; ')}`;
+  const action =
+    'use --isolated with --new-namespace to mount them read-only, or add --may-reach-original to let it write to them';
+  return new OrdinalError('ORD_RESTORE_REACH', message, { action });
+}
+
+async function reachingObjects(
+  { backup, wanted }: Selected,
+  { decision, exists }: CheckedRestore,
+): Promise<string[]> {
+  const services = servicesByNamespace(backup.objects);
+  const isCopy = isForCopy(decision);
+  const isElsewhere = decision.origin !== 'own';
+  // Under its own name and in its own cluster, what is restored is the original.
+  if (!isCopy && !isElsewhere) return [];
+  const found = wanted.flatMap(({ object, skipped, original = object }) => {
+    const near = services.get(namespaceOf(original)) ?? [];
+    const around = { original, isCopy, isElsewhere, services: near };
+    return skipped ? [] : waysToReachOriginal(object, around).map((text) => ({ object, text }));
+  });
+  const texts: string[] = [];
+  for (const { object, text } of found)
+    if (isCopy || !(await exists(object))) texts.push(`${titleOf(object)} ${text}`);
+  return texts;
+}

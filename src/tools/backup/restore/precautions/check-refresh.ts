@@ -1,0 +1,75 @@
+// The precautions against an existing copy that would affect its original with the original's data.
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { OrdinalError } from '../../../../core/base/errors.ts';
+import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
+import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
+import { backupObjects } from '../../create/backup-objects.ts';
+import { isRenderedBy } from '../../objects/helm-release.ts';
+import { isSet } from '../../objects/set-objects.ts';
+import { CLAIM_SUBJECT, isSetName, type SetName } from '../../objects/set-name.ts';
+import { claimWorkloads } from '../blockers/claim-workloads.ts';
+import { reachOfLiveCopy } from './reach.ts';
+import { checkCopiedDatabases } from '../copies/check-copied-databases.ts';
+import { refreshCommand } from '../restore-command.ts';
+import { REACHES_ORIGINAL } from './check-new-objects.ts';
+import { warning, type CheckedRestore, type Concern } from './precaution.ts';
+
+export async function copiedDatabases(restore: CheckedRestore): Promise<Concern[]> {
+  const { cluster, backup, decision, refresh, options, work } = restore;
+  if (!refresh || refresh.hasBegun) return [];
+  const { original, workloads, isolation } = refresh;
+  const copy = {
+    backup,
+    set: decision.to.subject!,
+    originals: original.objects.filter((one) => namespaceOf(one) === decision.from.namespace),
+    workloads,
+    again: refreshCommand(restore),
+    isCutOff: isolation === 'complete',
+    mayReach: options.mayReachOriginal === true,
+  };
+  await checkCopiedDatabases(cluster.client, copy, work);
+  return [];
+}
+
+export async function reachOfRefreshedCopy(restore: CheckedRestore): Promise<Concern[]> {
+  const { cluster, decision, refresh, options, work } = restore;
+  if (!refresh || refresh.hasBegun) return [];
+  const set = decision.to.subject!;
+  const live = await objectsOfCopy(cluster, { set, workloads: refresh.workloads }, work);
+  const { shared, reaching } = reachOfLiveCopy(live, refresh.stored);
+  if (shared.length > 0 && !options.mayReachOriginal) {
+    const message = `with the original's data, the copy could change or delete the original's files: ${shared.join('; ')}`;
+    const action = 'mount them read-only in the copy, or add --may-reach-original';
+    throw new OrdinalError('ORD_RESTORE_REACH', message, { action });
+  }
+  const isCutOff = refresh.isolation === 'complete';
+  const texts = [...shared, ...(isCutOff ? [] : reaching)];
+  const message = isCutOff
+    ? `namespace ${set.namespace} stays isolated; the data has the original's passwords`
+    : "the data has the original's passwords and addresses, and what is in volumes is not checked";
+  const doubt = texts.length > 0 && !options.mayReachOriginal ? REACHES_ORIGINAL : undefined;
+  return [...texts.map(warning), { message, doubt }];
+}
+
+async function objectsOfCopy(
+  cluster: OpenCluster,
+  { set, workloads }: { set: SetName; workloads: readonly KubernetesObject[] },
+  { warn }: OperationContext,
+): Promise<readonly KubernetesObject[]> {
+  if (set.kind === CLAIM_SUBJECT)
+    return claimWorkloads([set.name], { live: workloads, stored: [], pods: [] }).map(
+      ({ object }) => object,
+    );
+  const kind = workloads.find((one) => isSet(one) && nameOf(one) === set.name)?.kind;
+  try {
+    const read = await backupObjects(cluster, isSetName(set) && kind ? { ...set, kind } : set);
+    for (const { what, reason } of read.leftOut) warn(`not checked: ${what}: ${reason}`);
+    return read.objects;
+  } catch (error) {
+    // The copy has only its PVCs left, or Helm has not installed it.
+    if (!(error instanceof OrdinalError) || error.code !== 'ORD_BACKUP_WHAT') throw error;
+    return set.kind === 'Helm release'
+      ? workloads.filter((one) => isRenderedBy(one, set.name))
+      : [];
+  }
+}

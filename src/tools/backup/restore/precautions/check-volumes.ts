@@ -1,0 +1,65 @@
+// The precautions about PVCs that keep their names, and about their earlier volumes.
+import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
+import { nameOf } from '../../../../core/api/meta/object.ts';
+import type { Client } from '../../../../core/client/client.ts';
+import { listVolumes } from '../../../../core/volume-guard/guard.ts';
+import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
+import { isClaim } from '../../objects/stored-objects.ts';
+import type { ObjectToRestore } from '../objects/restore-selection.ts';
+import { releasedVolumes, reserveVolumeAdvice, swapVolumeAdvice } from './released-volumes.ts';
+import { droppedDataSources } from './data-sources.ts';
+import { withoutLostVolumes } from '../../../../core/client/lost-volumes.ts';
+import { warning, type CheckedRestore, type Concern } from './precaution.ts';
+
+export async function lostDataSources({ decision, selected, exists }: CheckedRestore) {
+  if (decision.purpose === 'create-copy') return [];
+  const concerns: Concern[] = [];
+  for (const { object, text } of selected.flatMap(({ wanted }) => droppedDataSources(wanted)))
+    if (!(await exists(object))) concerns.push(warning(text));
+  return concerns;
+}
+
+export async function newerReleasedVolumes({
+  cluster,
+  decision,
+  selected,
+  exists,
+}: CheckedRestore) {
+  const { purpose, extent } = decision;
+  if (purpose === 'create-copy') return [];
+  const concerns: Concern[] = [];
+  for (const { backup, wanted } of selected) {
+    const claims = restoredClaims(wanted, extent.of === 'member' ? extent.ordinal : undefined);
+    for (const one of await usableReleasedVolumes(cluster.client, claims, backup.name)) {
+      const swapping = `warning: ${swapVolumeAdvice(one, backup.objects)}`;
+      const isMissing = extent.of === 'missing' && !(await exists(one.claim));
+      concerns.push({
+        message: isMissing ? `warning: ${reserveVolumeAdvice(one)}` : swapping,
+        doubt: 'a Released volume may have newer data',
+        afterwards: swapping,
+      });
+    }
+  }
+  return concerns;
+}
+
+async function usableReleasedVolumes(
+  client: Client,
+  claims: readonly PersistentVolumeClaim[],
+  backup: string,
+) {
+  if (claims.length === 0) return [];
+  const volumes = (await listVolumes(client)) ?? [];
+  const released = releasedVolumes(claims, { volumes, backup });
+  const named = volumes.filter((volume) => released.some((one) => one.volume === nameOf(volume)));
+  const usable = (await withoutLostVolumes(client, named)).map(nameOf);
+  return released.filter(({ volume }) => usable.includes(volume));
+}
+
+function restoredClaims(wanted: readonly ObjectToRestore[], ordinal: number | undefined) {
+  const isOfMember = (claim: PersistentVolumeClaim) =>
+    wanted.some(({ object }) => memberClaimParts(nameOf(claim), object)?.ordinal === `${ordinal}`);
+  return wanted
+    .flatMap(({ object, volume }) => (volume && isClaim(object) ? object : []))
+    .filter((claim) => ordinal === undefined || isOfMember(claim));
+}

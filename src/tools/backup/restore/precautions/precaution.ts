@@ -1,0 +1,47 @@
+// What a precaution gets to see, and how it answers.
+import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
+import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
+import type { ReadBackup } from '../../format/read-backup.ts';
+import type { ObjectToRestore } from '../objects/restore-selection.ts';
+import type { PreparedRestore } from '../prepare-restore.ts';
+
+/** The objects that one backup contributes. */
+export interface Selected {
+  readonly backup: ReadBackup;
+  readonly wanted: readonly ObjectToRestore[];
+}
+
+export interface CheckedRestore extends PreparedRestore {
+  readonly cluster: OpenCluster;
+  readonly work: OperationContext;
+  /** All objects of the restore, under the names of its target. */
+  readonly selected: readonly Selected[];
+  /** The objects that are created unless they exist. A restore in place seldom has any. */
+  readonly created: readonly Selected[];
+  /** Those objects are isolated. */
+  readonly isIsolated: boolean;
+  /** Undefined if the user may not find out. */
+  readonly exists: (object: KubernetesObject) => Promise<boolean | undefined>;
+}
+
+export interface Concern {
+  /** Is printed at once. */
+  readonly message?: string;
+  /** Completes the question "Restore although …?". Without a terminal, the restore continues. */
+  readonly doubt?: string | undefined;
+  /** Needs a confirmation or `--allow-data-loss`. Without either, the restore is refused. */
+  readonly loss?: {
+    /** A clause that completes "Restore although …?" and "nothing was changed, because …". */
+    readonly reason: string;
+    /** What to do if the loss is not meant. */
+    readonly advice: string;
+  };
+  /** Is printed when the restore has ended. */
+  readonly afterwards?: string;
+}
+
+/** Changes nothing. It throws OrdinalError to refuse the restore. */
+export type Precaution = (restore: CheckedRestore) => Concern[] | Promise<Concern[]>;
+
+export const warning = (text: string): Concern => ({ message: `warning: ${text}` });

@@ -1,0 +1,116 @@
+// Reads what the decision about a restore needs, and fits the backup to what was decided. It
+// changes nothing.
+import { namespaceOf } from '../../../core/api/meta/object.ts';
+import type { OrdinalError } from '../../../core/base/errors.ts';
+import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import {
+  operationContextOf,
+  type OperationContext,
+} from '../../../core/volume-copy/operation-context.ts';
+import { identityOf, recordedIdentity } from '../format/cluster-id.ts';
+import type { ReadBackup } from '../format/read-backup.ts';
+import type { SetName } from '../objects/set-name.ts';
+import { finishedJobsOf } from '../objects/stored-jobs.ts';
+import { adaptToClusterStorage } from './claims/fit-storage.ts';
+import { openRefresh, type Refresh } from './copies/open-refresh.ts';
+import { isOnlyOperatedMember } from './in-place/operated-sets.ts';
+import { setOfMember } from './in-place/set-of-member.ts';
+import { withoutExcluded } from './objects/excluded-objects.ts';
+import { openBackup, warnOfLeftOut, type OpenBackup } from './open-backup.ts';
+import type { RestoreDecision, RestoreFacts } from './plan/decide-restore.ts';
+import type { RestoreRequest } from './plan/restore-request.ts';
+import type { RestoreOptions } from './restore-options.ts';
+
+interface Source extends Required<OpenBackup> {
+  /** A volume is much smaller than in an earlier backup, which a warning has named. */
+  readonly isSmaller: boolean;
+}
+
+export interface PreparedRestore {
+  readonly decision: RestoreDecision;
+  readonly options: RestoreOptions;
+  /** In a refresh, it is presented as if it had been taken of the copy. */
+  readonly backup: ReadBackup;
+  /** The backups to restore from. The namespaces of a cluster may come from several. */
+  readonly parts: readonly ReadBackup[];
+  /** The namespaces of a cluster for which no backup could be chosen. */
+  readonly refusals: readonly OrdinalError[];
+  readonly isSmaller: boolean;
+  readonly refresh?: Refresh;
+}
+
+export async function openSource(
+  cluster: OpenCluster,
+  { extent, target }: RestoreRequest,
+  options: RestoreOptions,
+): Promise<Source> {
+  const work = operationContextOf(options);
+  const isReplacing = extent.of !== 'missing';
+  let isSmaller = false;
+  const opened = await openBackup(cluster, {
+    ...options,
+    mayContinue: isReplacing || !target,
+    refreshed: isReplacing ? target : undefined,
+    onSmaller: () => (isSmaller = true),
+  });
+  const { split = (one: ReadBackup) => [one], refusals = [] } = opened;
+  const objects = withoutExcluded(opened.backup.objects, options, work.warn);
+  const backup = { ...opened.backup, objects };
+  for (const part of split(backup)) warnOfLeftOut(part, opened.set, work);
+  return { ...opened, backup, split, refusals, isSmaller };
+}
+
+export async function readFacts(
+  { client }: OpenCluster,
+  { extent, target }: RestoreRequest,
+  { backup, set: subject }: Source,
+): Promise<RestoreFacts> {
+  const namespace = subject?.namespace ?? onlyNamespaceOf(backup);
+  const isOnlyMember =
+    !!subject &&
+    extent.of === 'member' &&
+    (await isOnlyOperatedMember(
+      client,
+      setOfMember(backup, subject, extent.ordinal),
+      extent.ordinal,
+    ));
+  return {
+    source: { cluster: recordedIdentity(backup.info), namespace, subject },
+    here: await identityOf(client, target?.namespace ?? namespace),
+    isOnlyMember,
+  };
+}
+
+function onlyNamespaceOf({ objects }: ReadBackup): string | undefined {
+  const namespaces = [...new Set(objects.map(namespaceOf))].filter((one) => one !== '');
+  return namespaces.length === 1 ? namespaces[0] : undefined;
+}
+
+export async function fitToTarget(
+  { client }: OpenCluster,
+  { source, decision, options }: Pick<PreparedRestore, 'decision' | 'options'> & { source: Source },
+  work: OperationContext,
+): Promise<PreparedRestore> {
+  const { backup, set, refusals, isSmaller } = source;
+  const prepared = { decision, options, backup, parts: [backup], refusals, isSmaller };
+  if (decision.purpose === 'refresh-copy') {
+    const { forCopy, refresh } = await openRefresh(client, prepared, work);
+    return { ...prepared, backup: forCopy, parts: [forCopy], refresh };
+  }
+  if (decision.extent.of !== 'missing') return prepared;
+  const parts = source.split(
+    await adaptToClusterStorage(client, backup, { ...options, set, ...work }),
+  );
+  for (const part of parts) warnOfFinishedJobs(part, set, work);
+  return { ...prepared, parts };
+}
+
+function warnOfFinishedJobs(
+  { info, objects }: ReadBackup,
+  set: SetName | undefined,
+  work: OperationContext,
+) {
+  const near = new Set((set ? [set.namespace] : objects.map(namespaceOf)).map(finishedJobsOf));
+  for (const { what, reason } of info.notes ?? [])
+    if (near.has(what)) work.warn(`${what}: ${reason}`);
+}

@@ -1,0 +1,61 @@
+// Writes a decided restore as the command that replaces the data of its target, for the record of
+// an unfinished restore and for advice.
+import { resolve } from 'node:path';
+import { keyOf, nameOf } from '../../../core/api/meta/object.ts';
+import { commandOf } from '../../../core/base/pure/command.ts';
+import type { ReadBackup } from '../format/read-backup.ts';
+import { isSet } from '../objects/set-objects.ts';
+import { restoreArguments, type RestoreRecord } from '../plan/restore-record.ts';
+import { isRemote } from '../storage/open-location.ts';
+import { isForCopy, type RestoreDecision } from './plan/decide-restore.ts';
+import { targetWord } from './plan/restore-request.ts';
+import type { ReplaceOptions } from './restore-options.ts';
+
+export interface DecidedRestore {
+  readonly decision: RestoreDecision;
+  readonly backup: ReadBackup;
+  readonly options: ReplaceOptions;
+}
+
+export function sourceOf(location: string, name: string): string {
+  const path = isRemote(location) ? location.replace(/\/+$/, '') : resolve(location);
+  return path.endsWith(name) ? path : `${path}/${name}`;
+}
+
+export function restoreRecordFor({ decision, options, backup }: DecidedRestore): RestoreRecord {
+  const { from, suspend, image, identityFiles = [] } = options;
+  const { extent, target } = decision;
+  const flags = [
+    extent.of === 'member' ? `--ordinal=${extent.ordinal}` : '--in-place',
+    ...(suspend ? ['--suspend'] : []),
+    ...(options.ignorePlacement ? ['--ignore-placement'] : []),
+    ...(options.shareCredentials ? ['--share-credentials'] : []),
+    ...(image ? [`--image=${image}`] : []),
+    ...identityFiles.map((file) => `--identity=${resolve(file)}`),
+  ];
+  const source = sourceOf(from, backup.name);
+  const original = decision.from.namespace;
+  if (!isForCopy(decision) || original === undefined)
+    return { source, set: options.set ?? '', flags };
+  const word = options.set ?? subjectOf(backup, original);
+  return { source, set: targetWord(word, target), flags, original };
+}
+
+/** The command that refreshes the copy which this restore creates or refreshes. */
+export function refreshCommand(restore: DecidedRestore) {
+  const { previousTo, keepPrevious, discardPrevious } = restore.options;
+  return commandOf(
+    'ordinal',
+    ...restoreArguments(restoreRecordFor(restore), restore.decision.to.namespace ?? ''),
+    ...(previousTo ? [`--previous-to=${previousTo}`] : []),
+    ...(keepPrevious ? ['--keep-previous'] : []),
+    ...(discardPrevious ? ['--discard-previous'] : []),
+  );
+}
+
+/** The word for what the backup was taken of, such as `sts/db` or `mongodb/shop`. */
+function subjectOf({ info, objects }: ReadBackup, namespace: string): string {
+  const set = objects.find((one) => isSet(one) && keyOf(one) === info.set);
+  if (set) return `${set.kind.toLowerCase()}/${nameOf(set)}`;
+  return info.set?.split('/')[1]?.replace('.', '/') ?? `namespace/${namespace}`;
+}
