@@ -44,7 +44,7 @@ export async function openLocation(
   }
   const path = resolve(words);
   if (isBackupName(basename(path)) && !words.endsWith('.tar')) {
-    const isInFile = statSync(dirname(path), { throwIfNoEntry: false })?.isFile();
+    const isInFile = statsOf(dirname(path))?.isFile();
     const place = (isInFile ? fileLocationWithHolds : folderLocation)(dirname(path), nowMs);
     return { place, backup: basename(path) };
   }
@@ -57,8 +57,18 @@ export const isRemote = (words: string) => words.startsWith('s3:') || isRestic(w
 
 /** A path that does not exist yet is a file if it has an extension. */
 export function isFolder(words: string): boolean {
-  const stats = statSync(resolve(words), { throwIfNoEntry: false });
+  const stats = statsOf(resolve(words));
   return stats?.isDirectory() ?? (words.endsWith('/') || extname(resolve(words)) === '');
+}
+
+/** Undefined if the path does not exist. Node.js 20 throws if it leads through a file. */
+function statsOf(path: string) {
+  try {
+    return statSync(path, { throwIfNoEntry: false });
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOTDIR') return undefined;
+    throw error;
+  }
 }
 
 async function openBucket(
