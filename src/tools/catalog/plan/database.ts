@@ -110,6 +110,12 @@ export interface DataFileLayout {
   readonly directories?: Partial<Record<ImageFamily, string | ((major: number) => string)>>;
   /** The volume that the official image declares for the data files. */
   readonly volume?: string | ((major: number) => string);
+  /**
+   * Shell patterns for the names of files that the server writes when it starts or saves its data.
+   */
+  readonly names?: readonly string[];
+  /** The server writes files when it first starts, even if it never gets any data. */
+  readonly alwaysWrites?: true;
   /** The variable that moves them. */
   readonly variable?: string;
   /**
@@ -165,6 +171,8 @@ export interface PersistenceOption {
   readonly off: RegExp;
   /** Whether the official image disables it by default. */
   readonly isOffByDefault?: true;
+  /** Each write reaches the files at once, and not only with the next periodic save. */
+  readonly isContinuous?: true;
 }
 
 export interface MembershipRules {
@@ -175,6 +183,11 @@ export interface MembershipRules {
   readonly quorum?: true | RegExp;
   /** Each member has a part of the data. */
   readonly isSharded?: true;
+  /**
+   * The servers of Docker's official image know nothing of each other, unless a setting matches
+   * `joinedBy`. With `byVariables`, the image's variables alone can join them.
+   */
+  readonly standalone?: { readonly joinedBy: RegExp; readonly byVariables?: true };
   /** How a member leaves properly. */
   readonly advice: string;
 }

@@ -3,12 +3,6 @@ import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/me
 import type { Acceptance, Finding, RuleName } from './finding.ts';
 import { RULE_TRAITS } from './rule-traits.ts';
 
-/**
- * The prefix of the annotation that accepts a finding. The name of a rule follows it, and the
- * annotation's value is the reason.
- */
-export const ACCEPT_ANNOTATION = 'lint.ordinal.dev/accept-';
-
 export type AcceptanceTarget = Pick<Acceptance, 'object' | 'namespace' | 'from' | 'severity'> & {
   readonly rule: string;
 };
@@ -53,7 +47,8 @@ export const isAudited = (rule: RuleName) =>
  * application and not just for one.
  */
 export const isRecurringRule = (rule: RuleName) =>
-  isAudited(rule) || /^(secret-needs-lookup|secret-regenerated|value-ignored)$/.test(rule);
+  isAudited(rule) ||
+  /^(secret-needs-lookup|secret-regenerated|value-ignored|replicas-unrelated)$/.test(rule);
 
 interface Run {
   readonly findings: readonly Finding[];

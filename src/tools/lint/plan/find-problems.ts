@@ -1,5 +1,6 @@
 // Applies all rules, and marks the findings that the user has accepted.
-import { ACCEPT_ANNOTATION, acceptsFinding } from './acceptance.ts';
+import { acceptsFinding } from './acceptance.ts';
+import { ACCEPT_ANNOTATION } from '../../catalog/plan/data/data-outside.ts';
 import { changeOf, withoutUpgrade, type Change, type Rule } from './change.ts';
 import {
   RULE_NAMES,
@@ -31,6 +32,7 @@ import { pvcDeleted } from './rules/pvc-deleted.ts';
 import { pvcDeletedOnRollback } from './rules/pvc-deleted-on-rollback.ts';
 import { pvcDeletedOnUninstall } from './rules/pvc-deleted-on-uninstall.ts';
 import { pvcShared } from './rules/pvc-shared.ts';
+import { replicasUnrelated } from './rules/replicas-unrelated.ts';
 import { rollingUpdateOnRwo } from './rules/rolling-update-on-rwo.ts';
 import { secretNeedsLookup } from './rules/secret-needs-lookup.ts';
 import { secretRegenerated } from './rules/secret-regenerated.ts';
@@ -64,6 +66,7 @@ const IMPLEMENTATIONS: Record<RuleName, Rule> = {
   'secret-needs-lookup': secretNeedsLookup,
   'rolling-update-on-rwo': rollingUpdateOnRwo,
   'pvc-shared': pvcShared,
+  'replicas-unrelated': replicasUnrelated,
   'data-not-on-pvc': dataNotOnPvc,
   'eviction-blocked': evictionBlocked,
   'budgets-overlap': budgetsOverlap,

@@ -1,10 +1,9 @@
 // Finds databases that may look persistent, but keep their data outside any PVC: on a node, on NFS
 // or in memory.
 import type { PersistenceOption } from '../../../catalog/plan/database.ts';
-import { imageFamilyOf } from '../../../catalog/plan/families.ts';
-import { commandAndConfigTextsOf, variablesOf } from '../../../catalog/plan/data/data-paths.ts';
+import { isTurnedOff } from '../../../catalog/plan/data/persistence.ts';
 import { hasPvc } from '../../../catalog/plan/data/data-directories.ts';
-import { inlineVolumesOf, type AuditedDatabase } from '../databases.ts';
+import { inlineVolumesOf } from '../databases.ts';
 import type { AuditRule } from '../finding.ts';
 
 /**
@@ -37,7 +36,8 @@ export const dataOnNodesRule: AuditRule = (facts) =>
 export const persistenceOffRule: AuditRule = ({ stores }) =>
   stores.flatMap((store) => {
     const { name, persistence } = store.database;
-    if (!persistence || !hasPvc(store) || !storesNothing(store, persistence.ways)) return [];
+    const isOff = (way: PersistenceOption) => isTurnedOff(way, store);
+    if (!persistence || !hasPvc(store) || !persistence.ways.every(isOff)) return [];
     const options = persistence.ways.map(({ option }) => `\`${option}\``).join(' and ');
     return {
       rule: 'persistence-off',
@@ -47,30 +47,3 @@ export const persistenceOffRule: AuditRule = ({ stores }) =>
       steps: [{ how: `${persistence.advice} If it is a cache, accept this finding.` }],
     };
   });
-
-function storesNothing(store: AuditedDatabase, ways: readonly PersistenceOption[]): boolean {
-  const { container, workload, application, database } = store;
-  const own = commandAndConfigTextsOf(container, workload, application);
-  const texts = [...own, ...variablesOf(container, workload, application).values()];
-  // The defaults are not assumed if the server names a config file that we cannot read, such as one
-  // from a Secret or from the image.
-  const isFileRead = ways.some(({ option }) => valuesIn(own, inFile(option)).length > 0);
-  const hasDefaults =
-    imageFamilyOf(container.image, database) === 'official' &&
-    (isFileRead || !/\.conf\b/.test(own.at(-1) ?? ''));
-  return ways.every(({ option, off, isOffByDefault }) => {
-    // A command-line argument overrides the config files. We cannot tell which of several files is
-    // used, so all of them must turn the option off.
-    const ofArguments = valuesIn(texts, String.raw`(?<![\w-])--${option}["']?(?!\S)`);
-    const values = ofArguments.length > 0 ? ofArguments : valuesIn(own, inFile(option));
-    return values.length > 0 ? values.every((one) => off.test(one)) : isOffByDefault && hasDefaults;
-  });
-}
-
-const inFile = (option: string) => String.raw`^[ \t]*${option}(?=[ \t])`;
-
-/** For each text that has the pattern, the start of what follows its last occurrence. */
-function valuesIn(texts: readonly string[], pattern: string): string[] {
-  const setting = new RegExp(String.raw`${pattern}[ \t]*(?=(.{0,20}))`, 'gm');
-  return texts.flatMap((text) => [...text.matchAll(setting)].at(-1)?.[1] ?? []);
-}

@@ -15,6 +15,8 @@ import {
   type ContainerInVersion,
 } from './data-paths.ts';
 import {
+  allContainers,
+  mountsOf,
   containersOn,
   objectInNamespaceOf,
   type KnownObjects,
@@ -55,6 +57,8 @@ export interface Directory extends PathLocation {
   readonly content: string;
   /** In the container. */
   readonly path: string;
+  /** Only the names of settings or volumes suggest that the server has its data there. */
+  readonly isGuess?: true;
 }
 
 export const outlivesPod = ({ storage }: PathLocation) =>
@@ -129,19 +133,29 @@ function mountedInside(main: Directory, server: DatabaseContainer): Directory[] 
     const location = locateContainerPath(mountPath, server);
     const isData = !OTHER_FILES.test(inner) && !/cache|sock|plugin|dump|backup/.test(inner);
     return isData && ['emptyDir', 'ephemeral'].includes(location.storage) && outlivesPod(main)
-      ? { content: `directory ${inner}`, path: mountPath, ...location }
+      ? { content: `directory ${inner}`, path: mountPath, ...location, isGuess: true as const }
       : [];
   });
 }
 
 /** The data directories that a backup of the PVCs would miss. A cache has none. */
 export function directoriesOffPvc(server: DatabaseContainer): Directory[] {
-  if (server.database.mayBeCache && server.workload.disks.length === 0) return [];
+  if (server.database.mayBeCache && !hasOwnPvc(server)) return [];
   return directoriesOf(server).filter(({ storage }) => storage !== 'pvc');
 }
 
 export const hasPvc = ({ container, workload }: ContainerInVersion) =>
   containersOn(workload, workload.disks).includes(container);
+
+/** The PVCs that are meant for the server, because it mounts them or no container does. */
+export const ownDisksOf = ({ container, workload }: ContainerInVersion) =>
+  workload.disks.filter(
+    (disk) =>
+      mountsOf(container, disk).length > 0 ||
+      allContainers(workload).every((other) => mountsOf(other, disk).length === 0),
+  );
+
+export const hasOwnPvc = (server: ContainerInVersion) => ownDisksOf(server).length > 0;
 
 /** The claim templates whose PVCs no container mounts. */
 export function unmountedTemplatesOf({ object, disks }: Workload): PvcVolume[] {
@@ -158,7 +172,9 @@ const filesAt = (path: string, server: DatabaseContainer): Directory => ({
 function dataDirectoryOf(server: DatabaseContainer, settings: string): Directory | undefined {
   const { container, workload } = server;
   const path = backendOf(server, 'directory') ?? certainPathOf(server, settings);
-  const directory = path === undefined ? likelyDirectoryOf(server) : filesAt(path, server);
+  const likely = path === undefined ? likelyDirectoryOf(server) : undefined;
+  const directory: Directory | undefined =
+    path === undefined ? likely && { ...likely, isGuess: true } : filesAt(path, server);
   // A container with a custom command and no volume may be using the database image only as a
   // client.
   const mayBeClient = container.command && workload.disks.length === 0;
@@ -203,7 +219,7 @@ const SETTINGS_FOLDER = /conf|\.cnf|^\/etc\/my/;
  * Whether the data directory may be chosen by a setting that cannot be read, because it has an
  * unknown form or is not in the manifests.
  */
-function mayBeRedirected(server: DatabaseContainer, settings: string, usual = ''): boolean {
+export function mayBeRedirected(server: DatabaseContainer, settings: string, usual = ''): boolean {
   const { container, workload, application } = server;
   const { command = [], args = [], volumeMounts = [], workingDir } = container;
   if (workingDir || STARTS_WITH_FILE.test([...command, ...args].join(' '))) return true;

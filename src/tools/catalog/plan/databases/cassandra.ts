@@ -25,6 +25,8 @@ export const CASSANDRA = {
     advice: `Run nodetool upgradesstables after each step. ${STEPWISE_ADVICE}`,
   },
   files: {
+    names: ['CommitLog-*.log', '*-Data.db'],
+    alwaysWrites: true,
     directories: { official: '/var/lib/cassandra', Bitnami: '/bitnami/cassandra/data' },
     volume: '/var/lib/cassandra',
     owner: { user: 999 },

@@ -5,7 +5,11 @@ export const CLICKHOUSE: Database = {
   name: 'ClickHouse',
   image: /(^|-)clickhouse(-|$)/,
   official: /^(clickhouse|yandex)\//,
-  files: { directories: { Bitnami: '/bitnami/clickhouse/data' } },
+  files: {
+    names: ['status', 'uuid'],
+    alwaysWrites: true,
+    directories: { Bitnami: '/bitnami/clickhouse/data' },
+  },
   members: {
     advice: 'Move the data of a shard away first, and drop each replica with SYSTEM DROP REPLICA.',
   },

@@ -34,6 +34,8 @@ export const ELASTICSEARCH = {
     advice: REINDEX_ADVICE,
   },
   files: {
+    names: ['node.lock', 'segments_*', '*.st'],
+    alwaysWrites: true,
     directories: {
       official: '/usr/share/elasticsearch/data',
       Bitnami: '/bitnami/elasticsearch/data',

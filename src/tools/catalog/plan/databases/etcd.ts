@@ -8,6 +8,8 @@ export const ETCD: Database = {
   official: /^(coreos|etcd-development)\//,
   versions: { digits: 2, opens: 'next', advice: STEPWISE_ADVICE },
   files: {
+    names: ['*.wal', '*.snap', 'db'],
+    alwaysWrites: true,
     directories: { Bitnami: '/bitnami/etcd/data' },
     further: [{ content: 'write-ahead log', setting: /ETCD_WAL_DIR|wal-dir/ }],
   },

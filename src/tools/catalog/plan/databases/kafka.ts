@@ -89,7 +89,11 @@ export const KAFKA = {
     mayRefuseLater: 2,
     advice: `Kafka 4 needs KRaft instead of ZooKeeper. ${STEPWISE_ADVICE}`,
   },
-  files: { directories: { Bitnami: '/bitnami/kafka/data' } },
+  files: {
+    names: ['meta.properties', '*-checkpoint'],
+    alwaysWrites: true,
+    directories: { Bitnami: '/bitnami/kafka/data' },
+  },
   members: {
     quorum: /process[._]roles\W[^\n]*controller/i,
     isSharded: true,

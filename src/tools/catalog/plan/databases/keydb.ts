@@ -6,6 +6,7 @@ import { LIKE_REDIS } from './redis.ts';
 export const KEYDB: Database = {
   name: 'KeyDB',
   image: /^keydb(-|$)/,
+  official: /^eqalpha\/keydb$/,
   ...LIKE_REDIS,
   versions: {
     patterns: [/:(?:\w+_)?v?(\d+\.\d+)/],

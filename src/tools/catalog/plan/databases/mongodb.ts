@@ -78,6 +78,8 @@ export const MONGODB: Database = {
     advice: `Before each step, set featureCompatibilityVersion to the running series. ${STEPWISE_ADVICE}`,
   },
   files: {
+    names: ['WiredTiger*', 'mongod.lock', '*.wt'],
+    alwaysWrites: true,
     directories: { official: '/data/db', Percona: '/data/db', Bitnami: '/bitnami/mongodb/data/db' },
     volume: '/data/db',
     option: /db[pP]ath/,

@@ -45,6 +45,8 @@ export const MYSQL = {
     advice: STEPWISE_ADVICE,
   },
   files: {
+    names: ['auto.cnf', 'ibdata1', 'ibtmp1', 'ib_logfile*', 'aria_log_control', '*.ibd'],
+    alwaysWrites: true,
     option: /datadir/,
     further: [{ content: 'redo log', setting: /innodb[-_]log[-_]group[-_]home[-_]dir/ }],
     directories: {
@@ -57,6 +59,7 @@ export const MYSQL = {
     owner: { user: 999 },
   },
   members: {
+    standalone: { joinedBy: /replica|master|slave|server[-_]id|wsrep|galera|ndb/i },
     advice:
       'Make sure that the primary stays, and let the members of a Galera cluster or a replication group leave one by one.',
   },

@@ -16,6 +16,8 @@ export const OPENSEARCH: Database = {
     advice: REINDEX_ADVICE,
   },
   files: {
+    names: ELASTICSEARCH.files.names,
+    alwaysWrites: true,
     noneIf: ELASTICSEARCH.files.noneIf,
     directories: { official: '/usr/share/opensearch/data', Bitnami: '/bitnami/opensearch/data' },
   },

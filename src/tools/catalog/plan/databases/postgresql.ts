@@ -124,6 +124,8 @@ export const POSTGRESQL: Database = {
     advice: `${DUMP_ADVICE} pg_upgrade can convert the files instead.`,
   },
   files: {
+    names: ['PG_VERSION', 'pg_control', 'postmaster.pid'],
+    alwaysWrites: true,
     directories: {
       official: (major) => `/var/lib/postgresql/${major >= 18 ? `${major}/docker` : 'data'}`,
       Bitnami: '/bitnami/postgresql/data',
@@ -150,7 +152,12 @@ export const POSTGRESQL: Database = {
     },
     onOtherLibc: 'Text is then sorted differently, which corrupts indexes until you run REINDEX.',
   },
-  members: { advice: 'Make sure that the primary is one of the members that stay.' },
+  members: {
+    standalone: {
+      joinedBy: /replica|standby|primary_conninfo|basebackup|subscription|citus|patroni|repmgr/i,
+    },
+    advice: 'Make sure that the primary is one of the members that stay.',
+  },
   shutdown:
     'After SIGTERM, PostgreSQL waits until all clients have disconnected. Add a preStop hook that runs `pg_ctl stop -m fast`, or sends SIGINT to the server.',
   awaitsClients: /received smart shutdown request|the database system is shutting down/,

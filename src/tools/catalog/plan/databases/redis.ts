@@ -16,6 +16,7 @@ export const REDIS = {
     advice: BACKUP_ADVICE,
   },
   files: {
+    names: ['*.rdb', '*.aof'],
     directories: { official: '/data' },
     option: /dir/,
     owner: { user: 999 },
@@ -53,7 +54,7 @@ export const REDIS = {
     ways: [
       // `--save` with an empty argument is followed directly by the next option, or by nothing.
       { option: 'save', off: /^(""|''|--|$)/ },
-      { option: 'appendonly', off: /^["']?no\b/, isOffByDefault: true },
+      { option: 'appendonly', off: /^["']?no\b/, isOffByDefault: true, isContinuous: true },
     ],
     advice:
       'Set `appendonly yes`. Run `CONFIG SET appendonly yes` first, or the restart loses the data.',

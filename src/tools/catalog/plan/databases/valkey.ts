@@ -1,7 +1,7 @@
 // Valkey, which was derived from Redis 7.2.
 import type { Database } from '../database.ts';
 import { BACKUP_ADVICE } from '../upgrade-advice.ts';
-import { LIKE_REDIS } from './redis.ts';
+import { LIKE_REDIS, REDIS } from './redis.ts';
 
 export const VALKEY: Database = {
   name: 'Valkey',
@@ -14,6 +14,10 @@ export const VALKEY: Database = {
     opensFilesOf: { Redis: '7.2', KeyDB: '6' },
     advice: BACKUP_ADVICE,
   },
-  files: { directories: { official: '/data' }, option: /dir/ },
+  files: {
+    names: REDIS.files.names,
+    directories: { official: '/data' },
+    option: /dir/,
+  },
   otherKinds: /^Valkey(Cluster|Replication|Failover)?\./,
 };

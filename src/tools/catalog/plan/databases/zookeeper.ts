@@ -5,6 +5,8 @@ export const ZOOKEEPER: Database = {
   name: 'ZooKeeper',
   image: /^(cp-|kubernetes-)?zookeeper(-|$)/,
   files: {
+    names: ['myid', 'snapshot.*', 'log.*'],
+    alwaysWrites: true,
     directories: { Bitnami: '/bitnami/zookeeper/data' },
     further: [{ content: 'transaction log', setting: /ZOO_DATA_LOG_DIR|dataLogDir/ }],
   },

@@ -14,7 +14,8 @@ import {
   type Directory,
   type DatabaseContainer,
 } from '../../../catalog/plan/data/data-directories.ts';
-import { volumePathOf } from '../../../catalog/plan/data/data-paths.ts';
+import { locationText, lossText, mountAdvice } from '../../../catalog/plan/data/data-outside.ts';
+import { hasHiddenSettings, runsOtherProgram } from '../../../catalog/plan/data/hidden-settings.ts';
 import type { Problem } from '../finding.ts';
 import { listText } from '../object-names.ts';
 import type { Workload } from '../../../catalog/plan/data/workload.ts';
@@ -70,7 +71,8 @@ function mountedLater(old: Workload, next: Workload): Problem | undefined {
 
 function lostWithPod(workload: Workload, application: Application): Problem | undefined {
   const server = serverIn(workload, application);
-  const lost = server && directoriesOffPvc(server).find((one) => !outlivesPod(one));
+  if (!server || runsOtherProgram(server)) return undefined;
+  const lost = directoriesOffPvc(server).find((one) => !outlivesPod(one));
   return lost && lostDirectory(lost, server);
 }
 
@@ -87,36 +89,19 @@ const lostInUpgrade = (old: Problem, { object }: Workload, standing?: Problem): 
   losesData: true,
 });
 
-function placeText({ storage, source, path }: Directory, { container }: DatabaseContainer): string {
-  if (storage === 'emptyDir') return 'on an emptyDir';
-  if (storage === 'ephemeral') return 'on an ephemeral volume';
-  const covered = volumePathOf(container, path)?.volume;
-  return covered === undefined
-    ? "in the container's own file system"
-    : `on a volume that its image declares. With containerd, that volume at ${source} covers the pod's volume ${covered}`;
-}
-
 function lostDirectory(directory: Directory, server: DatabaseContainer): Problem {
-  const { content, path, storage, source } = directory;
-  const isAll = content === 'files';
-  const [they, them] = isAll ? ['The files are', 'them'] : ['It is', 'it'];
-  const backups = hasPvc(server) ? `, and backups of the PVC lack ${them}` : '';
-  const mountPath = storage === 'image' ? source : path;
-  const how = !isAll
-    ? `Keep the ${content} on the PVC of the data, or mount another PVC at ${path}.`
-    : server.workload.disks.length > 0
-      ? `Mount the PVC at ${mountPath}.`
-      : `Switch persistence on, or mount a PVC at ${mountPath}.`;
+  const doubt = hasPvc(server) && hasHiddenSettings(server) ? ` ${UNLESS_HIDDEN}` : '';
   return {
     severity: 'warning',
     object: server.workload.object,
-    message: `${server.database.name} keeps its ${content} in ${path}, ${placeText(directory, server)}. ${they} lost with the pod${backups}.`,
-    steps: [{ how: `${how} ${DUMP_FIRST}` }],
-    directory: isAll ? undefined : path,
+    message: `${locationText(directory, server)}. ${lossText(directory, server)}${doubt}`,
+    steps: [{ how: `${mountAdvice(directory, server)} ${DUMP_FIRST}` }],
+    directory: directory.content === 'files' ? undefined : directory.path,
     scenarios: ['restart'],
   };
 }
 
+const UNLESS_HIDDEN = 'A setting that the manifests do not show may name another directory.';
 const DUMP_FIRST = 'If it already runs, copy its data out before its pod is replaced.';
 
 function unmounted(workload: Workload): Problem | undefined {

@@ -1,0 +1,92 @@
+// Finds a database that has a PVC, but keeps its files where they are lost with its pod.
+import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { imageFamilyOf } from '../families.ts';
+import {
+  directoriesOffPvc,
+  hasOwnPvc,
+  hasPvc,
+  mayBeRedirected,
+  outlivesPod,
+  type DatabaseContainer,
+  type Directory,
+} from './data-directories.ts';
+import { settingsText, volumePathOf } from './data-paths.ts';
+import { hasHiddenSettings, runsOtherProgram, startsServerDirectly } from './hidden-settings.ts';
+
+/**
+ * The prefix of the annotation that accepts a finding of `lint`. The name of a rule follows it, and
+ * the annotation's value is the reason.
+ */
+export const ACCEPT_ANNOTATION = 'lint.ordinal.dev/accept-';
+
+export const acceptsDataOutside = ({ metadata }: KubernetesObject) =>
+  !!metadata.annotations?.[`${ACCEPT_ANNOTATION}data-not-on-pvc`]?.trim();
+
+export interface DataOutside {
+  readonly server: DatabaseContainer;
+  readonly directory: Directory;
+  /** False if the path is a guess, or depends on a container runtime that is not known. */
+  readonly isCertain: boolean;
+}
+
+/** These runtimes mount a volume that the image declares on top of a volume of the pod. */
+const COVERS_MOUNTS = /^(containerd|docker|sandbox):/;
+/** A plain process has no file system of its own, and does not run the image. */
+const PLAIN_PROCESS = /^process:/;
+
+/** `runtime` is the `containerRuntimeVersion` of the pod's node, if that is known. */
+export function dataOutsidePvc(server: DatabaseContainer, runtime = ''): DataOutside | undefined {
+  if (server.workload.disks.length === 0 || runsOtherProgram(server)) return undefined;
+  const directory = directoriesOffPvc(server).find((one) => !outlivesPod(one));
+  if (!directory) return undefined;
+  const dependsOnRuntime = coveredVolumeOf(directory, server) !== undefined;
+  const isCertain =
+    hasOwnPvc(server) &&
+    !isGuess(directory, server) &&
+    !PLAIN_PROCESS.test(runtime) &&
+    (!dependsOnRuntime || COVERS_MOUNTS.test(runtime));
+  return { server, directory, isCertain };
+}
+
+function isGuess(directory: Directory, server: DatabaseContainer): boolean {
+  if (directory.isGuess || !startsServerDirectly(server) || hasHiddenSettings(server)) return true;
+  const { container, database } = server;
+  // Only an official image with its own entrypoint is known to obey the setting that names a path.
+  const isStock = !container.command && imageFamilyOf(container.image, database) === 'official';
+  return !isStock && mayBeRedirected(server, settingsText(server), directory.path);
+}
+
+/** The pod's volume that would have the directory, if the image did not declare a volume there. */
+function coveredVolumeOf({ storage, path }: Directory, { container, workload }: DatabaseContainer) {
+  const volume = storage === 'image' ? volumePathOf(container, path)?.volume : undefined;
+  return workload.disks.some((disk) => disk.volume === volume) ? volume : undefined;
+}
+
+function placeText(directory: Directory, server: DatabaseContainer): string {
+  if (directory.storage === 'emptyDir') return 'on an emptyDir';
+  if (directory.storage === 'ephemeral') return 'on an ephemeral volume';
+  const covered = coveredVolumeOf(directory, server);
+  return covered === undefined
+    ? "in the container's own file system"
+    : `on a volume that its image declares. With containerd, that volume at ${directory.source} covers the pod's volume ${covered}`;
+}
+
+/** Such as `PostgreSQL keeps its files in /var/lib/postgresql/data, on an emptyDir`. */
+export const locationText = (directory: Directory, server: DatabaseContainer) =>
+  `${server.database.name} keeps its ${directory.content} in ${directory.path}, ${placeText(directory, server)}`;
+
+export function lossText({ content }: Directory, server: DatabaseContainer): string {
+  const isAll = content === 'files';
+  const backups = hasPvc(server) ? `, and backups of the PVC lack ${isAll ? 'them' : 'it'}` : '';
+  return `${isAll ? 'The files are' : 'It is'} lost with the pod${backups}.`;
+}
+
+export function mountAdvice(directory: Directory, { workload }: DatabaseContainer): string {
+  const { content, path, storage, source } = directory;
+  if (content !== 'files')
+    return `Keep the ${content} on the PVC of the data, or mount another PVC at ${path}.`;
+  const mountPath = storage === 'image' ? source : path;
+  return workload.disks.length > 0
+    ? `Mount the PVC at ${mountPath}.`
+    : `Switch persistence on, or mount a PVC at ${mountPath}.`;
+}
