@@ -15,6 +15,7 @@ const tools = within('tools');
 
 const CLIENT = core('base', 'api', 'client', 'volume-guard');
 const WORKLOAD = [...CLIENT, 'core/workload'];
+const PLANNER = 'statefulset/controller/plan';
 const SERVER_PARTS = [
   ...WORKLOAD,
   'core/pki',
@@ -75,8 +76,14 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
 
   'tools/catalog': core('base/pure', 'api'),
   'tools/owners': [...CLIENT, 'tools/catalog'],
-  'tools/backup': [...WORKLOAD, ...core('archive', 'volume-copy'), ...tools('catalog', 'owners')],
-  'tools/move': [...WORKLOAD, 'core/volume-copy', 'tools/backup'],
+  'tools/stops': [...WORKLOAD, 'core/volume-copy', PLANNER, 'tools/catalog'],
+  'tools/backup': [
+    ...WORKLOAD,
+    ...core('archive', 'volume-copy'),
+    PLANNER,
+    ...tools('catalog', 'owners', 'stops'),
+  ],
+  'tools/move': [...WORKLOAD, 'core/volume-copy', PLANNER, ...tools('backup', 'stops')],
   'tools/reassign': [...CLIENT, 'tools/owners'],
   'tools/lint': [...core('base', 'api'), 'cluster/apiserver', ...tools('catalog', 'owners/plan')],
   'tools/lint/render': LINT_INPUT,
@@ -91,18 +98,18 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
     'core/shell',
     'statefulset/controller',
     ...cluster('controllers', 'net/policy/plan'),
-    ...tools('catalog', 'owners/plan', 'backup/plan', 'backup/unfinished'),
+    ...tools('catalog', 'owners/plan', 'stops', 'backup/plan', 'backup/unfinished'),
   ],
   'tools/apply': [
     ...WORKLOAD,
     'core/user-files',
     'statefulset',
-    ...tools('explain', 'lint', 'objects'),
+    ...tools('explain', 'lint', 'objects', 'stops/plan'),
   ],
   'tools/objects': [
     ...WORKLOAD,
-    'statefulset/controller/plan',
-    ...tools('catalog', 'owners/plan', 'explain/plan', 'lint/plan'),
+    PLANNER,
+    ...tools('catalog', 'owners/plan', 'stops', 'explain/plan', 'lint/plan'),
   ],
   'tools/lesson': [...WORKLOAD, ...cluster('faults', 'host/lifecycle'), 'tools/explain'],
   'tools/dashboard': [

@@ -6,6 +6,7 @@ import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import { createTargetObjects, portableObjectsOf } from './bring-objects.ts';
 import { copyRequestOf } from './copy-order.ts';
+import { refuseLostDatabases } from './lost-databases.ts';
 import type { PodOperations } from './pod-operations.ts';
 import { overriddenFieldManagersOf } from './plan/held-owners.ts';
 import { emptyTargetSet } from './plan/new-objects.ts';
@@ -69,6 +70,7 @@ export async function beginMove(
   const { from, to, name } = route;
   const survey = await surveyClusters(route, set);
   refuseObstacles(survey, options);
+  const doubts = await refuseLostDatabases(from, survey.source, options.operations);
   await checkAdmission(route, survey, options.operations);
   const there = survey.target.set;
   // A manifest that was applied in the target cluster since the last move may have changed the
@@ -83,7 +85,7 @@ export async function beginMove(
       .catch(ignoring(isNotFound));
     return false;
   }
-  for (const remark of moveWarningsOf(survey, options)) options.warn(remark);
+  for (const remark of [...doubts, ...moveWarningsOf(survey, options)]) options.warn(remark);
   await createTargetObjects(route, survey, options.warn);
   const away = await makeTwin(route, survey, options);
   const record: MoveRecord = {

@@ -29,6 +29,7 @@ import { runningUserOf } from '../../core/volume-copy/running-user.ts';
 import { checkTools } from '../../core/volume-copy/volume-archive.ts';
 import { timeoutOf, type OperationContext } from '../../core/volume-copy/operation-context.ts';
 import { runHook } from '../../core/workload/run-hook.ts';
+import { hasOwnFilesOnPvc } from '../stops/find-own-files.ts';
 import type { VolumeCopySession, CopyRequest, PodOperations } from './pod-operations.ts';
 import { COPIES_FOR_LABEL } from './plan/claim-users.ts';
 import type { MoveCluster } from './site.ts';
@@ -94,6 +95,7 @@ export function helperPodOperations(options: HelperPodOptions): PodOperations {
         await withHelper(clusterOf(site), { request, work: options }, check);
       }
     },
+    hasOwnFiles: (site, search) => hasOwnFilesOnPvc(clusterOf(site), search, options),
     open: (order) => openCopy(order, { ...options, requests: requestsOf(order) }),
     runHook: (site, run) => runHook(clusterOf(site).connection, run, signal),
   };

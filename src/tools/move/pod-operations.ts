@@ -5,6 +5,7 @@ import type { Member } from '../../core/volume-copy/plan/member.ts';
 import type { EmptinessResult } from '../../core/volume-guard/plan/judge-emptiness.ts';
 import type { LossReason } from '../../core/volume-guard/plan/reason.ts';
 import type { HookRun } from '../../core/workload/run-hook.ts';
+import type { FileSearch } from '../stops/find-own-files.ts';
 import type { MoveCluster } from './site.ts';
 
 export interface CopyEndpoint {
@@ -52,6 +53,8 @@ export interface PodOperations {
    * the member has stopped.
    */
   tryOut(order: CopyRequest): Promise<void>;
+  /** Whether the running database has its files on the PVCs. */
+  hasOwnFiles(site: MoveCluster, search: FileSearch): Promise<boolean>;
   /** Nothing is written before the first pass. */
   open(order: CopyRequest): Promise<VolumeCopySession>;
   /** Throws with the hook's output if it fails. */

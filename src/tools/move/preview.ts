@@ -2,6 +2,7 @@
 import { nameOf } from '../../core/api/meta/object.ts';
 import { checkAdmission, refuseObstacles } from './begin.ts';
 import { copyRequestOf } from './copy-order.ts';
+import { refuseLostDatabases } from './lost-databases.ts';
 import type { PodOperations } from './pod-operations.ts';
 import type { ForecastFacts } from './plan/forecast.ts';
 import { moveWarningsOf, sharedClaims, type MoveSettings } from './plan/obstacles.ts';
@@ -51,6 +52,7 @@ export async function preview(
   const { set } = situation;
   const survey = await surveyClusters(request, set);
   refuseObstacles(survey, settings);
+  const doubts = await refuseLostDatabases(request.from, survey.source);
   await checkAdmission(request, survey, operations);
   const own = overriddenFieldsOf(set);
   const record = { own, shared: sharedClaims(survey), isAtOnce: settings.isAtOnce === true };
@@ -62,6 +64,6 @@ export async function preview(
     record,
     ordinals: membersOf(record).toReversed(),
     objects: [...objects, ...exported, `${set.kind}/${nameOf(set)}`],
-    remarks: moveWarningsOf(survey, settings),
+    remarks: [...doubts, ...moveWarningsOf(survey, settings)],
   };
 }

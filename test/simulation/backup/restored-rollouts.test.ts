@@ -1,5 +1,6 @@
 // Sets that are backed up, restored and verified in the middle of a rollout.
 import { describe, expect, test } from 'vitest';
+import { backup } from '../../../src/tools/backup/create/backup.ts';
 import { verifyBackup } from '../../../src/tools/backup/verify/verify.ts';
 import { BAD_FILE, Crashes } from './crashes.ts';
 import {
@@ -85,6 +86,41 @@ describe.skipIf(!hasGnuTar)('a rollout', () => {
       expect(app.images()).toBe('db:1 broken broken');
       await app.restore({ newNamespace: 'copy' });
       expect(app.images('copy').split(' ')[1]).not.toBe('db:1');
+    }));
+
+  test.for([
+    ['StatefulSet', 'db:1 db:1 broken', /^ok: .*healthy db-1 would return.*copied while it ran/],
+    ['OrdinalSet', 'db:1 db:1 broken', /^ok: .*stopping pod default\/db-1/],
+  ] as const)(
+    'of a stuck %s gives no healthy member its template in a backup without snapshots',
+    ([kind, images, outcome]) =>
+      play(async (app) => {
+        await app.start({ kind, spec: { replicas: 3, ...PARALLEL } });
+        const spec = { minAvailable: 0, selector: { matchLabels: { app: 'db' } } };
+        await app.site.create({ ...addressOf('PodDisruptionBudget', 'db', 'policy/v1'), spec });
+        await app.edit({ template: BROKEN });
+        await app.stage.time.pass(130_000);
+        const options = {
+          to: app.location,
+          set: `${kind}/db`.toLowerCase(),
+          withoutSnapshots: true,
+        };
+        const backUp = app.run(({ cluster, work }) => backup(cluster, { ...options, ...work }));
+        expect([await backUp, app.images()]).toEqual([expect.stringMatching(outcome), images]);
+      }),
+  );
+
+  test('that is paused gives the next pod a new override, whose Secret a backup looks for', () =>
+    play(async (app) => {
+      await app.start({ kind: 'OrdinalSet' });
+      const containers = [{ name: 'main', envFrom: [{ secretRef: { name: 'absent' } }] }];
+      const overrides = [{ ordinals: [0], template: { spec: { containers } } }];
+      await app.edit({ paused: true, template: templateOf('db:2'), overrides });
+      const options = { to: app.location, set: 'oset/db', withoutSnapshots: true };
+      const outcome = await app.run(({ cluster, work }) =>
+        backup(cluster, { ...options, ...work }),
+      );
+      expect(outcome).toMatch(/^ok: .*needs Secret absent.*copied while it ran/);
     }));
 
   test('of a stuck StatefulSet has to be rolled back before a restore in place', () =>

@@ -168,6 +168,7 @@ export class Ledger {
       },
       checkAdmission: pause,
       tryOut: pause,
+      hasOwnFiles: () => Promise.resolve(false),
       open: async (order) => {
         await pause();
         await this.#bindForeign(order, pause);

@@ -30,7 +30,7 @@ import { listPods } from '../objects/list-pods.ts';
 import { claimWorkloads } from '../restore/blockers/claim-workloads.ts';
 import { snapshotClasses } from './snapshot-classes.ts';
 import { snapshotError, WITHOUT_SNAPSHOTS_ADVICE, type OnFailure } from './snapshots.ts';
-import { CannotRestart } from './copy-directly.ts';
+import { CannotRestart } from './ask-to-stop.ts';
 
 /** Failures of one volume. Any other failure, such as a full target, ends the backup. */
 const VOLUME_ERRORS = [
@@ -45,7 +45,7 @@ const VOLUME_ERRORS = [
 
 export interface ClaimsBackup extends Pick<
   NamespaceBackup,
-  'objects' | 'output' | 'mayOmit' | 'hooks' | 'continuesAfterFailure'
+  'objects' | 'output' | 'mayOmit' | 'hooks' | 'databases' | 'continuesAfterFailure'
 > {
   readonly withoutSnapshots: boolean;
   /** Stop the pods whose volumes cannot have snapshots. */
@@ -205,7 +205,7 @@ async function backUpRunning(
   namespace: NamespaceBackup & Pick<ClaimsBackup, 'allowDowntime'>,
   work: OperationContext,
 ) {
-  const { claims, objects, output, onFailure, hooks } = namespace;
+  const { claims, objects, output, onFailure, hooks, databases } = namespace;
   const classes = snapshotClasses(cluster.client);
   const [fromSnapshots, direct]: [PersistentVolumeClaim[], PersistentVolumeClaim[]] = [[], []];
   const without: PersistentVolumeClaim[] = [];
@@ -234,9 +234,11 @@ async function backUpRunning(
   if (direct.length === 0) return;
   const pods = await listPods(cluster.client, namespaceOf(direct[0]!));
   for (const user of claimUsers(direct, { objects, pods })) {
-    await copyWhileInUse(cluster, { ...user, output, hooks }, work).catch((error: unknown) => {
-      onFailure(user.claims, error);
-    });
+    await copyWhileInUse(cluster, { ...user, output, hooks, databases }, work).catch(
+      (error: unknown) => {
+        onFailure(user.claims, error);
+      },
+    );
   }
 }
 

@@ -19,6 +19,7 @@ import { withHooks } from './backup-hooks.ts';
 import { claimGroups } from './claim-groups.ts';
 import { claimUsers, type ClaimUser } from '../objects/claim-users.ts';
 import { listPods } from '../objects/list-pods.ts';
+import type { ExaminedDatabases } from './examine-databases.ts';
 import { omissionCutoff } from './omitted-files.ts';
 import type { BackupOutput } from './part-writer.ts';
 import type { BackupHooks } from './plan-hooks.ts';
@@ -42,6 +43,7 @@ export interface NamespaceBackup {
   readonly output: BackupOutput;
   readonly onFailure: OnFailure;
   readonly hooks: BackupHooks;
+  readonly databases: ExaminedDatabases;
   /**
    * Allows snapshots to omit files that the last backup has. The backup may then throw
    * OmittedFileNeeded.
@@ -60,7 +62,7 @@ export interface Cleanup {
  */
 export async function backUpFromSnapshots(
   cluster: OpenCluster,
-  { claims, objects, output, onFailure, mayOmit, hooks }: NamespaceBackup,
+  { claims, objects, output, onFailure, mayOmit, hooks, databases }: NamespaceBackup,
   work: OperationContext,
 ): Promise<Cleanup | undefined> {
   const { client } = cluster;
@@ -105,9 +107,7 @@ export async function backUpFromSnapshots(
       taking,
       trial?.catch((error: unknown) => onFailure([], error)),
     ]);
-    temporary.contents.push(
-      ...snapshots.flatMap(({ snapshot }) => snapshot.status?.boundVolumeSnapshotContentName ?? []),
-    );
+    temporary.contents.push(...snapshots.flatMap(contentNameOf));
     warnOfMoments(users, snapshots, work);
     const volumes = await listVolumes(client);
     for (const user of users) {
@@ -117,6 +117,7 @@ export async function backUpFromSnapshots(
       if (own.length === 0) continue;
       const isWhole = own.length === user.claims.length;
       const readable = isWhole ? user : { ...user, claims: own.map(({ claim }) => claim) };
+      databases.warnOfUnsavedWrites(readable);
       const common = { readers, job, omitsUnchangedSince, output, temporary, volumes, template };
       await readSnapshots(cluster, { user: readable, snapshots: own, ...common }, work).catch(
         (error: unknown) => onFailure(readable.claims, error),
@@ -128,6 +129,9 @@ export async function backUpFromSnapshots(
   }
   return { done: cleanUp() };
 }
+
+const contentNameOf = ({ snapshot }: ClaimSnapshot) =>
+  snapshot.status?.boundVolumeSnapshotContentName ?? [];
 
 const skip = () => Promise.resolve();
 

@@ -16,9 +16,8 @@ import {
   copyWhileInUse,
   copyStopped,
   copyIfUnchanged,
-  obstacleToStop,
-  CannotRestart,
 } from './copy-directly.ts';
+import { obstacleToStop, CannotRestart, wouldLoseDatabase } from './ask-to-stop.ts';
 import { followLeadership, LeaderChanged, type Leadership } from './leadership.ts';
 import {
   applicationsOf,
@@ -53,7 +52,7 @@ export async function backUpWithoutSnapshots(
   backup: NamespaceBackup,
   work: OperationContext,
 ): Promise<void> {
-  const { claims, objects, output, onFailure, hooks } = backup;
+  const { claims, objects, output, onFailure, hooks, databases } = backup;
   const users = await currentUsers(cluster, backup, claims);
   const claimsOf = ({ members }: Application) => members.flatMap((member) => member.claims);
   const stoppable = applicationsOf(users).filter((application) => {
@@ -75,7 +74,7 @@ export async function backUpWithoutSnapshots(
     await orFail(claimsOf(application), copyApplication(cluster, { application, backup }, work));
   const copyOther = async (user: ClaimUser) => {
     const deployment = await stoppableDeployments(cluster, { ...user, objects }, work);
-    const copying = { ...user, output, hooks };
+    const copying = { ...user, output, hooks, databases };
     if (deployment) await copyDeployment(cluster, { ...copying, stoppable: deployment }, work);
     else await copyWhileInUse(cluster, copying, work);
   };
@@ -179,18 +178,21 @@ async function copyMember(
   }: MembersBackup & { readonly user: SetMember },
   work: OperationContext,
 ): Promise<void> {
-  const { output, hooks } = backup;
+  const { output, hooks, databases } = backup;
   // Reads the member again, because its pod may have moved while the other members were copied.
   const current = async () => {
     const users = await currentUsers(cluster, backup, claims);
     const now = users.find((one) => one.member.name === member.name)!;
-    return { ...now, claims, set, output, hooks, leadership };
+    return { ...now, claims, set, output, hooks, databases, leadership };
   };
-  const stranding = await obstacleToStop(cluster, await current(), work);
+  const first = await current();
+  if (first.member.pod && (await wouldLoseDatabase(first.member.pod, databases)))
+    return await copyWhileInUse(cluster, first, work);
+  const stranding = await obstacleToStop(cluster, first, work);
   const unready = stranding ? [] : await awaitOtherMembers(cluster, await current(), work);
   if (stranding || unready.length > 0) {
     const obstacle =
-      stranding?.reason ?? `${member.name} cannot be stopped until ${unready.join(', ')} is ready`;
+      stranding?.message ?? `${member.name} cannot be stopped until ${unready.join(', ')} is ready`;
     if (await copyIfUnchanged(cluster, await current(), work))
       return work.warn(
         `${obstacle}, so it was copied while it ran; none of its files changed meanwhile`,

@@ -12,6 +12,7 @@ import { isClaimIncomplete } from '../format/left-out.ts';
 import { backUpClaims } from './backup-claims.ts';
 import type { LeftOutItem } from '../format/backup-format.ts';
 import { backupObjects } from './backup-objects.ts';
+import { examineDatabases } from './examine-databases.ts';
 import type { EncryptionOptions } from '../format/encryption.ts';
 import { readNamespaceFacts } from '../objects/namespace-facts.ts';
 import { withFullSnapshotsIfNeeded } from './omitted-files.ts';
@@ -95,10 +96,7 @@ async function backUpOnce(cluster: OpenCluster, options: BackupOptions, work: Op
   );
   for (const { what, reason } of notes) work.warn(`${what}: ${reason}`);
   for (const warning of restoreHookWarnings(objects)) work.warn(warning);
-  for (const name of excluded) work.warn(`namespace ${name} is excluded`);
-  for (const name of options.excludeNamespace ?? [])
-    if (!isPattern(name) && !excluded.includes(name))
-      work.warn(`there is no namespace ${name} to exclude`);
+  warnOfExclusions(excluded, options, work);
   const startMs = monotonicMs(systemClock);
   let [leftOut, stored]: [LeftOutItem[], string[]] = [[], []];
   const collect = async (output: BackupOutput, mayOmit: boolean): Promise<BackupContent> => {
@@ -106,6 +104,8 @@ async function backUpOnce(cluster: OpenCluster, options: BackupOptions, work: Op
       set && readNamespaceFacts(cluster.client, { namespace: set.namespace, stored: objects });
     const facts = output.idleWork?.add(readFacts) ?? readFacts;
     const continuesAfterFailure = !set || set.kind === 'Namespace';
+    const subject = { objects, hooks: options, helper: output.volumes.helper };
+    const databases = await examineDatabases(cluster, subject, work);
     const claims = {
       objects,
       output,
@@ -114,6 +114,7 @@ async function backUpOnce(cluster: OpenCluster, options: BackupOptions, work: Op
       allowDowntime: options.allowDowntime === true,
       continuesAfterFailure,
       hooks: options,
+      databases,
     };
     const missing = await backUpClaims(cluster, claims, work);
     const unread = [...missing].map(([key, reason]) => ({ what: `data of PVC ${key}`, reason }));
@@ -122,8 +123,9 @@ async function backUpOnce(cluster: OpenCluster, options: BackupOptions, work: Op
       output.measures.has(key) && !isClaimIncomplete({ leftOut }, key);
     stored = objects.filter((one) => isClaim(one) && isStored(keyOf(one))).map(uidOf);
     for (const { what, reason } of leftOut) work.warn(`left out: ${what}: ${reason}`);
+    const allNotes = [...notes, ...databases.notes];
     const details = {
-      ...(notes.length > 0 && { notes }),
+      ...(allNotes.length > 0 && { notes: allNotes }),
       ...(missing.size > 0 && { claimsWithoutData: [...missing.keys()] }),
       ...(excluded.length > 0 && { excluded }),
       ...(divided.length > 0 && { divided }),
@@ -142,6 +144,17 @@ async function backUpOnce(cluster: OpenCluster, options: BackupOptions, work: Op
   });
   const seconds = (monotonicMs(systemClock) - startMs) / 1000;
   return { ...written, objects: objects.length, seconds, leftOut, claims: stored };
+}
+
+function warnOfExclusions(
+  excluded: readonly string[],
+  options: BackupOptions,
+  work: OperationContext,
+) {
+  for (const name of excluded) work.warn(`namespace ${name} is excluded`);
+  for (const name of options.excludeNamespace ?? [])
+    if (!isPattern(name) && !excluded.includes(name))
+      work.warn(`there is no namespace ${name} to exclude`);
 }
 
 /** Wraps `work` so that each warning is printed only once, even if the backup restarts. */

@@ -1,9 +1,7 @@
 // Copies the volumes of one pod without a snapshot: while it is stopped, or while it runs.
-import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
 import type { Pod } from '../../../core/api/generated/types.ts';
-import { keyOf, namespaceOf, isTerminating } from '../../../core/api/meta/object.ts';
+import { keyOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { STOPS_FOR_BACKUP } from '../../../core/api/ordinal/restore-blocker.ts';
-import { persistentVolumeClaims } from '../../../core/api/resources.ts';
 import { monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
@@ -13,7 +11,6 @@ import { trySecondMount } from '../../../core/volume-copy/second-mount.ts';
 import { runningUserOf } from '../../../core/volume-copy/running-user.ts';
 import { HelperLost } from '../../../core/volume-copy/start-again.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
-import { quotedCommand } from '../../../core/base/pure/command.ts';
 import { mountsOf, podsUsing, type ClaimUser } from '../objects/claim-users.ts';
 import { listPods } from '../objects/list-pods.ts';
 import { isTemporaryObject } from '../objects/stored-objects.ts';
@@ -22,10 +19,14 @@ import type { NamespaceBackup } from './backup-snapshots.ts';
 import type { StoppableWorkload } from './stop-member.ts';
 import { watchFileChanges } from './watch-changes.ts';
 import { discardVolumes } from './write-volumes.ts';
-import { restartObstacle } from '../objects/restart-obstacle.ts';
-import type { RestartObstacle } from '../plan/next-pod.ts';
+import {
+  CannotRestart,
+  obstacleToStop,
+  refuseLossOfData,
+  wouldLoseDatabase,
+} from './ask-to-stop.ts';
 
-export type DirectCopy = ClaimUser & Pick<NamespaceBackup, 'output' | 'hooks'>;
+export type DirectCopy = ClaimUser & Pick<NamespaceBackup, 'output' | 'hooks' | 'databases'>;
 
 function readerOf(cluster: OpenCluster, { member, claims, output }: DirectCopy): HelperRequest {
   // Caches the member's user, which can no longer be queried once the member has stopped.
@@ -67,7 +68,7 @@ export async function copyStopped(
   const reader = readerOf(cluster, copying);
   let stoppedMs: number | undefined;
   const stop = async () => {
-    for (const pod of stoppable.pods) await refuseDoomedClaims(cluster, pod);
+    for (const pod of stoppable.pods) await refuseLossOfData(cluster, pod, copying.databases);
     await stoppable.stop(() => (stoppedMs ??= monotonicMs(systemClock)));
     return !(await warnOfWriters(cluster, copying, work));
   };
@@ -115,23 +116,6 @@ export async function copyStopped(
 }
 
 /**
- * Refuses to stop a pod that has a Terminating PVC, which would be deleted with its data as soon as
- * the pod stops.
- */
-async function refuseDoomedClaims({ client }: OpenCluster, pod: Pod): Promise<void> {
-  for (const name of claimNames(pod)) {
-    const claim = await client
-      .resource(persistentVolumeClaims)
-      .get({ namespace: namespaceOf(pod), name });
-    if (!isTerminating(claim)) continue;
-    const message = `pod ${keyOf(pod)} is not stopped, because its PVC ${name} is being deleted and would lose its data`;
-    throw new OrdinalError('ORD_BACKUP_STOP', message, {
-      action: `run ${quotedCommand('ordinal', 'why', '-n', namespaceOf(pod))} for how to keep that data`,
-    });
-  }
-}
-
-/**
  * Copies volumes without stopping their pods. tar fails by itself if a file changes while it is
  * being read.
  */
@@ -142,6 +126,7 @@ export async function copyWhileInUse(
 ): Promise<void> {
   const { claims, output, hooks } = copying;
   const isInUse = await warnOfWriters(cluster, copying, work);
+  copying.databases.warnOfUnsavedWrites(copying);
   await withHelper(cluster, { request: readerOf(cluster, copying), work }, async (helper) => {
     const isWatched = isInUse && !!output.volumes.copyAhead;
     if (isWatched) await output.volumes.copyAhead?.(helper, { claims }, work);
@@ -170,31 +155,15 @@ export async function copyDeployment(
   copying: DirectCopy & { readonly stoppable: StoppableWorkload },
   work: OperationContext,
 ): Promise<void> {
+  for (const pod of copying.stoppable.pods) {
+    if (await wouldLoseDatabase(pod, copying.databases))
+      return await copyWhileInUse(cluster, copying, work);
+  }
   if (await copyIfUnchanged(cluster, copying, work))
     return void (await warnOfWriters(cluster, copying, work));
   const obstacle = await obstacleToStop(cluster, copying, work);
   if (obstacle) throw new CannotRestart(obstacle);
   await copyStopped(cluster, copying, work);
-}
-
-/** Why the pod must keep running. A pod in which nothing runs has nothing to lose. */
-export async function obstacleToStop(
-  { client }: OpenCluster,
-  { set, member, claims }: ClaimUser,
-  work: OperationContext,
-): Promise<RestartObstacle | undefined> {
-  const { pod } = member;
-  if (!pod?.status?.containerStatuses?.some(({ state }) => state?.running)) return undefined;
-  return await restartObstacle(client, { set, member: { ...member, pod }, claims }, work);
-}
-
-/** Thrown for a pod that changes its files, and could not start again after a copy. */
-export class CannotRestart extends OrdinalError {
-  constructor({ reason, action }: RestartObstacle) {
-    super('ORD_BACKUP_STOP', `${reason}; its volumes cannot be copied while it writes`, {
-      action: `${action}, or use snapshots`,
-    });
-  }
 }
 
 /** Copies the volumes of running pods. Returns false, and stores nothing, if a file has changed. */
@@ -224,7 +193,8 @@ export async function copyIfUnchanged(
   await trySecondMount(claims, async () => {
     isCopied = await withHelper(cluster, { request, work }, copyLive);
   });
-  if (!isCopied) await discardVolumes(output, claims);
+  if (isCopied) copying.databases.warnOfUnsavedWrites(copying);
+  else await discardVolumes(output, claims);
   return isCopied;
 }
 

@@ -13,7 +13,8 @@ import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { namedClaims, podsUsing } from '../objects/claim-users.ts';
 import { listPods } from '../objects/list-pods.ts';
 import { groupKindOf, isTemporaryObject, titleOf } from '../objects/stored-objects.ts';
-import { forbidsStopping, selectsPod, writesTo } from './plan-stop.ts';
+import { forbidsStopping, writesTo } from './plan-stop.ts';
+import { selectsPod } from '../../stops/plan/other-members.ts';
 import {
   markOutgoing,
   EVICTION_RETRY_MS_MAX,

@@ -25,13 +25,9 @@ import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { runningOrdinalsOf } from '../../../core/api/ordinal/members.ts';
 import { listPods } from '../objects/list-pods.ts';
 import { LeaderChanged, type Leadership } from './leadership.ts';
-import {
-  isRefusalFinal,
-  stopVerdict,
-  UNREADY_MS_MAX,
-  unreadyObstacles,
-  isSteadilyReady,
-} from './plan-stop.ts';
+import { isRefusalFinal, unreadyObstacles, isSteadilyReady } from './plan-stop.ts';
+import { othersOf, UNREADY_MS_MAX } from '../../stops/plan/other-members.ts';
+import { reasonsAgainstStop } from '../../stops/plan/stop-reasons.ts';
 
 /**
  * How long a refused eviction is retried even if the refusal looks final, because an operator may
@@ -202,8 +198,8 @@ async function evict(
     if (!pod) return true;
     const budgets = (await client.resource(podDisruptionBudgets).list({ namespace })).items;
     const view = { set, pod, isLeader: leads, pods: all, budgets };
-    const verdict = stopVerdict(view);
-    obstacle = isSteady ? verdict.obstacle : 'the application has no leader';
+    const [reason] = reasonsAgainstStop(view, ['other-members']);
+    obstacle = isSteady ? reason?.message : 'the application has no leader';
     if (!obstacle && !isUnprotected) {
       await liftProtection(cluster, set, pod);
       isUnprotected = true;
@@ -216,8 +212,8 @@ async function evict(
     obstacle ??= await requestEviction(cluster, pod, leads ? { resourceVersion } : {});
     if (obstacle === undefined) return true;
     const nowMs = monotonicMs(systemClock);
-    if (!verdict.areOthersReady || !isSteady) hopefulMs = nowMs;
-    const isFinal = verdict.obstacle !== undefined || isRefusalFinal(view);
+    if (othersOf(view).unready.length > 0 || !isSteady) hopefulMs = nowMs;
+    const isFinal = reason !== undefined || isRefusalFinal(view);
     if (nowMs - hopefulMs > (isFinal ? EVICTION_RETRY_MS_MAX : OUTAGE_MS_MAX)) {
       const message = `cannot stop ${name} for the backup, although no other member is down: ${obstacle}`;
       const action = 'let the PodDisruptionBudget and minAvailable allow one member to be down';

@@ -9,7 +9,7 @@ import { nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { memberOf } from '../../../core/volume-copy/plan/member.ts';
 import { claimUsers } from './claim-users.ts';
-import { isRefusalFinal, refuseUnstoppable, stopVerdict } from '../create/plan-stop.ts';
+import { isRefusalFinal, refuseUnstoppable } from '../create/plan-stop.ts';
 
 const named = (name: string) => ({ namespace: 'shop', name });
 const using = (...claims: string[]) => ({
@@ -57,44 +57,6 @@ describe('stopping db-0', () => {
         conditions: [{ type: 'Ready', status: isReady ? 'True' : 'False' }],
       },
     }) as unknown as Pod;
-  const verdict = (spec: object, ready: boolean[], budgets: PodDisruptionBudget[] = []) => {
-    const pods = ready.map((isReady, ordinal) => podOf(ordinal, isReady));
-    return stopVerdict({
-      set: setWith({ replicas: ready.length, ...spec }),
-      pod: pods[0]!,
-      isLeader: 'leader' in spec,
-      pods,
-      budgets,
-    });
-  };
-
-  it('waits until all other members are ready, unless a PDB or minAvailable applies', () => {
-    expect(verdict({}, [true, true, true]).obstacle).toBeUndefined();
-    expect(verdict({}, [true, false, true]).obstacle).toBe('db-1 must be ready first');
-    const budget = { metadata: {}, spec: { selector: {} } } as PodDisruptionBudget;
-    expect(verdict({}, [true, false, true], [budget]).obstacle).toBeUndefined();
-    const majority = { minAvailable: 'Majority' };
-    expect(verdict(majority, [true, false, true, true, true]).obstacle).toBeUndefined();
-    expect(verdict(majority, [true, false, true]).obstacle).toContain('minAvailable needs 2');
-    expect(verdict(majority, [false, false, true]).obstacle).toBeUndefined();
-  });
-
-  it('under OrderedReady, a member is not stopped while an unready lower member would block its recreation', () => {
-    const pods = [podOf(0, false), podOf(1, true), podOf(2, true)];
-    const obstacleWith = (podManagementPolicy: string) =>
-      stopVerdict({
-        set: setWith({ replicas: 3, minAvailable: 1, podManagementPolicy }),
-        pod: pods[2]!,
-        isLeader: false,
-        pods,
-        budgets: [],
-      }).obstacle;
-    expect(['OrderedReady', 'Parallel'].map(obstacleWith)).toEqual([
-      'db-0 must be ready first',
-      undefined,
-    ]);
-  });
-
   it.each([
     [true, {}],
     [false, { currentHealthy: 1 }],
@@ -113,13 +75,6 @@ describe('stopping db-0', () => {
       ).toBe(isFinal);
     },
   );
-
-  it('needs a ready member to take over if it leads', () => {
-    const leader = { selector: { matchLabels: { role: 'primary' } } };
-    expect(verdict({ leader }, [true]).obstacle).toBeUndefined();
-    expect(verdict({ minAvailable: 0 }, [true, false]).obstacle).toBeUndefined();
-    expect(verdict({ leader, minAvailable: 0 }, [true, false]).obstacle).toContain('db-1');
-  });
 
   it('is refused if the pod would be recreated at a newer revision', () => {
     const set = setWith({ updateStrategy: { type: 'OnDelete' } }, { updateRevision: 'new' });

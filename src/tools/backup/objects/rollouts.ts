@@ -12,6 +12,9 @@ import { reportedStall } from '../../../core/api/ordinal/accepted-spec.ts';
 import { type AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { controllerRevisions } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
+import { revisionForNewPod } from '../../../statefulset/controller/plan/new-pod.ts';
+import { withSetDefaults } from '../../../statefulset/controller/plan/observed-set.ts';
+import { isBelowPartition } from '../../../statefulset/controller/plan/rollout/reach.ts';
 import type { BackupInfo, LeftOutItem } from '../format/backup-format.ts';
 import { isUnexpectedObjectError, titleOf } from './stored-objects.ts';
 import { listPods } from './list-pods.ts';
@@ -156,16 +159,19 @@ async function readRevision(client: Client, set: AnySet, name: string) {
 function changesTemplate(set: AnySet, pod: Pod, revisions: readonly ControllerRevision[]): boolean {
   const ordinal = ordinalInName(nameOf(pod), nameOf(set));
   if (ordinal === undefined || !isControlledBy(pod, set)) return false;
-  const { updateStrategy, paused, ordinals } = set.spec ?? {};
-  const firstUpdated = (ordinals?.start ?? 0) + (updateStrategy?.rollingUpdate?.partition ?? 0);
-  const isRolling = (updateStrategy?.type || 'RollingUpdate') === 'RollingUpdate';
-  if (memberRevisionsIn(revisions) && Number(ordinal) >= firstUpdated) return false;
+  if (memberRevisionsIn(revisions) && !isBelowPartition(set, Number(ordinal))) return false;
   const [stored] = revisions;
-  const isHeld = isRolling && (paused === true || Number(ordinal) < firstUpdated);
+  const choice = stored && {
+    current: stored,
+    update: { ...stored, metadata: { name: set.status?.updateRevision } },
+  };
+  const isHeld = choice && revisionForNewPod(asPlanned(set), Number(ordinal), choice) === stored;
   const running = revisionOfPod(pod);
   if (stored && (isHeld || isUndone(set))) return running !== nameOf(stored);
   return isUndone(set) || (isObserved(set) && running !== set.status?.updateRevision);
 }
+
+const asPlanned = (set: AnySet) => (set.kind === 'OrdinalSet' ? withSetDefaults(set) : set);
 
 export interface SetVersions {
   readonly wanted: KubernetesObject;

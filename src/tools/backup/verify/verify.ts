@@ -1,6 +1,7 @@
 // `ordinal backup verify`: tries a backup, stores the result with it, and applies the retention.
 import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
-import { keyOf, nameOf, namespacedName } from '../../../core/api/meta/object.ts';
+import { keyOf, nameOf, namespacedName, splitKey } from '../../../core/api/meta/object.ts';
+import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { started } from '../../../core/api/ordinal/stopped-objects.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
@@ -17,6 +18,7 @@ import { DamagedBackup, scopeName, scopeOf, ignoreDamaged } from '../format/back
 import { recordedIdentity } from '../format/cluster-id.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
 import { commandFailureOf, storeFailure, storeSuccess } from '../format/verifications.ts';
+import { knownObjectsOf } from '../objects/known-objects.ts';
 import { ownerOfSets } from '../objects/operated-objects.ts';
 import { CLAIM_SUBJECT, parseNonSetSubject, setKeyOf, type SetName } from '../objects/set-name.ts';
 import { isSet } from '../objects/set-objects.ts';
@@ -28,6 +30,7 @@ import { openBackup, warnOfLeftOut, type BackupSource } from '../restore/open-ba
 import { removeExpiredBackups } from '../retention/remove-old.ts';
 import { hasRules, type RetentionPolicy } from '../retention/retention.ts';
 import { openLocation } from '../storage/open-location.ts';
+import { emptyDatabaseText } from './plan/empty-databases.ts';
 import type { ObservedPod } from './plan/server-crash.ts';
 import { verdictOf, type MemberResult, type Observation, type Verdict } from './plan/verdict.ts';
 import { newScratchName } from './scratch-namespace.ts';
@@ -191,8 +194,9 @@ async function examine(
       `no pod of the copy uses PVC ${nameOf(object)}, so only its checksums were checked`,
     );
   }
+  const doubts = emptyDatabasesOf(backup, parts.workloads, original.namespace);
   const onSeen = (seen: Observation) => {
-    const { result, reason, culprits = [] } = verdictOf(seen);
+    const { result, reason, culprits = [] } = verdictOf(seen, doubts);
     Object.assign(report, { reason, members: seen.members, volumes: seen.claims.length });
     if (result === 'passed') {
       const weakness = missingProbeCaveat(seen.working.filter((pod) => claimNames(pod).length > 0));
@@ -211,6 +215,24 @@ async function examine(
   };
   const onCaveat = (clause: string) => void report.notExamined.push(clause);
   await runTrialCopy(cluster, { ...options, ...parts, namespace, onSeen, onCaveat }, work);
+}
+
+/** `workloads` are those of the copy, and `namespace` is that of the original. */
+function emptyDatabasesOf(
+  { objects, info }: ReadBackup,
+  workloads: readonly KubernetesObject[],
+  namespace: string,
+): string[] {
+  const records = (info.volumes ?? []).filter(({ claim }) => claim.startsWith(`${namespace}/`));
+  const stored = {
+    known: knownObjectsOf(objects),
+    fileCounts: new Map(
+      records.map(({ claim, measure }) => [splitKey(claim).name, measure?.files]),
+    ),
+  };
+  return workloads.flatMap(
+    (one) => emptyDatabaseText({ ...one, metadata: { ...one.metadata, namespace } }, stored) ?? [],
+  );
 }
 
 function errorOf({ backup, result, reason }: VerifyResult): OrdinalError {

@@ -28,6 +28,7 @@ import {
   PLACEHOLDER_FOR_ANNOTATION,
 } from '../../../core/api/ordinal/move-record.ts';
 import { quotedCommand } from '../../../core/base/pure/command.ts';
+import { reasonsAgainstStop } from '../../stops/plan/stop-reasons.ts';
 
 /** Both clusters before a move. */
 export interface PreMoveState {
@@ -107,9 +108,8 @@ function ofSource(survey: PreMoveState): Found[] {
   const members = membersOf({ own: overriddenFieldsOf(set) });
   const own = pods.filter((pod) => controllerOf(pod)?.uid === uidOf(set));
   const wanted = new Set(runningOrdinalsOf(set).map((ordinal) => podNameOf(set, ordinal)));
-  const isOld = ({ metadata }: Pod) =>
-    metadata.labels?.['controller-revision-hash'] !== set.status?.updateRevision;
-  const [old, going] = [own.find(isOld), own.find((pod) => !wanted.has(nameOf(pod)))];
+  const [old] = own.flatMap((pod) => reasonsAgainstStop({ set, pod }, ['outdated-template']));
+  const going = own.find((pod) => !wanted.has(nameOf(pod)));
   const [shared] = sharedClaims(survey);
   const [autoscaler] = survey.autoscalers;
   const stall = reportedStall(set);
@@ -137,10 +137,7 @@ function ofSource(survey: PreMoveState): Found[] {
       'delete it, and create it in the target cluster after the move',
     ],
     going && [`${nameOf(going)} is still being removed`, 'wait until the set has scaled down'],
-    old && [
-      `${nameOf(old)} is not up to date, and would start with the new template`,
-      'finish the rollout, or undo it',
-    ],
+    old && [old.message, old.action],
     shared !== undefined &&
       members.length > 1 && [
         `all members use the PVC ${shared}, which can be in only one cluster`,

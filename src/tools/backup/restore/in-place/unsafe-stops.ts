@@ -3,10 +3,11 @@ import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
+import { reasonsAgainstStop } from '../../../stops/plan/stop-reasons.ts';
+import { readNextPodFacts } from '../../../stops/read-next-pod.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
-import { restartObstacle } from '../../objects/restart-obstacle.ts';
 import type { RestoredMember } from './restored-members.ts';
-import { refuseStuckRollouts } from './stuck-rollout.ts';
+import { undoesFailedUpgrade } from './stuck-rollout.ts';
 
 /** Changes nothing. Throws OrdinalError `ORD_RESTORE_IN_PLACE`. */
 export async function refuseUnsafeStops(
@@ -16,20 +17,19 @@ export async function refuseUnsafeStops(
 ): Promise<void> {
   // A restore that has begun to write must be able to finish.
   if (members.some(({ unfinished }) => unfinished)) return;
-  await refuseStuckRollouts(client, members, backup);
   for (const { set, member, volumes, surplus } of members) {
     const { pod } = member;
-    if (!pod || !isUp(pod) || surplus) continue;
+    if (!pod || !isUp(pod)) continue;
     const claims = volumes.flatMap(({ live, loss }) => (!loss && live) || []);
-    const restart = { set, member: { ...member, pod }, claims };
-    const obstacle = await restartObstacle(client, restart, work);
-    if (!obstacle) continue;
-    throw new OrdinalError(
-      'ORD_RESTORE_IN_PLACE',
-      `nothing was changed, because ${obstacle.reason}`,
-      {
-        action: `${obstacle.action}, and restore again`,
-      },
-    );
+    const facts = await readNextPodFacts(client, { set, member: { ...member, pod }, claims }, work);
+    const [reason] = reasonsAgainstStop(facts, [
+      ...(undoesFailedUpgrade(facts, backup) ? [] : (['unproven-template'] as const)),
+      ...(surplus ? [] : (['no-node', 'missing-config'] as const)),
+    ]);
+    if (!reason) continue;
+    const message = `nothing was changed, because ${reason.message}`;
+    const orWait = reason.mayPass ? '; if the rollout is only slow, wait for it' : '';
+    const action = `${reason.action}, and restore again${orWait}`;
+    throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
   }
 }

@@ -17,6 +17,7 @@ import type { PreparedRestore } from '../prepare-restore.ts';
 import { reportOwners } from '../report-owners.ts';
 import { reachOfNewObjects, sharedFiles, sharedRecords } from './check-new-objects.ts';
 import { copiedDatabases, reachOfRefreshedCopy } from './check-refresh.ts';
+import { databasesOutsideClaims } from './check-stopped-databases.ts';
 import { lostDataSources, newerReleasedVolumes } from './check-volumes.ts';
 import type { CheckedRestore, Concern, Precaution } from './precaution.ts';
 import { objectsForRefresh } from '../copies/open-refresh.ts';
@@ -37,6 +38,7 @@ const PRECAUTIONS: readonly Precaution[] = [
   fewerMembers,
   lostDataSources,
   newerReleasedVolumes,
+  databasesOutsideClaims,
 ];
 
 /**

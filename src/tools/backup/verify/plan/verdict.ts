@@ -48,7 +48,8 @@ export interface Verdict {
 const NOT_RUN = /^\S*sh: .*(not found|syntax error)|executable file .*not found/im;
 const ISOLATED = 'The copy is isolated, so it may lack a Service or a host that the original uses';
 
-export function verdictOf(seen: Observation): Verdict {
+/** `doubts` are the reasons why a copy that works does not prove that the backup has the data. */
+export function verdictOf(seen: Observation, doubts: readonly string[] = []): Verdict {
   const crashes = seen.pods.flatMap((one) => lastCrashOf(one, seen) ?? []);
   const suspect = crashes.filter(({ excuse }) => !excuse);
   const proven = suspect.filter((crash) => crash.isExamined && isCurrent(crash, seen));
@@ -71,7 +72,8 @@ export function verdictOf(seen: Observation): Verdict {
     const hint = failing.some(({ output }) => DNS_FAILURE_PATTERN.test(output)) ? [ISOLATED] : [];
     return inconclusive([`the command could not check the data in ${names}`, ...hint]);
   }
-  return suspect.length > 0 ? inconclusive(suspect.map(doubtText)) : { result: 'passed' };
+  const open = [...suspect.map(doubtText), ...doubts];
+  return open.length > 0 ? inconclusive(open) : { result: 'passed' };
 }
 
 const inconclusive = (sentences: readonly string[]): Verdict => ({

@@ -1,0 +1,66 @@
+// Asks for the reasons against a stop that concern a backup without snapshots.
+import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
+import type { Pod } from '../../../core/api/generated/types.ts';
+import { namespaceOf } from '../../../core/api/meta/object.ts';
+import { persistentVolumeClaims } from '../../../core/api/resources.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import { poll } from '../../../core/client/poll.ts';
+import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
+import { UNREADY_MS_MAX } from '../../stops/plan/other-members.ts';
+import { reasonsAgainstStop, type StopReason } from '../../stops/plan/stop-reasons.ts';
+import { readNextPodFacts } from '../../stops/read-next-pod.ts';
+import type { ClaimUser } from '../objects/claim-users.ts';
+import type { ExaminedDatabases } from './examine-databases.ts';
+
+const isCertain = ({ isGuess }: StopReason) => !isGuess;
+
+/** The PVCs of such a pod are copied while it runs. */
+export async function wouldLoseDatabase(pod: Pod, databases: ExaminedDatabases): Promise<boolean> {
+  const outside = await databases.dataOutsideOf(pod);
+  return reasonsAgainstStop({ pod, outside }, ['data-not-on-pvc']).some(isCertain);
+}
+
+/** The last check before the eviction. Throws OrdinalError `ORD_BACKUP_STOP`. */
+export async function refuseLossOfData(
+  { client }: OpenCluster,
+  pod: Pod,
+  databases: ExaminedDatabases,
+): Promise<void> {
+  const api = client.resource(persistentVolumeClaims);
+  const claims = await Promise.all(
+    claimNames(pod).map((name) => api.get({ namespace: namespaceOf(pod), name })),
+  );
+  const facts = { pod, claims, outside: await databases.dataOutsideOf(pod) };
+  const reasons = reasonsAgainstStop(facts, ['claim-being-deleted', 'data-not-on-pvc']);
+  const reason = reasons.find(isCertain);
+  if (reason) throw new OrdinalError('ORD_BACKUP_STOP', reason.message, { action: reason.action });
+}
+
+/**
+ * Why the pod's successor would not work. A pod in which nothing runs has nothing to lose. A
+ * rollout that may only be slow gets some time to prove its template.
+ */
+export async function obstacleToStop(
+  { client }: OpenCluster,
+  { set, member, claims }: ClaimUser,
+  work: OperationContext,
+): Promise<StopReason | undefined> {
+  const { pod } = member;
+  if (!pod?.status?.containerStatuses?.some(({ state }) => state?.running)) return undefined;
+  const ask = async () => {
+    const facts = await readNextPodFacts(client, { set, member: { ...member, pod }, claims }, work);
+    return reasonsAgainstStop(facts, ['no-node', 'missing-config', 'unproven-template'])[0];
+  };
+  const waiting = { signal: work.signal, timeoutMs: Math.min(timeoutOf(work), UNREADY_MS_MAX) };
+  return (await poll(ask, (reason) => !reason?.mayPass, waiting)).last;
+}
+
+/** Thrown for a pod that changes its files, and could not start again after a copy. */
+export class CannotRestart extends OrdinalError {
+  constructor({ message, action }: StopReason) {
+    super('ORD_BACKUP_STOP', `${message}; its volumes cannot be copied while it writes`, {
+      action: `${action}, or use snapshots`,
+    });
+  }
+}

@@ -1,0 +1,32 @@
+// A restore in place stops the pods on its PVCs. A database that is outside its PVC is then lost,
+// and neither the backup nor the undo brings it back.
+import { namespaceOf } from '../../../../core/api/meta/object.ts';
+import { ordinalOf } from '../../../../statefulset/controller/plan/identity.ts';
+import { stopLossesOf } from '../../../stops/plan/stop-losses.ts';
+import { reasonsAgainstStop } from '../../../stops/plan/stop-reasons.ts';
+import { readDataOutside } from '../../../stops/read-databases.ts';
+import { byNamespace, podsUsing } from '../../objects/claim-users.ts';
+import { listPods } from '../../objects/list-pods.ts';
+import { isClaim } from '../../objects/stored-objects.ts';
+import { warning, type CheckedRestore, type Concern } from './precaution.ts';
+
+export async function databasesOutsideClaims(restore: CheckedRestore): Promise<Concern[]> {
+  const { extent } = restore.decision;
+  const { client } = restore.cluster;
+  if (extent.of === 'missing') return [];
+  const claims = restore.selected
+    .flatMap(({ wanted }) => wanted.map(({ object }) => object))
+    .filter(isClaim);
+  const concerns: Concern[] = [];
+  for (const near of byNamespace(claims)) {
+    const stopped = podsUsing(near, await listPods(client, namespaceOf(near[0]!))).filter(
+      (pod) => extent.of !== 'member' || ordinalOf(pod) === extent.ordinal,
+    );
+    const found = await readDataOutside(client, stopped);
+    concerns.push(...stopLossesOf(found).warnings.map(warning));
+    const reasons = found.flatMap((one) => reasonsAgainstStop(one, ['data-not-on-pvc']));
+    const reason = reasons.find(({ isGuess }) => !isGuess);
+    if (reason) concerns.push({ loss: { reason: reason.message, advice: reason.action } });
+  }
+  return concerns;
+}

@@ -1,0 +1,49 @@
+// The reasons against a stop that would lose data.
+import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
+import type { Pod } from '../../../core/api/generated/types.ts';
+import { isTerminating, keyOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import { quotedCommand } from '../../../core/base/pure/command.ts';
+import {
+  locationText,
+  mountAdvice,
+  type DataOutside,
+} from '../../catalog/plan/data/data-outside.ts';
+import type { StopCheck } from './stop-facts.ts';
+
+export const dataNotOnPvc: StopCheck = ({ pod, outside }) => {
+  if (!outside || !hasFiles(pod, outside)) return undefined;
+  return {
+    message: `pod ${nameOf(pod)} ${outside.isCertain ? 'loses' : 'probably loses'} its data when it stops, because ${whereText(outside)}`,
+    action: correctionOf(outside),
+    isGuess: !outside.isCertain,
+  };
+};
+
+export const whereText = ({ directory, server }: DataOutside) => locationText(directory, server);
+
+/** The order matters, because the new mount replaces the pod. */
+export function correctionOf({ directory, server }: DataOutside): string {
+  const advice = mountAdvice(directory, server);
+  return `take a dump of ${server.database.name} first, then ${advice[0]!.toLowerCase()}${advice.slice(1, -1)}, and load the dump`;
+}
+
+/** A container's own files end with it. Only a volume of the pod outlasts a crash. */
+function hasFiles({ status }: Pod, { server, directory }: DataOutside): boolean {
+  const { state, lastState } =
+    status?.containerStatuses?.find(({ name }) => name === server.container.name) ?? {};
+  if (state?.running) return true;
+  return (
+    directory.volume !== undefined && (state?.terminated ?? lastState?.terminated) !== undefined
+  );
+}
+
+/** A Terminating PVC is deleted with its data as soon as its pod stops. */
+export const claimsBeingDeleted: StopCheck = ({ pod, claims = [] }) => {
+  const doomed = claims.find((one) => isTerminating(one) && claimNames(pod).includes(nameOf(one)));
+  return (
+    doomed && {
+      message: `pod ${keyOf(pod)} is not stopped, because its PVC ${nameOf(doomed)} is being deleted and would lose its data`,
+      action: `run ${quotedCommand('ordinal', 'why', '-n', namespaceOf(pod))} for how to keep that data`,
+    }
+  );
+};

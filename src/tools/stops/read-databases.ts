@@ -1,0 +1,54 @@
+// Reads what shows whether the database of a pod is outside its PVC. No command needs a permission
+// for that: what the user may not read makes the answer a guess.
+import { podReferences } from '../../core/api/core/pod/pod-references.ts';
+import type { Node, Pod } from '../../core/api/generated/types.ts';
+import { controllerOf, namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
+import { ignoring, isNotFoundOrForbidden } from '../../core/api/meta/status-error.ts';
+import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
+import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
+import { configMaps, nodes, replicaSets, secrets, statefulSets } from '../../core/api/resources.ts';
+import type { Client } from '../../core/client/client.ts';
+import { serverIn } from '../catalog/plan/data/data-directories.ts';
+import { acceptsDataOutside, dataOutsidePvc } from '../catalog/plan/data/data-outside.ts';
+import { podWorkloadOf } from '../catalog/plan/data/workload.ts';
+import type { PodWithDataOutside } from './plan/stop-losses.ts';
+
+/** A ReplicaSet has the annotations of its Deployment. */
+const OWNERS: readonly ResourceDefinition[] = [statefulSets, ordinalSets, replicaSets];
+
+/** The pods' own specs count, because a template may already have been corrected. */
+export async function readDataOutside(
+  client: Client,
+  pods: readonly Pod[],
+): Promise<PodWithDataOutside[]> {
+  const objects = new Map<string, KubernetesObject>();
+  const asked = new Set<string>();
+  const read = async (resource: ResourceDefinition, namespace: string, name = '') => {
+    const key = `${resource.kind}/${namespace}/${name}`;
+    if (asked.has(key) || name === '') return objects.get(key);
+    asked.add(key);
+    const api = client.resource(resource);
+    const object = await api.get({ namespace, name }).catch(ignoring(isNotFoundOrForbidden));
+    if (object) objects.set(key, object);
+    return object;
+  };
+  const found: PodWithDataOutside[] = [];
+  for (const pod of pods) {
+    const workload = podWorkloadOf(pod);
+    const server = workload.disks.length > 0 && serverIn(workload, { objects });
+    if (!server) continue;
+    const namespace = namespaceOf(pod);
+    for (const name of podReferences(pod).configMaps) await read(configMaps, namespace, name);
+    if (!dataOutsidePvc(server)) continue;
+    // Only the names of a Secret's keys are used, which tell whether it may move the files.
+    for (const { secretRef } of server.container.envFrom ?? [])
+      await read(secrets, namespace, secretRef?.name);
+    const node: Node | undefined = await read(nodes, '', pod.spec?.nodeName);
+    const outside = dataOutsidePvc(server, node?.status?.nodeInfo?.containerRuntimeVersion)!;
+    const reference = controllerOf(pod);
+    const resource = OWNERS.find(({ kind }) => kind === reference?.kind);
+    const owner = resource && (await read(resource, namespace, reference?.name));
+    found.push({ pod, outside, isAccepted: acceptsDataOutside(owner ?? pod) });
+  }
+  return found;
+}
