@@ -32,6 +32,7 @@ export const RULES = {
   'secret-needs-lookup': 'A generated password or key is kept only by Helm.',
   'rolling-update-on-rwo': 'A Deployment rolls over a ReadWriteOnce PVC.',
   'pvc-shared': 'Several replicas write to the same directory of a ReadWriteOnce PVC.',
+  'replicas-unrelated': 'A Service spreads clients over replicas of a database that nothing joins.',
   'data-not-on-pvc': 'Data is kept outside a PVC, and is lost with its pod.',
   'eviction-blocked': 'A PodDisruptionBudget allows no eviction.',
   'budgets-overlap':

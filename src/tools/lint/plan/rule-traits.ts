@@ -46,6 +46,7 @@ export const RULE_TRAITS: Readonly<Record<RuleName, Traits>> = {
   'files-deleted': PLAIN,
   'members-removed': { ...PLAIN, fields: /replicas|instances|members|size/i },
   'operator-storage': { ...PLAIN, fields: /storage|volume|persistence/i },
+  'replicas-unrelated': { ...PLAIN, fields: /replicas/ },
   'backup-renamed': PLAIN,
   'value-ignored': PLAIN,
   'pvc-deleted-on-rollback': PLAIN,

@@ -22,10 +22,12 @@ import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { lintObjects } from '../lint-objects.ts';
 import type { Acceptance } from '../plan/finding.ts';
 import { identityOf } from '../plan/object-names.ts';
+import type { RenderedVersions } from '../plan/renders.ts';
 import type { ChartSource, ProcessContextWithFolder } from './application-source.ts';
 import { readChartFiles } from './chart-files.ts';
 import { readRelease } from './installed-release.ts';
 import { lintChart } from './lint-sources.ts';
+import { readNeighbours } from './read-neighbours.ts';
 import { crdsInUse, crdsOf, renderRelease } from './render-release.ts';
 import { renderSource, withNamespaces } from './render-source.ts';
 import { secretTextsOf } from './secret-texts.ts';
@@ -55,7 +57,8 @@ export async function lintApply(manifests: Objects, { cluster, accepted }: Setti
     const isKept = live && applied && 'spec' in live && !('spec' in applied || 'spec' in manifest);
     return isKept ? { ...manifest, spec: live.spec } : manifest;
   };
-  return lintObjects({ current: current.map(withKeptSpec), previous, ...present }, accepted);
+  const renders = { current: current.map(withKeptSpec), previous, ...present };
+  return lintObjects(await withNeighbours(cluster.client, renders), accepted);
 }
 
 /** Lints the change of one object that has no manifest. */
@@ -65,7 +68,24 @@ export async function lintLiveChange(
 ) {
   const running = [await asRunning(client, live)];
   const liveClaims = await readClaims(client, running);
-  return lintObjects({ current: [wanted], previous: running, live: running, liveClaims });
+  const renders = { current: [wanted], previous: running, live: running, liveClaims };
+  return lintObjects(await withNeighbours(client, renders));
+}
+
+/** Adds the objects that the change leaves as they are, and on which a database depends. */
+async function withNeighbours(
+  client: Client,
+  renders: RenderedVersions & Record<'previous' | 'live', Objects>,
+): Promise<RenderedVersions> {
+  const { current, previous, live } = renders;
+  const others = await readNeighbours(client, current);
+  if (others.length === 0) return renders;
+  return {
+    ...renders,
+    current: [...current, ...others],
+    previous: [...previous, ...others],
+    live: [...live, ...others],
+  };
 }
 
 /**

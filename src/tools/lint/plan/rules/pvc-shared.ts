@@ -8,15 +8,13 @@ import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { objectInNamespaceOf } from '../../../catalog/plan/data/workload.ts';
 import type { Change, Rule } from '../change.ts';
 import type { Problem } from '../finding.ts';
-import { listText } from '../object-names.ts';
+import { identityOf, listText } from '../object-names.ts';
 import { mountsOf, type PvcVolume, type Workload } from '../../../catalog/plan/data/workload.ts';
 
 export const pvcShared: Rule = (change) =>
-  [...change.after.workloads].flatMap(([identity, workload]): Problem[] => {
+  [...change.after.workloads.values()].flatMap((workload): Problem[] => {
     const { object, disks } = workload;
-    // If the manifest does not set `replicas`, the cluster keeps its value.
-    const specs = [object, change.live.get(identity)].map((one?: AnySet) => one?.spec);
-    const replicas = specs[0]?.replicas ?? specs[1]?.replicas ?? 1;
+    const replicas = replicasOf(workload, change);
     if (replicas < 2) return [];
     const claims = disks
       .filter((disk) => !disk.template && isWrittenByAll(disk, workload))
@@ -27,6 +25,12 @@ export const pvcShared: Rule = (change) =>
     const how = `Give each replica its own PVC with a claim template${set} (volumeClaimTemplates), or run one replica.`;
     return [{ severity: 'warning', object, message, steps: [{ how }] }];
   });
+
+/** If the manifest does not set `replicas`, the cluster keeps its value. */
+export function replicasOf({ object }: Workload, { live }: Change): number {
+  const stored: AnySet | undefined = live.get(identityOf(object));
+  return (object as AnySet).spec?.replicas ?? stored?.spec?.replicas ?? 1;
+}
 
 function isForOneNode(name: string, workload: Workload, { after, renders }: Change): boolean {
   const claim =
