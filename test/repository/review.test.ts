@@ -21,7 +21,7 @@ const REVIEWED: Readonly<Record<string, readonly [file: string, call: string]>> 
   'src/cmd/apply/apply.ts': ['src/cmd/apply/apply.ts', 'reviewApply('],
   'src/tools/apply/apply-objects.ts': ['src/cmd/apply/apply.ts', 'reviewApply('],
   'src/tools/explain/try-apply.ts': ['src/cmd/apply/apply.ts', 'reviewApply('],
-  'src/cmd/objects/delete.ts': ['src/cmd/objects/delete.ts', 'reviewData('],
+  'src/cmd/objects/delete.ts': ['src/cmd/objects/delete.ts', 'reviewDeletion('],
   'src/cmd/objects/scale.ts': ['src/cmd/objects/scale.ts', 'reviewScaling('],
   'src/statefulset/rollout/rollout.ts': ['src/cmd/rollout/rollout.ts', 'reviewChange('],
   'src/tools/dashboard/topics/action-topics.ts': [

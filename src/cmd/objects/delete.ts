@@ -14,8 +14,7 @@ import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import { poll } from '../../core/client/poll.ts';
 import { deleteObject } from '../../core/volume-guard/guard.ts';
 import { kindAndNameOf } from '../../tools/lint/plan/object-names.ts';
-import { fatesAfterDeletion } from '../../tools/objects/plan/claim-fates.ts';
-import { reviewData } from '../../tools/objects/review-data.ts';
+import { reviewDeletion } from '../../tools/objects/review-deletion.ts';
 import {
   argumentError,
   passingRefusalsTo,
@@ -70,9 +69,7 @@ export async function deleteObjects(
   }
   const orphans = options.cascade === 'orphan';
   const targets = found.map(({ object }) => object);
-  const review = await reviewData(client, targets, (known) =>
-    fatesAfterDeletion(targets, known, { orphans }),
-  );
+  const review = await reviewDeletion(client, targets, { orphans });
   const deletion = {
     reason: await confirmRisks(review, options),
     propagationPolicy: POLICIES[options.cascade],

@@ -9,6 +9,7 @@ import { forecastChange, type ChangeOptions, type Forecast } from '../explain/fo
 import { lintLiveChange } from '../lint/render/lint-in-cluster.ts';
 import { fatesAfterScaling, type ScaleChange } from '../objects/plan/claim-fates.ts';
 import { mayHoldData, reviewData, uncheckedText, type DataReview } from '../objects/review-data.ts';
+import { DATA_NOT_ON_PVC_TAG } from '../stops/plan/stop-losses.ts';
 import { lintRemarks } from './plan/lint-remarks.ts';
 import { otherWarningsOf } from './review.ts';
 import { isBuiltIn } from '../../core/api/meta/built-in.ts';
@@ -96,7 +97,10 @@ const reviewScaledOther: ScalingReview = async (cluster, change, options) => {
     fatesAfterScaling(change, known),
   );
   const linted = isBuiltIn(object) ? await examine(cluster, scaled(change), options) : undefined;
-  return { ...review, forecasts: [], warnings: linted?.warnings ?? [] };
+  // `review` already has the losses of PVCs.
+  const databases = linted?.losses.filter((loss) => loss.endsWith(DATA_NOT_ON_PVC_TAG)) ?? [];
+  const risks = [...review.risks, ...databases];
+  return { ...review, risks, forecasts: [], warnings: linted?.warnings ?? [] };
 };
 
 function scaled({ object, to }: ScaleChange): ObjectChange {
@@ -113,7 +117,7 @@ async function examine(given: OpenCluster, change: ObjectChange, options: Change
   const { losses = [], refusal } = forecast ?? {};
   // The controller does not carry out an invalid spec.
   const linted = refusal ? undefined : await lintLiveChange(client, change).catch(onFailure);
-  const remarks = linted && lintRemarks(linted);
+  const remarks = linted && lintRemarks(linted, forecasts);
   const messagesOf = (all: readonly { message: string }[] = []) =>
     all.map(({ message }) => message);
   const plain = (text: string) => text.replace(/^warning: /, '');

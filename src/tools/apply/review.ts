@@ -49,7 +49,7 @@ export async function reviewApply(
       textsOf(one).map((message) => ({ object: one.object.toLowerCase(), message })),
     );
   const ofLint = await lintApply(manifests, { cluster, accepted: [] }).then(
-    lintRemarks,
+    (result) => lintRemarks(result, forecasts),
     onUnfinished,
   );
   const changed = all.filter(

@@ -10,6 +10,7 @@ import type { Client } from '../../core/client/client.ts';
 import { STATEFUL_SETS } from '../../statefulset/controller/set-kind.ts';
 import { changedFields, type FieldChange } from '../../core/api/meta/changed-fields.ts';
 import { notesOnNewBudget } from './forecast-budget.ts';
+import { withLostDatabases } from './forecast-stops.ts';
 import { terminatingClaimWarnings } from './plan/volumes/deleted-claims.ts';
 import type { SetForecast } from './plan/forecast/forecast-set.ts';
 import type { Step } from './plan/reason.ts';
@@ -207,7 +208,8 @@ async function forecastEffects(
     const losses = live && isTaken ? await notesOnClaims(client, live, changes) : [];
     const isBudget = isTaken && placed.kind === 'PodDisruptionBudget';
     const notes = isBudget ? await notesOnNewBudget(client, wanted) : losses;
-    return notes.length > 0 ? { ...known, notes, losses } : known;
+    const own: OwnForecast = notes.length > 0 ? { ...known, notes, losses } : known;
+    return isTaken ? await withLostDatabases(client, { live, changes }, own) : own;
   }
   if (live && known.change === 'none') {
     const notes = await notesOnRollout(kindOfSet.read(live), { client, clock, write });
@@ -235,7 +237,7 @@ async function forecastEffects(
     write,
     manifests,
   });
-  return withSetForecast(known, ofSet, placed);
+  return withSetForecast(known, await withLostDatabases(client, { live, changes }, ofSet), placed);
 }
 
 function withSetForecast(known: OwnForecast, ofSet: SetChangeForecast, set: KubernetesObject) {
@@ -265,7 +267,8 @@ export async function forecastChange(
   const place = { object: `${live.kind}/${nameOf(live)}`, namespace };
   if (!kind) {
     const losses = await notesOnClaims(client, live, changes);
-    return { ...place, ...known, ...writeNotes({ notes: losses, losses }, write) };
+    const effects = await withLostDatabases(client, { live, changes }, { notes: losses, losses });
+    return { ...place, ...known, ...writeNotes(effects, write) };
   }
   const facts = given ?? (await readMemberFacts(live, { client, nowMs: clock.now() }));
   const sets = {
@@ -273,7 +276,8 @@ export async function forecastChange(
     wanted: withoutNullFields(wanted),
     isQuick: !given,
   };
-  const ofSet = await forecastSetChange(sets, { client, kind, facts, write, manifests: [] });
+  const ofPods = await forecastSetChange(sets, { client, kind, facts, write, manifests: [] });
+  const ofSet = await withLostDatabases(client, { live, changes }, ofPods);
   return { ...place, ...withSetForecast(known, ofSet, live), ...writeNotes(ofSet, write) };
 }
 

@@ -30,6 +30,7 @@ import { isFull } from './plan/volumes/explain-full-volume.ts';
 import type { ClusterFacts } from './plan/facts.ts';
 import { readFacts, readRoles, readServerFacts, unlessForbidden } from './read-facts.ts';
 import { readClaimUsage } from './read-claim-usage.ts';
+import { readDataOutside } from '../stops/read-databases.ts';
 import { readExistence } from './read-needed-objects.ts';
 import { withoutLostVolumes } from '../../core/client/lost-volumes.ts';
 
@@ -102,6 +103,7 @@ export async function readFactsForKind(question: FactsRequest): Promise<FactsRes
       sets.flatMap((set) => objectsNeededForUndo(set, base.facts)),
     ),
     fills,
+    dataOutside: readDatabases(question, name === undefined ? base.facts.pods : asked),
     roles: ordinal.some(isDividedSet) ? readRoles(client, selection) : undefined,
     storageClasses: base.facts.storageClasses ?? fills.then((all) => readClasses(client, all)),
     releasedVolumes: readReleased(question, base.facts),
@@ -118,6 +120,16 @@ export async function readFactsForKind(question: FactsRequest): Promise<FactsRes
     unread: [...new Set([...base.unread, ...unread])].toSorted(),
   };
 }
+
+const WITH_DATABASES: readonly (ExplainedKind | undefined)[] = [
+  undefined,
+  'StatefulSet',
+  'OrdinalSet',
+  'Deployment',
+];
+
+const readDatabases = ({ client, kind }: FactsRequest, asked: readonly Pod[]) =>
+  WITH_DATABASES.includes(kind) ? readDataOutside(client, asked) : undefined;
 
 const WITH_CLAIMS: readonly (ExplainedKind | undefined)[] = [
   undefined,

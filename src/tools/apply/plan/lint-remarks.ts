@@ -3,7 +3,7 @@ import type { Change } from '../../lint/plan/change.ts';
 import type { Finding, RuleName } from '../../lint/plan/finding.ts';
 import { kindAndNameOf } from '../../lint/plan/object-names.ts';
 import { withoutSecrets } from '../../lint/plan/without-secrets.ts';
-import { unmountedClaimTemplates } from '../../../core/api/ordinal/unmounted-templates.ts';
+import { DATA_NOT_ON_PVC_TAG } from '../../stops/plan/stop-losses.ts';
 
 export interface ObjectMessage {
   /** `statefulset/web`. */
@@ -15,9 +15,9 @@ export interface ObjectMessage {
 const OF_LOSS = new Set<RuleName>(['pvc-deleted', 'data-left-behind', 'database-removed']);
 
 /** These mistakes lose data later, so they are printed with their advice. */
-const isFirstMistake = ({ rule, object }: Finding) =>
-  rule === 'pvc-shared' ||
-  (rule === 'data-not-on-pvc' && unmountedClaimTemplates(object).length > 0);
+const FIRST_MISTAKES = new Set<RuleName>(['pvc-shared', 'data-not-on-pvc', 'replicas-unrelated']);
+
+const isFirstMistake = ({ rule }: Finding) => FIRST_MISTAKES.has(rule);
 
 const isLoss = ({ rule, severity, losesData }: Finding) =>
   losesData === true || (severity === 'error' && OF_LOSS.has(rule));
@@ -35,9 +35,20 @@ function remarkOf(finding: Finding): ObjectMessage {
 }
 
 /** An accepted loss counts too, because an acceptance outlasts the change that it was meant for. */
-export function lintRemarks(result: { findings: readonly Finding[]; change: Change }) {
-  // The forecast names the PVCs that a set deletes.
-  const own = result.findings.filter((one) => !one.isOfScaleDown);
+export function lintRemarks(
+  result: { findings: readonly Finding[]; change: Change },
+  forecasts: readonly { object: string; losses?: readonly string[] }[] = [],
+) {
+  // The forecast names the PVCs that a set deletes, and the pods that lose their database.
+  const isForecast = ({ rule, object, isOfScaleDown }: Finding) =>
+    isOfScaleDown === true ||
+    (rule === 'data-not-on-pvc' &&
+      forecasts.some(
+        (one) =>
+          one.object.toLowerCase() === kindAndNameOf(object) &&
+          one.losses?.some((loss) => loss.endsWith(DATA_NOT_ON_PVC_TAG)),
+      ));
+  const own = result.findings.filter((one) => !isForecast(one));
   const findings = withoutSecrets(own, result.change);
   return {
     losses: findings.filter(isLoss).map(remarkOf),

@@ -14,8 +14,8 @@ import {
 } from '../../../statefulset/rollout/plan/rollout-changes.ts';
 import { reviewChange, reviewScaling } from '../../apply/review-change.ts';
 import type { WriteStep } from '../../explain/written.ts';
-import { fatesAfterDeletion } from '../../objects/plan/claim-fates.ts';
-import { reviewData, type DataReview } from '../../objects/review-data.ts';
+import type { DataReview } from '../../objects/review-data.ts';
+import { reviewDeletion } from '../../objects/review-deletion.ts';
 import type { ClusterState } from '../cluster/cluster-state.ts';
 import { asSet } from '../cluster/workloads.ts';
 import type { ActionJob, Invocation } from './job.ts';
@@ -55,11 +55,7 @@ async function reviewCommand(
   const [live] = objects;
   const options = { clock: state.clock, writeStep: write };
   if (!live) return undefined;
-  if (verb === 'delete') {
-    return reviewData(cluster.client, objects, (known) =>
-      fatesAfterDeletion(objects, known, { orphans: false }),
-    );
-  }
+  if (verb === 'delete') return reviewDeletion(cluster.client, objects, { orphans: false });
   const { spec } = live as AnySet;
   if (!spec?.template) return undefined;
   if (verb === 'scale') {

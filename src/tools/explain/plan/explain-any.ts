@@ -131,7 +131,9 @@ export function explainNamespace(facts: ClusterFacts): DerivedExplanation[] {
     ...ways,
     ...all('HorizontalPodAutoscaler'),
   ];
-  return [...all('StatefulSet'), ...all('OrdinalSet'), ...rest.filter(hasProblem)];
+  const needsAttention = (one: DerivedExplanation) =>
+    hasProblem(one) || one.notes?.some((note) => note.startsWith('warning: '));
+  return [...all('StatefulSet'), ...all('OrdinalSet'), ...rest.filter(needsAttention)];
 }
 
 /**

@@ -25,6 +25,7 @@ import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import type { UnusableSecret } from '../../../core/api/networking/tls-secret.ts';
 import type { FileSystem } from '../../../core/api/storage/volume-usage.ts';
 import type { EngineOptions } from '../../../statefulset/controller/plan/snapshot.ts';
+import type { PodWithDataOutside } from '../../stops/plan/stop-losses.ts';
 
 /** A list that is undefined was not read: it may be forbidden, or nothing asked for it. */
 export interface ClusterFacts {
@@ -67,6 +68,8 @@ export interface ClusterFacts {
   readonly definitions?: readonly CustomResourceDefinition[] | undefined;
   /** How full the volumes of claims are, by `namespace/claim`. */
   readonly fills?: ReadonlyMap<string, ClaimUsageStats> | undefined;
+  /** The pods whose databases keep their files outside their PVCs. */
+  readonly dataOutside?: readonly PodWithDataOutside[] | undefined;
   /** The log tails of crashed containers, by `logKey`. */
   readonly logs?: ReadonlyMap<string, string> | undefined;
 }

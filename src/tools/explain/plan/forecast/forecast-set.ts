@@ -34,6 +34,11 @@ export interface SetForecast<C = Command> extends ClaimForecast {
   // Programs read this key in the output of `ordinal plan`.
   readonly wayAround: readonly Step<C>[];
   readonly rollout: Rollout<C>;
+  /**
+   * The pods that are restarted or removed, also after members have recovered. Absent if the
+   * planner could not be run.
+   */
+  readonly stoppedPods?: readonly string[];
   /** Why the controller would not carry out the spec. The set is then only repaired and scaled. */
   readonly stall?: string;
 }
@@ -66,6 +71,7 @@ export function forecastSet(change: SetChange, read: ClusterFacts): SetForecast 
     ...claims,
     wayAround: [...steps, ...replacementSteps(next, lacking)],
     rollout,
+    ...(recovered && { stoppedPods: stoppedPodsOf(recovered, rollout) }),
     notes: [
       ...(stall
         ? [noteOnStall(stall, { stored, next })]
@@ -76,6 +82,11 @@ export function forecastSet(change: SetChange, read: ClusterFacts): SetForecast 
       ...(isLeaderless(snapshot) ? [`warning: ${noLeaderMessage(next)}`] : []),
     ],
   };
+}
+
+function stoppedPodsOf({ steps }: RecoveredRollout, { mayRestart }: Rollout): string[] {
+  const stops = steps.filter(({ does }) => does === 'restart' || does === 'end');
+  return [...new Set([...stops.map(({ pod }) => pod), ...mayRestart])];
 }
 
 /** A set that the controller cannot run removes no member. */

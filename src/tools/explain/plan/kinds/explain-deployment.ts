@@ -13,6 +13,7 @@ import {
 import { explainRefusal } from '../sets/explain-creation.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { explainPods, podsOf } from '../pods/owned-pods.ts';
+import { notesOnDataOutside } from '../volumes/data-outside.ts';
 import { buildExplanation, makeReason, type DerivedExplanation, type Reason } from '../reason.ts';
 
 export function explainDeployment(deployment: Deployment, facts: ClusterFacts): DerivedExplanation {
@@ -38,6 +39,7 @@ export function explainDeployment(deployment: Deployment, facts: ClusterFacts): 
     summary: `${ready} of ${wanted} ready${updated < replicas ? `, ${updated} of ${wanted} updated` : ''}`,
     waits,
     works: ready > 0 || wanted === 0,
+    notes: notesOnDataOutside(pods, facts),
   });
 }
 

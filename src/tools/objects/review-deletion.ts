@@ -1,0 +1,42 @@
+// Says what a deletion would do to the data in volumes, and to the databases outside them.
+import type { Pod } from '../../core/api/generated/types.ts';
+import type { KubernetesObject } from '../../core/api/meta/object.ts';
+import type { Client } from '../../core/client/client.ts';
+import { groupKindOf } from '../lint/plan/object-names.ts';
+import { readDatabasePods, reviewStops } from '../stops/review-stops.ts';
+import { fatesAfterDeletion } from './plan/claim-fates.ts';
+import { reviewData, uncheckedText, type DataReview } from './review-data.ts';
+
+export interface DeletionReview extends DataReview {
+  readonly warnings: readonly string[];
+}
+
+/**
+ * A pod is meant to return with its data, so its loss needs a confirmation. Whoever deletes a whole
+ * workload is only warned that its PVCs do not keep the database.
+ */
+export async function reviewDeletion(
+  client: Client,
+  targets: readonly KubernetesObject[],
+  { orphans }: { orphans: boolean },
+): Promise<DeletionReview> {
+  const review = await reviewData(client, targets, (known) =>
+    fatesAfterDeletion(targets, known, { orphans }),
+  );
+  const pods = targets.filter((one): one is Pod => groupKindOf(one) === '/Pod');
+  try {
+    const ofPods = await reviewStops(client, pods);
+    const warnings = [...ofPods.warnings];
+    for (const workload of orphans ? [] : targets) {
+      const { losses } = await reviewStops(client, await readDatabasePods(client, workload));
+      warnings.push(...losses);
+    }
+    return { ...review, risks: [...review.risks, ...ofPods.losses], warnings };
+  } catch (error) {
+    return {
+      ...review,
+      risks: [...new Set([...review.risks, uncheckedText(error)])],
+      warnings: [],
+    };
+  }
+}
