@@ -169,6 +169,8 @@ export interface PersistenceOption {
   readonly option: string;
   /** Matches the option value that disables it. */
   readonly off: RegExp;
+  /** Matches the name of a variable with which the start script of some images sets it. */
+  readonly variable?: RegExp;
   /** Whether the official image disables it by default. */
   readonly isOffByDefault?: true;
   /** Each write reaches the files at once, and not only with the next periodic save. */

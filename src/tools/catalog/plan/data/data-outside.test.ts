@@ -78,6 +78,12 @@ test.for<[string, string, ServerParts, string]>([
   ['an unknown start program', 'postgres:17', running('/manager', 'run'), `guess ${PGDATA}`],
   ['no server', 'postgres:17', running('sleep', 'infinity'), 'sound'],
   ['only a router', 'mongo:8', running('mongos', '--port', '1'), 'sound'],
+  [
+    'the mode of a router',
+    'bitnami/mongodb-sharded:8',
+    { container: { env: [{ name: 'MONGODB_SHARDING_MODE', value: 'mongos' }] } },
+    'sound',
+  ],
   ['only a sentinel', 'redis:7', running('redis-server', '--sentinel'), 'sound'],
   ['the PVC of another container', 'redis:7', { sidecars: [app] }, 'sound'],
   ['the PVC of another container', 'postgres:17', { sidecars: [app] }, `guess ${PGDATA}`],

@@ -7,6 +7,7 @@ const withFile = (text: string) => ({
   ...args('redis-server', '/conf/redis.conf'),
   ...configAt('/conf', { 'redis.conf': text }),
 });
+const aofEnabled = (value: string) => ({ env: [{ name: 'REDIS_AOF_ENABLED', value }] });
 const fromSecret = (name: string) => ({
   container: {
     args: ['redis-server', `$(${name})`],
@@ -27,6 +28,13 @@ test.for<[string, string, ServerParts, boolean]>([
   ['redis:7', 'a file that is not known', args('/etc/redis/redis.conf'), false],
   ['redis:7', 'arguments from a Secret', fromSecret('REDIS_ARGS'), false],
   ['redis:7', 'a script', { container: { command: ['/start.sh'] } }, false],
+  ['bitnami/redis:7', 'a variable that turns it off', { container: aofEnabled('no') }, true],
+  [
+    'bitnami/redis:7',
+    'a variable that overrides its file',
+    { ...withFile('appendonly no'), container: aofEnabled('yes') },
+    false,
+  ],
   ['bitnami/redis:7', 'its defaults', {}, false],
   ['postgres:17', 'its defaults', {}, false],
 ])('whether %s with %s is known to have unsaved writes', ([image, , parts, expected]) => {

@@ -11,12 +11,17 @@ import { objectInNamespaceOf } from './workload.ts';
 export function isTurnedOff(way: PersistenceOption, server: DatabaseContainer): boolean {
   const { container, workload, application } = server;
   const own = commandAndConfigTextsOf(container, workload, application);
-  const texts = [...own, ...variablesOf(container, workload, application).values()];
-  // A command-line argument overrides the config files. We cannot tell which of several files is
-  // used, so all of them must turn the option off.
+  const variables = variablesOf(container, workload, application);
+  const texts = [...own, ...variables.values()];
+  // An argument overrides a variable, and that the config files. We cannot tell which of several
+  // files is used, so all of them must turn the option off.
   const ofArguments = valuesIn(texts, String.raw`(?<![\w-])--${way.option}["']?(?!\S)`);
-  const values = ofArguments.length > 0 ? ofArguments : valuesIn(own, inFile(way.option));
-  if (values.length > 0) return values.every((one) => way.off.test(one));
+  const ofVariables = [...variables].flatMap(([name, value]) =>
+    way.variable?.test(name) ? value : [],
+  );
+  const ofFiles = valuesIn(own, inFile(way.option));
+  const values = [ofArguments, ofVariables, ofFiles].find((found) => found.length > 0);
+  if (values) return values.every((one) => way.off.test(one));
   return way.isOffByDefault === true && hasDefaults(server, own);
 }
 

@@ -83,6 +83,7 @@ export const MONGODB: Database = {
     directories: { official: '/data/db', Percona: '/data/db', Bitnami: '/bitnami/mongodb/data/db' },
     volume: '/data/db',
     option: /db[pP]ath/,
+    noneIf: /^MONGODB_SHARDING_MODE=mongos$/m,
     owner: { user: 999 },
   },
   members: {

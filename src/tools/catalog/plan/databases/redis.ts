@@ -54,7 +54,13 @@ export const REDIS = {
     ways: [
       // `--save` with an empty argument is followed directly by the next option, or by nothing.
       { option: 'save', off: /^(""|''|--|$)/ },
-      { option: 'appendonly', off: /^["']?no\b/, isOffByDefault: true, isContinuous: true },
+      {
+        option: 'appendonly',
+        off: /^["']?no\b/,
+        variable: /^(REDIS|VALKEY|KEYDB)_AOF_ENABLED$/,
+        isOffByDefault: true,
+        isContinuous: true,
+      },
     ],
     advice:
       'Set `appendonly yes`. Run `CONFIG SET appendonly yes` first, or the restart loses the data.',
