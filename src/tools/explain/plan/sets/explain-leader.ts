@@ -3,13 +3,16 @@ import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { NO_LEADER } from '../../../../statefulset/controller/plan/leader/no-leader.ts';
+import { membersOf } from '../../../../statefulset/controller/plan/observed-set.ts';
 import { multipleLeadersProblem } from '../../../../statefulset/controller/plan/rollout/conditions.ts';
 import { plainKubectl } from '../command.ts';
+import type { ClusterFacts } from '../facts.ts';
 import { makeReason, type Reason } from '../reason.ts';
+import { patroniFailoverStep } from './patroni-failover.ts';
 
-export function explainLeader(set: AnySet, nowMs: number): Reason | undefined {
+export function explainLeader(set: AnySet, facts: ClusterFacts): Reason | undefined {
   const { status = { replicas: 0 } } = set;
-  const rivals = multipleLeadersProblem(status, nowMs);
+  const rivals = multipleLeadersProblem(status, facts.nowMs);
   if (rivals) {
     return makeReason(rivals.reason, {
       message: rivals.message,
@@ -21,11 +24,9 @@ export function explainLeader(set: AnySet, nowMs: number): Reason | undefined {
   const { message } = findCondition(status.conditions, NO_LEADER) ?? {};
   if (message === undefined) return undefined;
   const members = status.selector ? [`--selector=${status.selector}`] : [];
-  return makeReason(NO_LEADER, {
-    message,
-    since: status.leaderlessTime,
-    opens:
-      'ask the database which member leads; if one does, make spec.leader.selector match its labels:',
+  const { how, commands } = patroniFailoverStep(set, membersOf(set, facts.pods)) ?? {
+    how: 'ask the database which member leads; if one does, make spec.leader.selector match its labels:',
     commands: [plainKubectl('get', 'pods', '-n', namespaceOf(set), ...members, '--show-labels')],
-  });
+  };
+  return makeReason(NO_LEADER, { message, since: status.leaderlessTime, opens: how, commands });
 }

@@ -70,7 +70,7 @@ export function explainSet(set: AnySet, facts: ClusterFacts): ExplainedSet {
 
 /** Adds what endangers the data although all members may be ready. */
 function withDangers(set: AnySet, facts: ClusterFacts, explained: ExplainedSet): ExplainedSet {
-  const reasons = [explainLeader(set, facts.nowMs) ?? [], explainRival(set, facts) ?? []].flat();
+  const reasons = [explainLeader(set, facts) ?? [], explainRival(set, facts) ?? []].flat();
   if (reasons.length === 0) return explained;
   const severity = explained.severity === 'down' ? 'down' : 'degraded';
   return { ...explained, severity, waits: [...reasons, ...explained.waits], isSettled: false };
