@@ -30,6 +30,10 @@ data:
       dcs:
         loop_wait: 2
         synchronous_mode: true # a write is acknowledged when the next primary has it, too
+        # Without this, a primary that has lost its replicas, as it can during a stop, acknowledges writes that only it has.
+        # The price is that writes wait while no replica runs. With `replicas: 1`, set it to false before the first
+        # start, or later with `patronictl edit-config`.
+        synchronous_mode_strict: true
         postgresql:
           use_pg_rewind: true
           # A former primary that is restored from a backup cannot be rewound, and has to be copied again.

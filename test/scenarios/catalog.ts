@@ -16,6 +16,7 @@ import { handWrittenScenarios } from './hand-written-volumes.ts';
 import { hookScenarios } from './hooks.ts';
 import { installedApplicationScenarios } from './installed-applications.ts';
 import { killedOperatorRestoreScenario } from './killed-operator-restore.ts';
+import { lostLeaderVolumeScenarios } from './lost-leader-volume.ts';
 import { memberScenarios } from './members.ts';
 import { missingControllerScenario } from './missing-controller.ts';
 import { mistakeScenarios } from './mistakes.ts';
@@ -106,6 +107,7 @@ const written: readonly Scenario[] = [
   ].map((one): Scenario => ({ ...one, group: 'operators' })),
   wholeLifeScenario,
   movedMemberScenario,
+  ...lostLeaderVolumeScenarios,
 ];
 
 export const scenarios: readonly Scenario[] = [

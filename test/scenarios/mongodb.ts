@@ -16,11 +16,15 @@ export const ARGS = [
 ];
 
 /** The MongoDB `shop` of a namespace. It does not exist yet. */
-export function mongodbIn(namespace: TestNamespace, pod: object = {}): Database {
+export function mongodbIn(
+  namespace: TestNamespace,
+  pod: object = {},
+  container: object = {},
+): Database {
   const { cluster } = namespace;
   const resources = { requests: { cpu: '20m' }, limits: { cpu: '1', memory: '1Gi' } };
   const labels = { 'databases.ordinal.dev/mongodb': 'shop' };
-  const containers = [{ name: 'mongod', resources }];
+  const containers = [{ name: 'mongod', resources, ...container }];
   const template = { spec: { ...placement(namespace.profile, labels), ...pod, containers } };
   return new Database(
     {

@@ -64,6 +64,12 @@ async function startPostgresql(namespace: TestNamespace, objects: object[], ordi
   await sql(namespace, await primaryOf(namespace), 'create table ledger (id int primary key)');
 }
 
+/** The example as JSON. A single member takes no writes in strict mode. */
+const exampleWith = (namespace: TestNamespace, replicas: number) =>
+  JSON.stringify(placedExample(namespace).objects)
+    .replace('"replicas":3', `"replicas":${replicas}`)
+    .replace('synchronous_mode_strict: true', `synchronous_mode_strict: ${replicas > 1}`);
+
 const MEMBERS = ['postgresql-0', 'postgresql-1', 'postgresql-2'];
 
 async function startProduction(namespace: TestNamespace, objects: object[]) {
@@ -82,9 +88,7 @@ const postgresql: RefreshedDatabase = {
   images: ['postgresql'],
   start: (namespace) => startProduction(namespace, placedExample(namespace).objects),
   async startSmall(namespace) {
-    const text = JSON.stringify(placedExample(namespace).objects)
-      .replace('"replicas":3', '"replicas":1')
-      .replaceAll('change-me', 'staging');
+    const text = exampleWith(namespace, 1).replaceAll('change-me', 'staging');
     await startPostgresql(namespace, JSON.parse(text) as object[], [0]);
   },
   otherSecret: 'postgresql',
@@ -97,8 +101,7 @@ const postgresql: RefreshedDatabase = {
 /** The example with Patroni's state in Endpoints, which the user `tenant` may write too. */
 function withEndpoints(namespace: TestNamespace, replicas: number): object[] {
   const podIp = '"valueFrom":{"fieldRef":{"fieldPath":"status.podIP"}}}';
-  const text = JSON.stringify(placedExample(namespace).objects)
-    .replace('"replicas":3', `"replicas":${replicas}`)
+  const text = exampleWith(namespace, replicas)
     .replace('"selector":{"app":"postgresql","role":"master"},', '')
     .replace('  scope_label:', '  use_endpoints: true\\n  scope_label:')
     .replace(podIp, `${podIp},{"name":"PATRONI_KUBERNETES_POD_IP",${podIp}`)
