@@ -2,20 +2,22 @@
 # Builds a test image from the programs of this machine and prints the path of its archive: images.sh NAME.
 # Archives are cached in ~/.cache/ordinal-tests (or ORDINAL_TEST_CACHE) until this script or the programs change.
 #
-#   NAME         image                                     contents
-#   pause        localhost/pause:1                         the sandbox of every pod
-#   busybox      localhost/busybox:1                       Debian's busybox-static
-#   node         docker.io/library/node:22-bookworm-slim   Node.js, sh, GNU tar, gzip, coreutils, findutils, util-linux
-#   node-zstd    localhost/node-zstd:1                     the same with zstd, which the official image lacks
-#   restic       docker.io/restic/restic:0.18.1            busybox, and the restic on the PATH
-#   postgresql   ghcr.io/zalando/spilo-17:4.0-p3           Debian's PostgreSQL and Patroni, for examples/postgresql.yaml
-#   postgres     docker.io/library/postgres:17             Debian's PostgreSQL, with postgres-entrypoint.sh
-#   mongodb      docker.io/library/mongo:8.0               the mongod on the PATH, or MONGOD=FILE
-#   mongosh      localhost/mongosh:1                       MongoDB's shell, from npm
-#   redis        localhost/redis:1                         Debian's Redis and curl, with the VOLUME /srv/redis/data
-#   etcd         localhost/etcd:1                          etcd and etcdctl from K8S_BIN or the PATH, and curl
-#   mariadb      localhost/mariadb:1                       Debian's mariadb-server with galera-4, rsync and socat
-#   controller   localhost/ordinal:test                    the controller of this checkout, as last built
+#   NAME           image                                     contents
+#   pause          localhost/pause:1                         the sandbox of every pod
+#   busybox        localhost/busybox:1                       Debian's busybox-static
+#   node           docker.io/library/node:22-bookworm-slim   Node.js, sh, GNU tar, gzip, coreutils, findutils, util-linux
+#   node-zstd      localhost/node-zstd:1                     the same with zstd, which the official image lacks
+#   restic         docker.io/restic/restic:0.18.1            busybox, and the restic on the PATH
+#   postgresql     ghcr.io/zalando/spilo-17:4.0-p3           Debian's PostgreSQL and Patroni, for examples/postgresql.yaml
+#   postgres       docker.io/library/postgres:17             Debian's PostgreSQL, with postgres-entrypoint.sh
+#   mongodb        docker.io/library/mongo:8.0               the mongod on the PATH, or MONGOD=FILE, with mongodb-entrypoint.sh
+#   mongosh        localhost/mongosh:1                       MongoDB's shell, from npm
+#   redis          localhost/redis:1                         Debian's Redis and curl, with the VOLUME /srv/redis/data
+#   stock-redis    docker.io/library/redis:7                 Debian's Redis, with redis-entrypoint.sh
+#   etcd           localhost/etcd:1                          etcd and etcdctl from K8S_BIN or the PATH, and curl
+#   mariadb        localhost/mariadb:1                       Debian's mariadb-server with galera-4, rsync and socat
+#   stock-mariadb  docker.io/library/mariadb:10.11           Debian's mariadb-server, with mariadb-entrypoint.sh
+#   controller     localhost/ordinal:test                    the controller of this checkout, as last built
 #
 # An image with a public name is a stand-in, so that manifests and defaults work unchanged. Its versions differ.
 set -euo pipefail
@@ -55,6 +57,16 @@ add_base() {
 add_debian_base() {
   add_base
   add_programs_of dash bash coreutils findutils util-linux tar gzip grep sed diffutils hostname
+}
+
+# Adds the user 999 of an official image, the directories that it owns, and the entrypoint.
+add_server() { # NAME USER HOME DIRECTORY...
+  echo "$2:x:999:999::$3:/bin/bash" >>"$root/etc/passwd"
+  echo "$2:x:999:" >>"$root/etc/group"
+  owned=("${@:4}")
+  (cd "$root" && mkdir -p run var "${owned[@]}")
+  ln -s /run "$root/var/run"
+  cp "$here/$1-entrypoint.sh" "$root/usr/local/bin/docker-entrypoint.sh"
 }
 
 build_pause() {
@@ -104,12 +116,8 @@ build_postgres() {
   add_debian_base
   add_postgresql
   # The user, the directories, the address and the configuration are those of the official image, except for its locale.
-  echo postgres:x:999:999::/var/lib/postgresql:/bin/bash >>"$root/etc/passwd"
-  echo postgres:x:999: >>"$root/etc/group"
-  mkdir -p "$root"/{run/postgresql,var/lib/postgresql/data}
-  ln -s /run "$root/var/run"
+  add_server postgres postgres /var/lib/postgresql run/postgresql var/lib/postgresql{,/data}
   echo "listen_addresses = '*'" | tee -a "$root"/usr/share/postgresql/*/postgresql.conf.sample >/dev/null
-  cp "$here/postgres-entrypoint.sh" "$root/usr/local/bin/docker-entrypoint.sh"
   config='{ "Entrypoint": ["docker-entrypoint.sh"], "Cmd": ["postgres"], "StopSignal": "SIGINT",
     "Volumes": { "/var/lib/postgresql/data": {} }, "Env": [
     "PATH=/usr/local/bin:/usr/sbin:/usr/bin:'$postgresql_bin'", "PGDATA=/var/lib/postgresql/data", "LANG=C.utf8"] }'
@@ -135,10 +143,9 @@ build_mongodb() {
   libraries_of "$mongod" | sed -n '\|/\.\./lib/|p' | xargs --no-run-if-empty cp --dereference -t "$root/usr/lib"
   libraries_of "$mongod" | grep -v '/\.\./lib/' | add_files
   # The user, the directories and the environment are those of the official image.
-  echo mongodb:x:999:999::/data/db:/bin/sh >>"$root/etc/passwd"
-  echo mongodb:x:999: >>"$root/etc/group"
-  mkdir -p "$root"/data/{db,configdb}
-  config='{ "Cmd": ["mongod"], "Volumes": { "/data/db": {}, "/data/configdb": {} }, "Env": [
+  add_server mongodb mongodb /data/db data/{db,configdb}
+  config='{ "Entrypoint": ["docker-entrypoint.sh"], "Cmd": ["mongod"],
+    "Volumes": { "/data/db": {}, "/data/configdb": {} }, "Env": [
     "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/data/db",
     "GLIBC_TUNABLES=glibc.pthread.rseq=0", "MONGO_MAJOR=8.0", "MONGO_PACKAGE=mongodb-org"] }'
 }
@@ -160,6 +167,14 @@ build_redis() {
   config='{ "Cmd": ["redis-server"], "Volumes": { "/srv/redis/data": {} } }'
 }
 
+build_stock_redis() {
+  add_debian_base
+  add_programs_of redis-server redis-tools
+  # The official image has no configuration file, so the server writes to its working directory.
+  add_server redis redis /home/redis data
+  config='{ "Entrypoint": ["docker-entrypoint.sh"], "Cmd": ["redis-server"], "WorkingDir": "/data", "Volumes": { "/data": {} } }'
+}
+
 build_etcd() {
   [ -x "$etcd" ] || fail 'there is no etcd: put it on the PATH, or set K8S_BIN'
   add_debian_base
@@ -176,10 +191,20 @@ build_mariadb() {
   add_libraries /usr/lib/libgalera_smm.so
 }
 
+build_stock_mariadb() {
+  add_debian_base
+  add_programs_of mariadb-server mariadb-server-core mariadb-client-core
+  tar -C / -c usr/share/mysql | tar -C "$root" -x
+  # The user and the directories are those of the official image, and the server's own defaults.
+  add_server mariadb mysql /var/lib/mysql run/mysqld var/lib/mysql
+  config='{ "Entrypoint": ["docker-entrypoint.sh"], "Cmd": ["mariadbd"], "Volumes": { "/var/lib/mysql": {} } }'
+}
+
 # Writes the format of `docker save`. The layer is not compressed, because every node has to unpack it.
 write_archive() { # FILE
   local digest architecture
-  tar -C "$root" --numeric-owner --owner=0 --group=0 -cf "$work/layer.tar" .
+  tar -C "$root" --numeric-owner --owner=0 --group=0 --anchored "${owned[@]/#/--exclude=./}" -cf "$work/layer.tar" .
+  [ "${#owned[@]}" -eq 0 ] || tar -C "$root" --numeric-owner --owner=999 --group=999 --no-recursion -rf "$work/layer.tar" "${owned[@]/#/./}"
   digest=$(openssl dgst -sha256 -r "$work/layer.tar" | cut -d' ' -f1)
   architecture=$(dpkg --print-architecture)
   jq -n --arg layer "sha256:$digest" --arg architecture "$architecture" --argjson config "$config" '{
@@ -194,6 +219,8 @@ case $name in
   node) tag=docker.io/library/node:22-bookworm-slim ;;
   postgresql) tag=$(sed -n 's/^ *image: \([^ ]*\).*/\1/p' "$project/examples/postgresql.yaml") ;;
   postgres) tag=docker.io/library/postgres:17 ;;
+  stock-redis) tag=docker.io/library/redis:7 ;;
+  stock-mariadb) tag=docker.io/library/mariadb:10.11 ;;
   restic) tag=docker.io/restic/restic:0.18.1 ;;
   mongodb) tag=docker.io/library/mongo:8.0 ;;
   controller) tag=localhost/ordinal:test ;;
@@ -205,7 +232,7 @@ if [ "$name" = controller ]; then
   # There is one archive for each checkout, and it is always rebuilt.
   archive=$cache/images/controller-$(sha256sum <<<"$project" | cut -c1-12).tar
 else
-  inputs=$(cat "$0" "$here/postgres-entrypoint.sh"; echo "$tag"; node --version; dpkg-query --show; [ "$name" != mongodb ] || stat -Lc '%s %Y' "$mongod" 2>&1 || true
+  inputs=$(cat "$0" "$here"/*-entrypoint.sh; echo "$tag"; node --version; dpkg-query --show; [ "$name" != mongodb ] || stat -Lc '%s %Y' "$mongod" 2>&1 || true
     [ "$name" != etcd ] || stat -Lc '%s %Y' "$etcd" 2>&1 || true)
   archive=$cache/images/$name-$(sha256sum <<<"$inputs" | cut -c1-12).tar
   [ ! -e "$archive" ] || { touch "$archive"; echo "$archive"; exit; }
@@ -216,7 +243,7 @@ trap 'rm -rf "$work"' EXIT
 if [ "$name" = controller ]; then
   node "$project/bin/ordinal.js" image controller --output "$work/image.tar" --tag "$tag" >&2
 else
-  root=$work/root config='{ "Cmd": ["sh"] }'
+  root=$work/root config='{ "Cmd": ["sh"] }' owned=()
   mkdir -m 755 "$root"
   "build_${name//-/_}"
   write_archive "$work/image.tar"
