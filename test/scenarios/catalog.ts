@@ -28,6 +28,7 @@ import { operatorGuideScenarios } from './operator-guides.ts';
 import { postgresqlScenario } from './postgresql.ts';
 import { NAMED_PROFILES, PROFILES } from './profiles.ts';
 import { recoveryScenarios } from './recoveries.ts';
+import { refreshDirectionScenarios } from './refresh-directions.ts';
 import { refreshScenarios } from './refreshes.ts';
 import { refusedChownScenarios } from './refused-chown.ts';
 import { dividedEtcdScenario } from './divided-etcd.ts';
@@ -78,6 +79,7 @@ const written: readonly Scenario[] = [
   ...chartUpgradeScenarios,
   ...databaseRecoveryScenarios,
   ...refreshScenarios,
+  ...refreshDirectionScenarios,
   argoCdScenario,
   missingControllerScenario,
   controllerUpgradeScenario,

@@ -144,7 +144,7 @@ async function insertOwn(
 }
 
 /** Runs a printed command in a shell. */
-async function paste(user: Api, line: string): Promise<string> {
+export async function paste(user: Api, line: string): Promise<string> {
   const env = user.variablesFor(line.split(' '));
   const result = await runCommand(['bash', '-ec', line], { env, timeoutMs: 600_000 });
   return outputOf([line], result) + result.stderr;

@@ -93,7 +93,7 @@ function addRestoreOptions(command: Command): void {
   command
     .option(
       '--in-place',
-      'stop the pods of the running application, replace their data, and start them; with --new-namespace, do that to the copy there',
+      'stop the pods of the running application, replace their data, and start them; with --new-namespace or --new-name, do that to that copy',
     )
     .option(
       '--suspend',
@@ -136,7 +136,7 @@ function addRestoreOptions(command: Command): void {
       repeatable,
     )
     .addOption(identityOption())
-    .option('--new-namespace <name>', 'restore into another namespace')
+    .option('--new-namespace <name>', 'restore into this namespace, as a copy; -n names the source')
     .option(
       '--isolated',
       'with --new-namespace, cut the copy off from the original: block its network, suspend its CronJobs, and leave out its Ingresses',

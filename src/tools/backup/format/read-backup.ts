@@ -24,7 +24,7 @@ import {
   storedVolumes,
   RESTIC_FORMAT,
 } from './backup-format.ts';
-import type { BackupInfo, VolumeFiles } from './backup-format.ts';
+import type { BackupInfo, ClusterIdentity, VolumeFiles } from './backup-format.ts';
 import type { BackupLocation } from '../storage/backup-location.ts';
 import { identityOf, originOf } from './cluster-id.ts';
 import { keyError, openDecryption, type DecryptionOptions } from './encryption.ts';
@@ -59,6 +59,8 @@ export interface ReadOptions
   readonly client?: Client;
   /** The namespace by which this cluster is identified. Default: that of the scope. */
   readonly homeNamespace?: string | undefined;
+  /** For a copy with the names of its original, which can only be in another cluster. */
+  readonly prefersOtherCluster?: boolean;
   /** Whether the scope names an operator's object, or a set whose name contains a dot. */
   readonly isOperated?: boolean | undefined;
   /** Narrows the candidates for the last backup, unless the newest is from this cluster. */
@@ -220,7 +222,7 @@ export async function latestBackupName(
   scope: string | undefined,
   options: ReadOptions,
 ): Promise<string> {
-  const { client, isOperated, narrow, warn } = options;
+  const { client, isOperated, warn } = options;
   const names = await place.list();
   const isExact = (name: string) => scope === undefined || ['all', scope].includes(scopeOf(name));
   const isWider = (name: string) =>
@@ -250,9 +252,7 @@ export async function latestBackupName(
   const subject = scope === 'all' ? undefined : (scope ?? candidates.at(-1)?.info?.set);
   const namespace = options.homeNamespace ?? (subject && namespaceIn(subject));
   const here = client ? await identityOf(client, namespace) : {};
-  const origins = candidates.map(({ info }) => originOf(info, here));
-  const isClear = origins.includes('own') && origins.at(-1) !== 'unknown';
-  const narrowed = narrow && !isClear ? await narrow(candidates) : candidates;
+  const narrowed = await narrowCandidates(candidates, here, options);
   const choice = lastBackup(narrowed, { ...options, here, scope });
   refuseSeveralClusters(narrowed, { ...options, here, scope, all: related });
   for (const warning of choice?.warnings ?? []) warn?.(warning);
@@ -263,7 +263,7 @@ export async function latestBackupName(
       (name) =>
         scopeOf(name) === 'all' && name > candidates.at(-1)!.name && !isInFuture(name, nowMs),
     );
-    if (later && scope)
+    if (later && scope && !options.prefersOtherCluster)
       warn?.(
         `using ${choice.name}, because the newer backup ${later} does not contain ${scopeText(scope)}`,
       );
@@ -282,6 +282,19 @@ export async function latestBackupName(
   throw await noBackupError(place, { scope, names, target: options.homeNamespace });
 }
 
+async function narrowCandidates(
+  candidates: readonly DescribedBackup[],
+  here: ClusterIdentity,
+  { narrow, prefersOtherCluster }: ReadOptions,
+) {
+  const origins = candidates.map(({ info }) => originOf(info, here));
+  // A damaged backup stays a candidate, so that no older one is taken silently.
+  if (prefersOtherCluster && origins.includes('other'))
+    return candidates.filter(({ info }, index) => !info || origins[index] === 'other');
+  const isClear = origins.includes('own') && origins.at(-1) !== 'unknown';
+  return narrow && !isClear ? await narrow(candidates) : candidates;
+}
+
 /** `target` is the namespace of a copy, if the user has named one. */
 async function noBackupError(
   place: BackupLocation,
@@ -295,6 +308,7 @@ async function noBackupError(
     const { info } = (await readDescription(place, name).catch(ignoreDamaged)) ?? {};
     if (isReplacedDataOfCopy({ info })) continue;
     const [from, to] = [namespaceIn(scopeOf(name)), target ?? namespaceIn(scope)];
+    if (from === to) return missing(message, '-n names the source, and --new-namespace the target');
     // With only -n, a restore would replace the data of what may be production.
     return missing(
       message,

@@ -2,7 +2,7 @@
 // other commands can explain how to continue it. Earlier versions record only
 // `FILLED_FROM_ANNOTATION`.
 import type { Pod } from '../../../core/api/generated/types.ts';
-import { validateDns1123Label } from '../../../core/api/meta/names.ts';
+import { validateDns1123Label, validateDns1123Subdomain } from '../../../core/api/meta/names.ts';
 
 /**
  * The annotation that names the backup being restored. The volumes are incomplete until that backup
@@ -29,6 +29,8 @@ export interface RestoreRecord {
   readonly flags: readonly string[];
   /** For a refresh: the namespace of the original. `set` then names the copy. */
   readonly original?: string | undefined;
+  /** The name of the original, if the copy has another. */
+  readonly originalName?: string | undefined;
 }
 
 const NAMESPACE_TYPE = /^(ns|namespaces?)(\.|\/|$)/;
@@ -37,10 +39,16 @@ const NAMESPACE_TYPE = /^(ns|namespaces?)(\.|\/|$)/;
 export const namesNamespace = (word: string) => word.includes('/') && NAMESPACE_TYPE.test(word);
 
 export function restoreArguments(record: RestoreRecord, namespace: string): string[] {
-  const { source, set, flags, original } = record;
+  const { source, set, flags, original, originalName } = record;
   if (original === undefined) return ['restore', source, set, '-n', namespace, ...flags];
-  const word = namesNamespace(set) ? `namespace/${original}` : set;
-  return ['restore', source, word, '-n', original, '--new-namespace', namespace, ...flags];
+  const places = ['-n', original, '--new-namespace', namespace];
+  if (originalName === undefined) {
+    const word = namesNamespace(set) ? `namespace/${original}` : set;
+    return ['restore', source, word, ...places, ...flags];
+  }
+  const type = set.slice(0, set.indexOf('/') + 1);
+  const name = ['--new-name', set.slice(type.length)];
+  return ['restore', source, type + originalName, ...places, ...name, ...flags];
 }
 
 /** The replaced data in `source` is that of `namespace`, also after a refresh. */
@@ -58,15 +66,23 @@ const FLAG = /^--(in-place|suspend|ignore-placement|ordinal=\d+|identity=\P{Cc}+
  */
 export function recordOf({ metadata }: Pod): RestoreRecord | undefined {
   try {
-    const { source, set, flags, original } = JSON.parse(
+    const { source, set, flags, original, originalName } = JSON.parse(
       metadata.annotations?.[RESTORE_RECORD] ?? '',
     ) as RestoreRecord;
     const [, type = '', name] = set.match(/^(?:([a-z][a-z0-9.-]*)\/)?([a-z0-9][a-z0-9.-]*)$/) ?? [];
     const isElsewhere = NAMESPACE_TYPE.test(type) && name !== metadata.namespace;
     if (!isValidBackupSource(source) || !name || isElsewhere) return undefined;
     if (original !== undefined && validateDns1123Label(original).length > 0) return undefined;
+    if (originalName !== undefined && validateDns1123Subdomain(originalName).length > 0)
+      return undefined;
     const known = flags.filter((flag) => flag.match(FLAG));
-    return { source, set, flags: known, ...(original && { original }) };
+    return {
+      source,
+      set,
+      flags: known,
+      ...(original && { original }),
+      ...(originalName && { originalName }),
+    };
   } catch {
     return undefined;
   }

@@ -181,7 +181,7 @@ export function finishOrUndoInstructions(
   const { record, namespace } = restore;
   // A tenant can write the record, so the reader has to know whose data the command hands over.
   const how = record?.original
-    ? `To finish an interrupted refresh, run it again, if namespace ${namespace} is meant to get the data of namespace ${record.original}:`
+    ? `To finish an interrupted refresh, run it again, if ${refreshText(record, namespace)}:`
     : 'To finish an interrupted restore, run it again:';
   const forwards = record
     ? way(how, restoreArguments(record, namespace))
@@ -190,6 +190,13 @@ export function finishOrUndoInstructions(
         commands: [],
       };
   return [forwards, wayBack(restore)];
+}
+
+function refreshText({ set, original, originalName }: RestoreRecord, namespace: string): string {
+  if (originalName !== undefined)
+    return `${set} in namespace ${namespace} is meant to get the data of ${originalName} in namespace ${original}`;
+  const where = original === namespace ? ' in another cluster' : '';
+  return `namespace ${namespace} is meant to get the data of namespace ${original}${where}`;
 }
 
 function wayBack({

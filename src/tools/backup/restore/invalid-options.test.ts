@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { refuseInvalidOptions } from './invalid-options.ts';
 
 test.for([
-  { inPlace: true, newName: 'copy' },
+  { inPlace: true, newName: 'copy', set: 'release/db' },
   { inPlace: true, newNamespace: 'copy', set: undefined },
   { ordinal: 1, newNamespace: 'copy' },
   { inPlace: true, ordinal: 1 },

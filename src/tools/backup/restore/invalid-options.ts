@@ -60,15 +60,24 @@ function refuseMemberElsewhere(options: Options): void {
   const example = (...flags: string[]) =>
     quotedCommand('ordinal', 'restore', 'SOURCE', set ?? 'sts/web', ...flags);
   // An example for a copy must never act on the original.
+  const copy = [
+    ...(newNamespace === undefined ? [] : ['--new-namespace', newNamespace]),
+    ...(newName === undefined ? [] : ['--new-name', newName]),
+  ];
   const forCopy =
-    newName === undefined
-      ? newNamespace &&
-        `to replace all data of the copy, run ${example('--new-namespace', newNamespace, '--in-place')}`
-      : 'for a fresh copy under that name, repeat the command without --in-place and --ordinal';
-  if (inPlace && (set === undefined || newName !== undefined || ordinal !== undefined)) {
+    copy.length > 0
+      ? `to replace all data of the copy, run ${example(...copy, '--in-place')}`
+      : undefined;
+  if (inPlace && (set === undefined || ordinal !== undefined)) {
     const message =
-      '--in-place restores all data of the set, Deployment, release or namespace that you name, without --ordinal or --new-name';
+      '--in-place restores all data of the set, Deployment, release or namespace that you name, without --ordinal';
     const action = forCopy ?? `for example: ${example('--in-place')}`;
+    throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
+  }
+  if (inPlace && newName !== undefined && parseNonSetSubject(set ?? '', '')) {
+    const message = '--in-place with --new-name refreshes only a StatefulSet or an OrdinalSet';
+    const action =
+      'name the set, as sts/NAME or oset/NAME; for a new copy of a PVC, omit --in-place';
     throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
   }
   if (ordinal === undefined || (set !== undefined && forCopy === undefined)) return;

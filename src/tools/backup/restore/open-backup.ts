@@ -82,14 +82,8 @@ export async function openBackup(
       readonly refreshed?: NamedTarget | undefined;
     },
 ): Promise<OpenBackup> {
-  const refreshed = source.refreshed?.namespace;
+  const { refreshed } = source;
   const set = source.set === undefined ? undefined : await readBackupSubject(source.set, cluster);
-  if (set && set.namespace === refreshed) {
-    const message = `--new-namespace ${refreshed} is the namespace of the original, so there is no copy to refresh`;
-    const action =
-      'name the namespace of the original with -n, and that of the copy with --new-namespace';
-    throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
-  }
   const open = await openLocation(
     source.from,
     source.environment ?? {},
@@ -109,14 +103,17 @@ export async function openBackup(
   }
   const isOfClaim = set?.kind === CLAIM_SUBJECT;
   const scope = set && (await (isOfClaim ? scopeWithClaim(open, set) : scopeIn(open, set)));
-  const namespace = refreshed ?? set?.namespace;
+  const namespace = refreshed?.namespace ?? set?.namespace;
+  const keepsNames =
+    !!refreshed && namespace === set?.namespace && (refreshed.name ?? set?.name) === set?.name;
   const begun = source.mayContinue
     ? await begunBackup(cluster, open, { namespace, scope })
     : undefined;
   if (begun) source.warn?.(`continuing the unfinished restore of ${begun}`);
   const backup = await readBackup(begun ? { ...open, backup: begun } : open, scope, {
     client: cluster.client,
-    homeNamespace: refreshed,
+    homeNamespace: refreshed?.namespace,
+    prefersOtherCluster: keepsNames,
     identityFiles: source.identityFiles,
     warn: source.warn,
     allowFailed: source.allowFailed,

@@ -1,5 +1,4 @@
-// Reads what the decision about a restore needs, and fits the backup to what was decided. It
-// changes nothing.
+// Opens the backup of a restore, and fits it to what was decided. It changes nothing.
 import { namespaceOf } from '../../../core/api/meta/object.ts';
 import type { OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
@@ -7,17 +6,14 @@ import {
   operationContextOf,
   type OperationContext,
 } from '../../../core/volume-copy/operation-context.ts';
-import { identityOf, recordedIdentity } from '../format/cluster-id.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
 import type { SetName } from '../objects/set-name.ts';
 import { finishedJobsOf } from '../objects/stored-jobs.ts';
 import { adaptToClusterStorage } from './claims/fit-storage.ts';
 import { openRefresh, type Refresh } from './copies/open-refresh.ts';
-import { isOnlyOperatedMember } from './in-place/operated-sets.ts';
-import { setOfMember } from './in-place/set-of-member.ts';
 import { withoutExcluded } from './objects/excluded-objects.ts';
 import { openBackup, warnOfLeftOut, type OpenBackup } from './open-backup.ts';
-import type { RestoreDecision, RestoreFacts } from './plan/decide-restore.ts';
+import type { RestoreDecision } from './plan/decide-restore.ts';
 import type { RestoreRequest } from './plan/restore-request.ts';
 import type { RestoreOptions } from './restore-options.ts';
 
@@ -58,32 +54,6 @@ export async function openSource(
   const backup = { ...opened.backup, objects };
   for (const part of split(backup)) warnOfLeftOut(part, opened.set, work);
   return { ...opened, backup, split, refusals, isSmaller };
-}
-
-export async function readFacts(
-  { client }: OpenCluster,
-  { extent, target }: RestoreRequest,
-  { backup, set: subject }: Source,
-): Promise<RestoreFacts> {
-  const namespace = subject?.namespace ?? onlyNamespaceOf(backup);
-  const isOnlyMember =
-    !!subject &&
-    extent.of === 'member' &&
-    (await isOnlyOperatedMember(
-      client,
-      setOfMember(backup, subject, extent.ordinal),
-      extent.ordinal,
-    ));
-  return {
-    source: { cluster: recordedIdentity(backup.info), namespace, subject },
-    here: await identityOf(client, target?.namespace ?? namespace),
-    isOnlyMember,
-  };
-}
-
-function onlyNamespaceOf({ objects }: ReadBackup): string | undefined {
-  const namespaces = [...new Set(objects.map(namespaceOf))].filter((one) => one !== '');
-  return namespaces.length === 1 ? namespaces[0] : undefined;
 }
 
 export async function fitToTarget(

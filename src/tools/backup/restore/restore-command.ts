@@ -38,7 +38,15 @@ export function restoreRecordFor({ decision, options, backup }: DecidedRestore):
   if (!isForCopy(decision) || original === undefined)
     return { source, set: options.set ?? '', flags };
   const word = options.set ?? subjectOf(backup, original);
-  return { source, set: targetWord(word, target), flags, original };
+  const set = targetWord(word, target);
+  const isRenamed = target?.name !== undefined && set !== word;
+  return {
+    source,
+    set,
+    flags,
+    original,
+    ...(isRenamed && { originalName: word.split('/').at(-1) }),
+  };
 }
 
 /** The command that refreshes the copy which this restore creates or refreshes. */

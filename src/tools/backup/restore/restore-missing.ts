@@ -17,9 +17,11 @@ import { awaitOperators, readOperatorManagedObjects } from './operators/await-op
 import { withIsolation } from './isolated/isolate-copy.ts';
 import { refuseUnmountedClaims } from './claims/unmounted-claims.ts';
 import { withEarlierCopy } from './copies/earlier-copy.ts';
-import { isForCopy, selectionOf } from './plan/decide-restore.ts';
+import { isForCopy, selectionOf, type RestoreDecision } from './plan/decide-restore.ts';
 import type { PreparedRestore } from './prepare-restore.ts';
 import type { UncheckedResult } from './restore-result.ts';
+import type { ObjectToRestore } from './objects/restore-selection.ts';
+import { withOriginals } from './plan/copy-record.ts';
 
 export async function restoreMissing(
   cluster: OpenCluster,
@@ -76,12 +78,20 @@ async function restorePart(cluster: OpenCluster, part: Part, work: OperationCont
   });
 }
 
+function withRecord(wanted: ObjectToRestore, { originals }: RestoreDecision): ObjectToRestore {
+  const { object, volume } = wanted;
+  const record = volume && originals.get(keyOf(object));
+  return record ? { ...wanted, object: withOriginals(object, record) } : wanted;
+}
+
 async function createMissing(
   cluster: OpenCluster,
   { backup, decision, options, adviceToReplace }: Part,
   work: OperationContext,
 ): Promise<UncheckedResult> {
-  const selected = objectsToRestore(backup, selectionOf(decision));
+  const selected = objectsToRestore(backup, selectionOf(decision)).map((one) =>
+    withRecord(one, decision),
+  );
   const isCopy = isForCopy(decision);
   const { members, claims, kept } = await missingMembers(cluster, {
     backup,

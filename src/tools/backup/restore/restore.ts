@@ -12,13 +12,14 @@ import { restoreInPlace } from './in-place/restore-in-place.ts';
 import { restoreMember } from './in-place/restore-member.ts';
 import { setOfMember } from './in-place/set-of-member.ts';
 import { refuseInvalidOptions } from './invalid-options.ts';
-import { fitToTarget, openSource, readFacts, type PreparedRestore } from './prepare-restore.ts';
+import { fitToTarget, openSource, type PreparedRestore } from './prepare-restore.ts';
 import { decideRestore } from './plan/decide-restore.ts';
 import { requestOf } from './plan/restore-request.ts';
 import { takePrecautions } from './precautions/take-precautions.ts';
 import { restoreMissing } from './restore-missing.ts';
 import type { RestoreOptions } from './restore-options.ts';
 import type { RestoreResult, UncheckedResult } from './restore-result.ts';
+import { readFacts } from './read-facts.ts';
 
 /**
  * Restores all that it can. If anything is left, it reports each object to `warn` and throws
@@ -45,7 +46,7 @@ export async function planRestore(cluster: OpenCluster, options: RestoreOptions)
   refuseInvalidOptions(options);
   const request = requestOf(options);
   const source = await openSource(cluster, request, options);
-  const decision = decideRestore(request, await readFacts(cluster, request, source));
+  const decision = decideRestore(request, await readFacts(cluster.client, request, source));
   const prepared = await fitToTarget(cluster, { source, decision, options }, work);
   const afterwards = await takePrecautions(cluster, prepared, work);
   return { prepared, afterwards };

@@ -44,7 +44,7 @@ const POLICY_MS_MAX = 15_000;
 
 const dnsPorts = (port: number) => ['UDP', 'TCP'].map((protocol) => ({ protocol, port }));
 /** A policy sees the port of the DNS pods, which on OpenShift is not that of their Service. */
-const DNS_RULES: NetworkPolicyEgressRule[] = [
+export const DNS_RULES: NetworkPolicyEgressRule[] = [
   { ports: dnsPorts(53) },
   {
     to: [

@@ -1,7 +1,12 @@
 // Presents the backup of an application as if it had been taken of its copy in another namespace,
 // so that a refresh is an ordinary restore in place of that copy. Pure.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
-import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import {
+  keyOf,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../../core/api/meta/object.ts';
 import { dataRecordsOf } from '../../../../core/api/ordinal/data-records.ts';
 import {
   activeOrdinalsOf,
@@ -11,7 +16,7 @@ import {
   podNameOf,
 } from '../../../../core/api/ordinal/members.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
-import { inNamespace } from '../../objects/renamed-objects.ts';
+import { inNamespace, renameSet } from '../../objects/renamed-objects.ts';
 import type { SetName } from '../../objects/set-name.ts';
 import { isSet, ordinalInName } from '../../objects/set-objects.ts';
 import { groupKindOf, isClaim } from '../../objects/stored-objects.ts';
@@ -21,6 +26,7 @@ import { databaseOf } from '../operators/own-databases.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { isCoordinationRecord } from '../in-place/coordination-records.ts';
 import { synchronousMembersIn } from './patroni.ts';
+import { subjectObjects } from '../../objects/named-objects.ts';
 
 /** What the namespace of the copy has now. */
 interface PresentCopy {
@@ -71,6 +77,23 @@ function isSpare(claim: string, live: KubernetesObject): boolean {
   if (!isSet(live) || (dataRecordsOf(live) && databaseOf(live)?.kind !== 'MongoDB')) return false;
   const parts = memberClaimParts(claim, live);
   return !!parts && isBeyondReplicas(live, Number(parts.ordinal));
+}
+
+/** The backup of one set, as if that had had another name. Its other objects are dropped. */
+export function withSetName(backup: ReadBackup, subject: SetName, name: string): ReadBackup {
+  const stored = subjectObjects(backup.objects, subject);
+  const objects = renameSet(stored, { set: stored.find(isSet)!, name });
+  const claims = new Map(
+    stored.flatMap((one, index) => (isClaim(one) ? [[keyOf(one), objects[index]!] as const] : [])),
+  );
+  const claimsWithoutData = (backup.info.claimsWithoutData ?? [])
+    .flatMap((key) => claims.get(key) ?? [])
+    .map(keyOf);
+  const volumes = backup.volumes.flatMap((one) => {
+    const claim = claims.get(`${one.namespace}/${one.claim}`);
+    return claim ? { ...one, claim: nameOf(claim) } : [];
+  });
+  return { ...backup, info: { ...backup.info, claimsWithoutData }, objects, volumes };
 }
 
 export function backupForCopy(
@@ -134,8 +157,12 @@ function withClassOfCopy(claim: PersistentVolumeClaim, workloads: readonly Kuber
   for (const set of workloads.filter(isSet)) {
     const name = memberClaimParts(nameOf(claim), set)?.template;
     const template = set.spec?.volumeClaimTemplates?.find((one) => nameOf(one) === name);
-    const { storageClassName, selector } = template?.spec ?? {};
-    if (template) return { ...claim, spec: { ...claim.spec, storageClassName, selector } };
+    const { storageClassName, volumeAttributesClassName, selector } = template?.spec ?? {};
+    if (template)
+      return {
+        ...claim,
+        spec: { ...claim.spec, storageClassName, volumeAttributesClassName, selector },
+      };
   }
   return claim;
 }

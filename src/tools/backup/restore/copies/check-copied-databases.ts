@@ -39,6 +39,8 @@ interface CopiedDatabases {
   readonly set: SetName;
   /** The objects of the original's namespace, as the backup has them. */
   readonly originals: readonly KubernetesObject[];
+  /** The members of the copy have the names that the data holds. */
+  readonly keepsNames: boolean;
   /** All workloads in the namespace of the copy. */
   readonly workloads: readonly KubernetesObject[];
   /** The command of this refresh. */
@@ -59,7 +61,8 @@ export async function checkCopiedDatabases(
   const users = serversUsing(claims.map(nameOf), workloads).map(({ object }) => object);
   for (const set of users.filter(isSet)) {
     const { kind } = databaseOf(set) ?? {};
-    if (kind === 'MongoDB' && !mayReach) await checkMongodb(client, { ...copy, live: set }, work);
+    if (kind === 'MongoDB' && !mayReach && !copy.keepsNames)
+      await checkMongodb(client, { ...copy, live: set }, work);
     if (kind === 'Cassandra' && !mayReach && !isCutOff) throw cassandraError(set, copy.again);
     if (runsPatroni(set) && subject.kind !== CLAIM_SUBJECT)
       await checkPatroni(client, { ...copy, live: set });

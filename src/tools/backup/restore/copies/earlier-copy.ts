@@ -10,11 +10,10 @@ import {
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
 import { restoredFromOf } from '../../../../core/api/ordinal/restore-marks.ts';
-import { OrdinalError } from '../../../../core/base/errors.ts';
+import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import { commandOf, quoted } from '../../../../core/base/pure/command.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { scopeOf } from '../../format/backup-format.ts';
-import type { ReadBackup } from '../../format/read-backup.ts';
 import { byNamespace } from '../../objects/claim-users.ts';
 import { isMemberClaim, isSet } from '../../objects/set-objects.ts';
 import { groupOf } from '../../objects/stored-objects.ts';
@@ -25,6 +24,8 @@ import { patchClaim } from '../claims/claim-identity.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
 import { serversUsing } from './backup-for-copy.ts';
 import { refreshCommand, type DecidedRestore } from '../restore-command.ts';
+import { isSetName } from '../../objects/set-name.ts';
+import { DIRECTION_HINT } from '../precautions/check-direction.ts';
 
 /** On a PVC of a copy: its own UID, once the workload that may change its data has existed. */
 const STARTED_UID = 'ordinal.dev/started-uid';
@@ -77,15 +78,20 @@ export async function withEarlierCopy<T>(
     const message = `the copy would start on the data that an earlier copy has left in PVC ${abandoned.map(keyOf).join(', ')}, so nothing was restored`;
     throw new OrdinalError('ORD_RESTORE_EXISTS', message, { action: advice });
   }
+  const ofCopy = copy.decision.isPromotion ? [] : claims;
   try {
     const result = await restore(advice);
-    await markClaimsOfStartedCopy(client, claims);
+    await markClaimsOfStartedCopy(client, ofCopy);
     return result;
   } catch (error) {
     if (error instanceof OrdinalError && error.code === 'ORD_RESTORE_EXISTS')
       throw new OrdinalError(error.code, error.message, { action: advice });
     // The workloads may exist despite the failure. The first error is the one to report.
-    await markClaimsOfStartedCopy(client, claims).catch(() => {});
+    await markClaimsOfStartedCopy(client, ofCopy).catch((cause: unknown) =>
+      copy.options.warn?.(
+        `warning: the PVCs of the copy could not be marked as used: ${errorMessage(cause)}. Repeat this command before you delete its workloads, or a later copy starts on their data`,
+      ),
+    );
     throw error;
   }
 }
@@ -119,21 +125,38 @@ export async function findEarlierCopy(
     abandoned.length === 0 && present.every(isRefreshed)
       ? 'the copy has been refreshed from this backup; to do that once more, add --in-place'
       : `to replace the data of the copy, run ${quoted(refreshCommand(copy))}`;
-  const advice =
-    decision.target?.name === undefined
-      ? toRefresh
-      : deletionAdvice(present, { backup, workloads });
-  return { claims, advice, abandoned };
+  return { claims, advice: adviceFor(copy, { toRefresh, present, workloads }), abandoned };
+}
+
+interface Found {
+  readonly toRefresh: string;
+  readonly present: readonly PersistentVolumeClaim[];
+  readonly workloads: readonly KubernetesObject[];
+}
+
+function adviceFor(
+  { backup, decision }: WantedCopy,
+  { toRefresh, present, workloads }: Found,
+): string {
+  const { from, to, target, origin, isPromotion } = decision;
+  if (isPromotion)
+    return `the backup is of a copy, and the target is its original; ${DIRECTION_HINT}`;
+  if (target?.name === undefined) return toRefresh;
+  const isOfCopy = (claim: PersistentVolumeClaim) =>
+    wasStarted(claim) || scopeOf(restoredFromOf(claim) ?? '') === scopeOf(backup.name);
+  if (present.some(isOfCopy)) return deletionAdvice(present, workloads);
+  // The name may be that of another application, whose deletion nobody should be told.
+  const isElsewhere = to.namespace !== from.namespace || origin === 'other';
+  const isOfSet = !!from.subject && isSetName(from.subject);
+  return isElsewhere && isOfSet
+    ? toRefresh
+    : 'they are not known to be a copy, so choose another name';
 }
 
 function deletionAdvice(
   claims: readonly PersistentVolumeClaim[],
-  { backup, workloads }: { backup: ReadBackup; workloads: readonly KubernetesObject[] },
+  workloads: readonly KubernetesObject[],
 ): string {
-  const isOfCopy = (claim: PersistentVolumeClaim) =>
-    wasStarted(claim) || scopeOf(restoredFromOf(claim) ?? '') === scopeOf(backup.name);
-  // The name may be that of another application, whose deletion nobody should be told.
-  if (!claims.some(isOfCopy)) return 'they are not known to be a copy, so choose another name';
   const namespace = ['-n', namespaceOf(claims[0]!)];
   const owners = serversUsing(claims.map(nameOf), workloads).map(({ object }) => {
     const { apiVersion, kind, name } = controllerOf(object) ?? { ...object, name: nameOf(object) };

@@ -16,11 +16,11 @@ import { viewNamespace } from '../claims/claim-facts.ts';
 import { storedSubject } from '../in-place/in-place-plan.ts';
 import { restoreRecordFor, type DecidedRestore } from '../restore-command.ts';
 import { isolationOf } from '../isolated/storage-access.ts';
-import { selectObjects } from '../objects/restore-selection.ts';
-import { backupForCopy, partsOfCopy } from './backup-for-copy.ts';
+import { backupForCopy, partsOfCopy, withSetName } from './backup-for-copy.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { objectsToRestore } from '../isolated/isolated-objects.ts';
 import { selectionOf, type RestoreDecision } from '../plan/decide-restore.ts';
+import { isSetName } from '../../objects/set-name.ts';
 
 export interface Refresh {
   /** The backup under the original's names, without what the copy does not use. */
@@ -53,15 +53,23 @@ export async function openRefresh(
     const action = 'omit --isolated, or omit --in-place and name an unused namespace';
     throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
   }
-  // This reports a subject that the backup lacks.
-  selectObjects(backup, { set: subject });
+  const { name } = decision.to.subject!;
+  const isRenamed = subject.kind !== 'Namespace' && name !== subject.name;
+  if (isRenamed && !isSetName(subject)) throw namesInDataError(`${subject.kind} ${subject.name}`);
   const stored = subjectObjects(backup.objects, subject);
+  const named = isRenamed ? withSetName(backup, subject, name) : backup;
+  const copied = isRenamed ? { ...subject, name } : subject;
   const workloads = await listWorkloads(client, namespace);
   const { claims } = await viewNamespace(client, namespace);
-  const { missing, leftOut } = partsOfCopy(stored, { workloads, claims });
-  const original = { ...backup, objects: backup.objects.filter((one) => !leftOut.includes(one)) };
-  if (stored.some(isClaim) && !subjectObjects(original.objects, subject).some(isClaim))
+  const { missing, leftOut } = partsOfCopy(subjectObjects(named.objects, copied), {
+    workloads,
+    claims,
+  });
+  const used = { ...named, objects: named.objects.filter((one) => !leftOut.includes(one)) };
+  if (stored.some(isClaim) && !subjectObjects(used.objects, copied).some(isClaim))
     throw noCopyError(restore);
+  // Under another name there is only one set, so no workload is left out.
+  const original = isRenamed ? backup : used;
   if (leftOut.length > 0) {
     const names = abbreviatedList(leftOut.map((one) => `${one.kind} ${nameOf(one)}`));
     warn(`left out, because the copy does not have them: ${names}`);
@@ -80,7 +88,7 @@ export async function openRefresh(
   };
   return {
     refresh,
-    forCopy: backupForCopy({ backup: original, subject }, { namespace, workloads }),
+    forCopy: backupForCopy({ backup: used, subject }, { namespace, workloads }),
   };
 }
 
@@ -96,11 +104,18 @@ export function objectsForRefresh(
   });
 }
 
+export function namesInDataError(database: string): OrdinalError {
+  const message = `the data of ${database} holds the names of its members, so a set with another name cannot take it over; nothing was changed`;
+  const action = "refresh a copy that has the original's name, in another namespace or cluster";
+  return new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
+}
+
 function noCopyError(restore: DecidedRestore): OrdinalError {
   const { kind, name } = restore.decision.from.subject!;
   const { namespace } = restore.decision.to.subject!;
+  const newName = restore.decision.target?.name;
   const creation = restoreArguments({ ...restoreRecordFor(restore), flags: [] }, namespace);
-  const message = `namespace ${namespace} has no copy of ${kind} ${name} whose data could be replaced`;
+  const message = `namespace ${namespace} has no copy of ${kind} ${name}${newName ? ` with the name ${newName}` : ''} whose data could be replaced`;
   const action = `to create one, run ${quoted(commandOf('ordinal', ...creation))}`;
   return new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
 }

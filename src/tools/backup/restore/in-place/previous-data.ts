@@ -32,6 +32,7 @@ import { removeBackups } from '../../retention/remove-old.ts';
 import { expiredDataOfCopy } from '../../retention/retention.ts';
 import { restoreRecordFor, sourceOf, type DecidedRestore } from '../restore-command.ts';
 import type { ReplacedData } from '../restore-options.ts';
+import { isRefreshOfCopy } from '../plan/decide-restore.ts';
 
 export interface PreviousData {
   readonly record: RestoreRecord;
@@ -177,7 +178,8 @@ async function collectPrevious(
   if (item) throw new OrdinalError('ORD_VOLUME_DATA', `it would lack ${item.what}: ${item.reason}`);
   const known = new Set(objects.map(uidOf));
   const isKept = options.keepPrevious === true;
-  const isOfCopy = decision.purpose === 'refresh-copy' || isReplacedDataOfCopy(backup);
+  const isOfCopy =
+    isRefreshOfCopy(decision) || (isReplacedDataOfCopy(backup) && !decision.isPromotion);
   return {
     objects: [
       ...objects.filter((object) => !isClaim(object)),

@@ -1,7 +1,7 @@
 // Gives the PVCs of a running application the data of a backup. The backup, the helper pods and
 // their image are checked before any pod is stopped. Once data has been deleted, the application
 // stays down until a run has succeeded.
-import type { Pod } from '../../../../core/api/generated/types.ts';
+import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import { nameOf, uidOf, isTerminating, keyOf } from '../../../../core/api/meta/object.ts';
 import {
   INCOMPLETE_RESTORE_ANNOTATION,
@@ -64,6 +64,7 @@ import type { RestoredMember } from './restored-members.ts';
 import { withoutPlacement } from '../../../../core/volume-copy/plan/placement.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import { isForCopy, type RestoreDecision } from '../plan/decide-restore.ts';
+import { ORIGINALS_ANNOTATION, originalsText } from '../plan/copy-record.ts';
 
 export interface DataReplacement extends BlockerOptions {
   readonly backup: ReadBackup;
@@ -240,12 +241,20 @@ async function writeData(cluster: OpenCluster, run: Run, work: OperationContext)
   const all = [...claims, ...recreated];
   await assertOnlyHelpersUse(client, { claims: all, blockers });
   for (const claim of all) {
-    const marks = kept.includes(claim) ? {} : restoredMarks(backup.name, uidOf(claim));
+    const marks = kept.includes(claim) ? {} : marksOfData(claim, run);
     const annotations = { ...marks, [RESTORING_ANNOTATION]: null, [UNEXAMINED]: null };
     await patchClaim(client, claim, { annotations });
   }
   run.isIncomplete = false;
   return all;
+}
+
+function marksOfData(claim: PersistentVolumeClaim, { backup, decision }: Run) {
+  const originals = decision.originals.get(keyOf(claim)) ?? [];
+  return {
+    ...restoredMarks(backup.name, uidOf(claim)),
+    [ORIGINALS_ANNOTATION]: originalsText(originals),
+  };
 }
 
 /**

@@ -35,7 +35,7 @@ import {
 import type { RestoredMember } from './restored-members.ts';
 import { markClaimsOfStartedCopy } from '../copies/earlier-copy.ts';
 import { withStorageAccess } from '../isolated/storage-access.ts';
-import { isForCopy } from '../plan/decide-restore.ts';
+import { isRefreshOfCopy, isForCopy } from '../plan/decide-restore.ts';
 import type { PreparedRestore } from '../prepare-restore.ts';
 import { objectsForRefresh } from '../copies/open-refresh.ts';
 
@@ -51,7 +51,7 @@ export async function restoreInPlace(
 ): Promise<{ members: string[]; made: number; claims: PersistentVolumeClaim[] }> {
   const { client } = cluster;
   const { backup, subject, decision, options } = restore;
-  const isRefresh = decision.purpose === 'refresh-copy';
+  const isRefresh = isRefreshOfCopy(decision);
   const all = selectObjects(backup, { set: storedSubject(backup, subject) });
   // Only the replacement of the data is retried. Once the application may have started on its new
   // data, nothing is written again.

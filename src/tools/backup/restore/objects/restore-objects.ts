@@ -185,8 +185,8 @@ async function createNamespaces(
   const known = objects.filter((object) => groupKindOf(object) === '/Namespace').map(nameOf);
   for (const name of new Set(objects.map(namespaceOf))) {
     if (name === '' || known.includes(name)) continue;
-    const isOriginal = backup.objects.some((object) => namespaceOf(object) === name);
-    const labels = isOriginal ? storedLabelsOf(backup, name) : undefined;
+    const isStored = backup.objects.some((object) => namespaceOf(object) === name);
+    const labels = isStored ? storedLabelsOf(backup, name) : undefined;
     // On OpenShift, the namespace's annotations specify the user IDs that own the restored files.
     const { annotations } = storedNamespace(backup, name)?.metadata ?? {};
     const object = {
@@ -196,7 +196,7 @@ async function createNamespaces(
     };
     const isRefusal = (error: unknown) => error instanceof StatusError && error.code !== 401;
     const created = await client.resource(namespaces).create(object).catch(ignoring(isRefusal));
-    if (created && isOriginal && !labels) {
+    if (created && isStored && !labels) {
       warn(
         `the namespace ${name} was created without labels, which this backup does not have; apply its Pod Security labels, quotas and backup schedule again`,
       );

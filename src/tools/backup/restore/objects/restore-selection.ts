@@ -147,8 +147,8 @@ function singleClaim(
   }
   const { newName: name = nameOf(original), newNamespace: namespace = namespaceOf(original) } =
     choice;
-  const isCopy = `${namespace}/${name}` !== keyOf(original);
-  const object = isCopy ? { ...original, metadata: { namespace, name } } : original;
+  const isRenamed = `${namespace}/${name}` !== keyOf(original);
+  const object = isRenamed ? { ...original, metadata: { namespace, name } } : original;
   const [user] = claimUsers([original], { objects: backup.objects, pods: [] });
   return { object, volume, member: user?.member, obstacle: obstacleOf(original, backup) };
 }

@@ -20,8 +20,12 @@ const ADVICE_FOR_COPY =
 const ADVICE_FOR_CLUSTER =
   'this backup is of another cluster; if that still runs, leave these objects out with --exclude-kind, or use --isolated with --new-namespace';
 
+/** Where a copy keeps the original's names, an object with such a name is its own. */
+const mayBeBesideOriginal = ({ decision }: CheckedRestore) =>
+  isForCopy(decision) && !decision.keepsNames;
+
 export async function sharedFiles(restore: CheckedRestore): Promise<Concern[]> {
-  if (!isForCopy(restore.decision) || restore.isIsolated) return [];
+  if (!mayBeBesideOriginal(restore) || restore.isIsolated) return [];
   const texts: string[] = [];
   for (const part of restore.created) texts.push(...(await sharedFileTexts(part, restore)));
   if (texts.length > 0 && !restore.options.mayReachOriginal) throw sharesFiles(texts);
@@ -29,7 +33,7 @@ export async function sharedFiles(restore: CheckedRestore): Promise<Concern[]> {
 }
 
 export async function sharedRecords(restore: CheckedRestore): Promise<Concern[]> {
-  if (!isForCopy(restore.decision)) return [];
+  if (!mayBeBesideOriginal(restore)) return [];
   const texts: string[] = [];
   for (const part of restore.created) texts.push(...(await sharedRecordTexts(part, restore)));
   if (texts.length > 0 && !restore.options.mayReachOriginal) throw sharesRecords(texts, restore);
@@ -149,7 +153,13 @@ async function reachingObjects(
   if (!isCopy && !isElsewhere) return [];
   const found = wanted.flatMap(({ object, skipped, original = object }) => {
     const near = services.get(namespaceOf(original)) ?? [];
-    const around = { original, isCopy, isElsewhere, services: near };
+    const around = {
+      original,
+      isCopy,
+      isElsewhere,
+      keepsNames: decision.keepsNames,
+      services: near,
+    };
     return skipped ? [] : waysToReachOriginal(object, around).map((text) => ({ object, text }));
   });
   const texts: string[] = [];

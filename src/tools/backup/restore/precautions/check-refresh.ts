@@ -22,6 +22,7 @@ export async function copiedDatabases(restore: CheckedRestore): Promise<Concern[
     backup,
     set: decision.to.subject!,
     originals: original.objects.filter((one) => namespaceOf(one) === decision.from.namespace),
+    keepsNames: decision.keepsNames,
     workloads,
     again: refreshCommand(restore),
     isCutOff: isolation === 'complete',
@@ -36,7 +37,7 @@ export async function reachOfRefreshedCopy(restore: CheckedRestore): Promise<Con
   if (!refresh || refresh.hasBegun) return [];
   const set = decision.to.subject!;
   const live = await objectsOfCopy(cluster, { set, workloads: refresh.workloads }, work);
-  const { shared, reaching } = reachOfLiveCopy(live, refresh.stored);
+  const { shared, reaching } = reachOfLiveCopy(live, refresh.stored, decision);
   if (shared.length > 0 && !options.mayReachOriginal) {
     const message = `with the original's data, the copy could change or delete the original's files: ${shared.join('; ')}`;
     const action = 'mount them read-only in the copy, or add --may-reach-original';
@@ -46,7 +47,7 @@ export async function reachOfRefreshedCopy(restore: CheckedRestore): Promise<Con
   const texts = [...shared, ...(isCutOff ? [] : reaching)];
   const message = isCutOff
     ? `namespace ${set.namespace} stays isolated; the data has the original's passwords`
-    : "the data has the original's passwords and addresses, and what is in volumes is not checked";
+    : `the data has the ${decision.isPromotion ? 'copy' : 'original'}'s passwords and addresses, and what is in volumes is not checked`;
   const doubt = texts.length > 0 && !options.mayReachOriginal ? REACHES_ORIGINAL : undefined;
   return [...texts.map(warning), { message, doubt }];
 }

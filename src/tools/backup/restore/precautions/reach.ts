@@ -17,6 +17,7 @@ import {
 } from '../../objects/shared-volumes.ts';
 import { groupKindOf, groupOf, isClaim, titleOf } from '../../objects/stored-objects.ts';
 import { isBlockingAlias } from '../copies/mongodb-hosts.ts';
+import type { RestoreDecision } from '../plan/decide-restore.ts';
 
 const HAS_ADDRESS = "contains the original's address";
 /** A DNS name has at most this many characters. */
@@ -53,15 +54,16 @@ export interface ReachContext {
   readonly original: KubernetesObject;
   /** The names of the Services in the original's namespace, as far as the backup has them. */
   readonly services: readonly string[];
-  /** False if the object keeps its name and namespace. */
   readonly isCopy: boolean;
+  /** The copy is in another cluster, where the original's addresses are its own. */
+  readonly keepsNames?: boolean;
   /** True unless the backup is known to be of this cluster. */
   readonly isElsewhere: boolean;
 }
 
 /** Predicates that complete a sentence about the object, such as `has the host shop.example`. */
 export function waysToReachOriginal(object: KubernetesObject, around: ReachContext): string[] {
-  const addresses = around.isCopy ? addressesIn(object, around) : [];
+  const addresses = around.isCopy && !around.keepsNames ? addressesIn(object, around) : [];
   // A `hostPath` in another cluster is on another machine.
   const shares = podSpecsOf(object)
     .flatMap(sharedVolumesOf)
@@ -81,17 +83,21 @@ export function waysToReachOriginal(object: KubernetesObject, around: ReachConte
 export function reachOfLiveCopy(
   live: readonly KubernetesObject[],
   stored: readonly KubernetesObject[],
+  { origin, keepsNames }: Pick<RestoreDecision, 'origin' | 'keepsNames'>,
 ) {
   const [original] = stored;
   if (!original) return { shared: [], reaching: [] };
   const services = servicesByNamespace(stored).get(namespaceOf(original)) ?? [];
-  const around = { original, services, isCopy: true, isElsewhere: false };
+  const around = { original, services, isCopy: true, isElsewhere: false, keepsNames };
   const filesOf = (one: KubernetesObject) =>
-    podSpecsOf(one).flatMap(sharedVolumesOf).map(volumeText);
-  const [files, ways] = [
-    new Set(stored.flatMap(filesOf)),
-    new Set(stored.flatMap((one) => waysToReachOriginal(one, { ...around, isCopy: false }))),
-  ];
+    podSpecsOf(one)
+      .flatMap(sharedVolumesOf)
+      .filter(({ hostPath }) => !hostPath || origin !== 'other')
+      .map(volumeText);
+  const files = new Set(stored.flatMap(filesOf));
+  const ways = new Set(
+    stored.flatMap((one) => waysToReachOriginal(one, { ...around, isCopy: false })),
+  );
   return {
     shared: live.flatMap((one) =>
       [...new Set(filesOf(one))]

@@ -22,9 +22,16 @@ import { lostDataSources, newerReleasedVolumes } from './check-volumes.ts';
 import type { CheckedRestore, Concern, Precaution } from './precaution.ts';
 import { objectsForRefresh } from '../copies/open-refresh.ts';
 import type { PrecautionOptions } from '../restore-options.ts';
+import { direction, objections, recoveryInOtherCluster } from './check-direction.ts';
+import { refreshUnderOtherName } from './check-other-name.ts';
+import { replicasOfOriginal } from './check-replicas.ts';
 
 /** In the order in which they report. */
 const PRECAUTIONS: readonly Precaution[] = [
+  refreshUnderOtherName,
+  direction,
+  objections,
+  recoveryInOtherCluster,
   onlyMember,
   smallerBackup,
   unmountedClaims,
@@ -34,6 +41,7 @@ const PRECAUTIONS: readonly Precaution[] = [
   reachOfNewObjects,
   copiedDatabases,
   reachOfRefreshedCopy,
+  replicasOfOriginal,
   activeOwners,
   fewerMembers,
   lostDataSources,

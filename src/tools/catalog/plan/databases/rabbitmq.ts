@@ -15,6 +15,7 @@ export const RABBITMQ: Database = {
   },
   files: { owner: { user: 999, onAlpine: 100 } },
   members: {
+    areNamedInData: true,
     quorum: /cluster_formation|peer_discovery/i,
     advice:
       'Remove one node at a time with `rabbitmqctl forget_cluster_node`, so that quorum queues keep their majority.',

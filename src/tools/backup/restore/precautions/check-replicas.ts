@@ -1,0 +1,63 @@
+// A replica of PostgreSQL, MySQL or MariaDB keeps the address of its primary in its volume, with a
+// password. In a copy, it would replicate from the original.
+import type { NetworkPolicy } from '../../../../core/api/generated/types.ts';
+import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { quoted, quotedCommand } from '../../../../core/base/pure/command.ts';
+import { isSet } from '../../objects/set-objects.ts';
+import { titleOf } from '../../objects/stored-objects.ts';
+import { DNS_RULES } from '../../verify/isolation.ts';
+import { databasesOfSet } from '../copies/databases-of-set.ts';
+import { runsPatroni } from '../copies/patroni.ts';
+import { isForCopy } from '../plan/decide-restore.ts';
+import { refreshCommand } from '../restore-command.ts';
+import { REACHES_ORIGINAL } from './check-new-objects.ts';
+import type { CheckedRestore, Concern } from './precaution.ts';
+
+export async function replicasOfOriginal(restore: CheckedRestore): Promise<Concern[]> {
+  const { decision, selected, refresh, options } = restore;
+  const isCutOff = refresh ? refresh.isolation === 'complete' : restore.isIsolated;
+  if (!isForCopy(decision) || isCutOff) return [];
+  const concerns: Concern[] = [];
+  const sets = selected.flatMap(({ wanted }) => wanted.map(({ object }) => object)).filter(isSet);
+  for (const stored of sets.filter(({ spec }) => (spec?.replicas ?? 1) > 1)) {
+    const set =
+      refresh?.workloads.filter(isSet).find((one) => nameOf(one) === nameOf(stored)) ?? stored;
+    const database = databasesOfSet(stored).find(({ members }) => members?.primarySetting);
+    // Patroni writes the setting anew at each start.
+    if (!database || runsPatroni(set)) continue;
+    const policy = policyFor(set, {
+      isBesideOriginal: decision.from.namespace === namespaceOf(set) && decision.origin !== 'other',
+    });
+    if (await restore.exists(policy)) continue;
+    const risk = `the replicas of ${titleOf(set)} may connect to the primary of the ${decision.isPromotion ? 'copy' : 'original'}, because ${database.name} keeps its address in the data, as ${database.members?.primarySetting}`;
+    concerns.push({
+      message: `warning: ${risk}. Point that setting at their own primary${decision.isPromotion ? '' : cutOffAdvice(restore, policy)}`,
+      doubt: options.mayReachOriginal || decision.isPromotion ? undefined : REACHES_ORIGINAL,
+    });
+  }
+  return concerns;
+}
+
+/** A NetworkPolicy may spare open connections, so the members have to start again. */
+function cutOffAdvice(restore: CheckedRestore, policy: NetworkPolicy): string {
+  const apply = quotedCommand('kubectl', 'apply', '-n', namespaceOf(policy), '-f', '-');
+  return `. To cut the copy off, pass this NetworkPolicy to ${apply}, and refresh the copy with ${quoted(refreshCommand(restore))}: ${JSON.stringify(policy)}`;
+}
+
+function policyFor(
+  set: AnySet,
+  { isBesideOriginal }: { isBesideOriginal: boolean },
+): NetworkPolicy {
+  const podSelector = set.spec?.selector ?? {};
+  return {
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'NetworkPolicy',
+    metadata: { namespace: namespaceOf(set), name: `${nameOf(set)}-cut-off` },
+    spec: {
+      podSelector,
+      policyTypes: ['Egress'],
+      egress: [{ to: [{ podSelector: isBesideOriginal ? podSelector : {} }] }, ...DNS_RULES],
+    },
+  };
+}

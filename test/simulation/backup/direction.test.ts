@@ -1,0 +1,448 @@
+// A restore knows whose data it replaces. Production is `default/db`.
+import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import type { KubernetesObject } from '../../../src/core/api/meta/object.ts';
+import { backup } from '../../../src/tools/backup/create/backup.ts';
+import {
+  findUnfinishedRestores,
+  finishOrUndoInstructions,
+} from '../../../src/tools/backup/plan/unfinished-restore.ts';
+import { viewNamespace } from '../../../src/tools/backup/restore/claims/claim-facts.ts';
+import { originalsOf } from '../../../src/tools/backup/restore/plan/copy-record.ts';
+import type { RestoreOptions } from '../../../src/tools/backup/restore/restore-options.ts';
+import { previewRestore } from '../../../src/tools/backup/restore/restore-preview.ts';
+import { restore } from '../../../src/tools/backup/restore/restore.ts';
+import {
+  addressOf,
+  CLAIM,
+  CLAIM_SPEC,
+  containersOf,
+  forbid,
+  hasGnuTar,
+  play,
+  refusalWith,
+  setOf,
+  SmallApplication,
+  type Faults,
+  type SetShape,
+} from './small-application.ts';
+import { LEASE_OVER_MS, Stage } from './stage.ts';
+import { sha256 } from '../../../src/tools/backup/format/backup-format.ts';
+
+/** One set, of which the story restores backups. */
+class Place {
+  readonly app: SmallApplication;
+  readonly namespace: string;
+  readonly name: string;
+  /** The arguments that undo the last restore from here. */
+  undo: readonly string[] = [];
+
+  constructor(app: SmallApplication, namespace: string, name = 'db') {
+    this.app = app;
+    this.namespace = namespace;
+    this.name = name;
+  }
+
+  async start(shape?: SetShape): Promise<this> {
+    const { app, namespace, name } = this;
+    if (namespace !== 'default')
+      await app.site.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } });
+    await app.site.create({ ...setOf(shape), metadata: { namespace, name } });
+    await app.settle();
+    return this;
+  }
+
+  async #table(): Promise<string> {
+    return join(await this.app.site.directoryOf(this.namespace, `data-${this.name}-0`), 'table');
+  }
+
+  read = async () => readFileSync(await this.#table(), 'utf8');
+  write = async (text: string) => writeFileSync(await this.#table(), text);
+
+  async originals(): Promise<string[]> {
+    const metadata = { namespace: this.namespace, name: `data-${this.name}-0` };
+    return originalsOf(await this.app.site.get({ ...CLAIM, metadata })).map(
+      (one) => `${one.namespace}/${one.name}`,
+    );
+  }
+
+  async backUp(text: string): Promise<void> {
+    const { app, namespace, name } = this;
+    await this.write(text);
+    const options = { to: app.location, set: `sts/${name}` };
+    expect(
+      await app.run(({ cluster, work }) =>
+        backup({ ...cluster, namespace }, { ...options, ...work }),
+      ),
+    ).toMatch(/^ok/);
+  }
+
+  /** Runs `ordinal restore` with this set and `-n` with its namespace. */
+  restore(more: Partial<RestoreOptions>, faults?: Faults): Promise<string> {
+    const { app, namespace, name } = this;
+    const onReplaced: RestoreOptions['onReplaced'] = ({ undo }) => void (this.undo = undo[0]!);
+    const options = {
+      from: app.location,
+      set: `sts/${name}`,
+      minReadyMs: 1000,
+      onReplaced,
+      ...more,
+    };
+    return app.run(
+      ({ cluster, work }) => restore({ ...cluster, namespace }, { ...options, ...work }),
+      faults,
+    );
+  }
+
+  over(target: Place, more: Partial<RestoreOptions> = {}, faults?: Faults): Promise<string> {
+    const newName = target.name === this.name ? undefined : target.name;
+    return this.restore(
+      { inPlace: true, newNamespace: target.namespace, newName, ...more },
+      faults,
+    );
+  }
+}
+
+function runPrinted(
+  app: SmallApplication,
+  args: readonly string[],
+  more: Partial<RestoreOptions> = {},
+) {
+  const valueOf = (flag: string) =>
+    args.includes(flag) ? args[args.indexOf(flag) + 1] : undefined;
+  return new Place(app, valueOf('-n')!).restore({
+    from: args[1]!,
+    set: args[2],
+    inPlace: args.includes('--in-place'),
+    newNamespace: valueOf('--new-namespace'),
+    newName: valueOf('--new-name'),
+    ...more,
+  });
+}
+
+async function finishAsPrinted({ app, namespace }: Place): Promise<string> {
+  await app.stage.time.pass(LEASE_OVER_MS);
+  const [unfinished] = findUnfinishedRestores(await viewNamespace(app.site.client, namespace));
+  return await runPrinted(app, finishOrUndoInstructions(unfinished!)[0].commands[0]!.args);
+}
+
+/** A terminal whose user gives this answer. */
+function terminal(answer: boolean) {
+  const questions: string[] = [];
+  const confirm = async (question: string) => questions.push(question) > 0 && answer;
+  return { questions, confirm };
+}
+
+const OK = /^ok/;
+const IS_ORIGINAL = /^refused: [^`]*would overwrite its original[^`]*-n names the source[^`]*$/;
+const KILLED: Faults = {
+  interruption: { type: 'kill', step: /^after PATCH \S*claims\S* .*incomplete":"/ },
+};
+
+const withCopy = (story: (production: Place, staging: Place) => Promise<void>) => () =>
+  play(async (app) => {
+    const production = await new Place(app, 'default').start();
+    await production.backUp('production');
+    expect(await production.restore({ newNamespace: 'staging' })).toMatch(OK);
+    const staging = new Place(app, 'staging');
+    await staging.backUp('staging');
+    await story(production, staging);
+  });
+
+async function expectOneDirection(production: Place, staging: Place): Promise<void> {
+  await production.backUp('later');
+  expect(await production.over(staging, terminal(false))).toContain(
+    'replaces the data of StatefulSet staging/db with that of StatefulSet default/db',
+  );
+  expect(await staging.read()).toBe('later');
+  await staging.backUp('test data');
+  expect(await staging.over(production)).toMatch(IS_ORIGINAL);
+  expect(await production.read()).toBe('later');
+  expect(await production.originals()).toEqual([]);
+}
+
+describe.skipIf(!hasGnuTar)('a copy', () => {
+  test(
+    'does not overwrite its original by a slip, and no command for that is printed',
+    withCopy(async (production, staging) => {
+      const { app } = production;
+      expect(await staging.originals()).toEqual(['default/data-db-0']);
+      expect(await staging.over(production)).toMatch(IS_ORIGINAL);
+      expect(await staging.over(production, terminal(false))).toMatch(refusalWith('declined'));
+      expect(await staging.restore({ newNamespace: 'default' })).toMatch(
+        /^refused: [^`]*-n names the source[^`]*$/,
+      );
+      const options = { from: app.location, set: 'sts/db', inPlace: true, newNamespace: 'default' };
+      expect(
+        await app.run(({ cluster }) =>
+          previewRestore({ ...cluster, namespace: 'staging' }, options),
+        ),
+      ).toMatch(IS_ORIGINAL);
+      expect(await production.read()).toBe('production');
+    }),
+  );
+
+  test(
+    'is promoted on request, which can be undone, and each leaves one direction',
+    withCopy(async (production, staging) => {
+      expect(await staging.over(production, terminal(true))).toMatch(OK);
+      const { undo } = staging;
+      expect(await production.read()).toBe('staging');
+      expect(readFileSync(join(undo[1]!, 'backup.yaml'), 'utf8')).not.toContain('isOfCopy');
+      await expectOneDirection(production, staging);
+      expect(await runPrinted(production.app, undo, terminal(false))).toMatch(OK);
+      expect(await production.read()).toBe('production');
+      await expectOneDirection(production, staging);
+    }),
+  );
+
+  test(
+    'whose promotion is killed is finished with the printed command',
+    withCopy(async (production, staging) => {
+      expect(await staging.over(production, { allowDataLoss: true }, KILLED)).toBe('killed');
+      expect(await finishAsPrinted(production)).toMatch(OK);
+      expect([await production.read(), await production.originals()]).toEqual(['staging', []]);
+    }),
+  );
+
+  test(
+    'stays one after the undo of a refresh, and after its recovery',
+    withCopy(async (production, staging) => {
+      expect(await production.over(staging)).toMatch(OK);
+      expect(await runPrinted(staging.app, production.undo, terminal(false))).toMatch(OK);
+      expect(await staging.originals()).toEqual(['default/data-db-0']);
+      expect(await staging.restore({ inPlace: true })).toMatch(OK);
+      expect(await staging.originals()).toEqual(['default/data-db-0']);
+      const inStaging = ({ metadata, ...rest }: KubernetesObject) => ({
+        ...rest,
+        metadata: { ...metadata, namespace: 'staging' },
+      });
+      await staging.app.remove(inStaging(setOf()), inStaging(CLAIM));
+      expect(await staging.restore({})).toMatch(OK);
+      expect(await staging.originals()).toEqual(['default/data-db-0']);
+      await expectOneDirection(production, staging);
+    }),
+  );
+
+  test('without a record is asked about in a terminal, and an undo takes the record back', () =>
+    play(async (app) => {
+      const production = await new Place(app, 'default').start();
+      const staging = await new Place(app, 'staging').start();
+      await production.backUp('production');
+      await staging.backUp('staging');
+      const user = terminal(false);
+      expect(await staging.over(production, user)).toMatch(refusalWith('declined'));
+      expect(user.questions).toEqual([
+        'Restore although StatefulSet default/db is not recorded as a copy?',
+      ]);
+      expect(await staging.over(production)).toMatch(OK);
+      expect(await runPrinted(app, staging.undo, user)).toMatch(OK);
+      expect([await production.read(), await production.originals()]).toEqual(['production', []]);
+      expect(await production.over(staging)).toMatch(OK);
+      // The last backup of staging is from before it became a copy.
+      expect(await staging.over(production)).toMatch(IS_ORIGINAL);
+      await expectOneDirection(production, staging);
+    }));
+
+  test('whose PVCs cannot be marked as used after a failure says so', () =>
+    play(async (app) => {
+      const production = await new Place(app, 'default').start();
+      await production.backUp('production');
+      const warnings: string[] = [];
+      const options = {
+        from: app.location,
+        newNamespace: 'staging',
+        warn: (text: string) => void warnings.push(text),
+      };
+      await app.run(
+        ({ cluster, work }) => restore(cluster, { ...work, ...options }),
+        forbid(/started-uid/),
+      );
+      expect(warnings).toContainEqual(expect.stringContaining('could not be marked as used'));
+    }));
+});
+
+describe.skipIf(!hasGnuTar)('a set with another name', () => {
+  test('is refreshed in another namespace, finished after a kill, and undone', () =>
+    play(async (app) => {
+      const production = await new Place(app, 'default').start();
+      const staging = await new Place(app, 'staging', 'other').start({
+        kind: 'OrdinalSet',
+        pod: { containers: containersOf('db:2') },
+      });
+      await production.backUp('production');
+      await staging.write('staging');
+      expect(await production.over(staging)).toMatch(OK);
+      expect([await staging.read(), app.images('staging')]).toEqual(['production', 'db:2']);
+      expect(await runPrinted(app, production.undo)).toMatch(OK);
+      expect([await staging.read(), await staging.originals()]).toEqual(['staging', []]);
+      expect(await production.over(staging, {}, KILLED)).toBe('killed');
+      expect(await finishAsPrinted(staging)).toMatch(OK);
+      expect([await staging.read(), await staging.originals()]).toEqual([
+        'production',
+        ['default/data-db-0'],
+      ]);
+      expect(await app.site.list('v1', CLAIM.kind)).toHaveLength(2);
+    }));
+
+  test('beside the original is refreshed only if it is a recorded copy', () =>
+    play(async (app) => {
+      const production = await new Place(app, 'default').start();
+      const labels = { app: 'other' };
+      const template = { metadata: { labels }, spec: { containers: containersOf() } };
+      const neighbour = await new Place(app, 'default', 'other').start({
+        spec: { selector: { matchLabels: labels }, template },
+      });
+      await neighbour.write('neighbour');
+      await production.backUp('first');
+      expect(await production.over(neighbour, { allowDataLoss: true })).toMatch(
+        refusalWith('not recorded as a copy'),
+      );
+      expect(await neighbour.read()).toBe('neighbour');
+      const copy = new Place(app, 'default', 'copy');
+      expect(await production.restore({ newName: 'copy' })).toMatch(OK);
+      await app.backUp({ set: 'namespace/default' });
+      await production.backUp('second');
+      expect(await production.restore({ newName: 'copy', inPlace: true })).toMatch(OK);
+      expect(await copy.read()).toBe('second');
+      expect(await copy.over(production)).toMatch(IS_ORIGINAL);
+    }));
+
+  const WAL = { metadata: { name: 'wal' }, spec: CLAIM_SPEC };
+  const running = (image: string) => ({ pod: { containers: containersOf(image) } });
+  test.for<[string, SetShape, SetShape]>([
+    [
+      'claim templates .* do not match',
+      {},
+      { spec: { volumeClaimTemplates: [...setOf().spec.volumeClaimTemplates, WAL] } },
+    ],
+    ['Patroni .* holds the names', running('patroni:4'), running('patroni:4')],
+    ['MongoDB .* holds the names', running('mongo:8'), {}],
+    ['Cassandra .* holds the names', {}, running('cassandra:5')],
+  ])('is refused before anything stops: %s', ([reason, ofProduction, ofStaging]) =>
+    play(async (app) => {
+      const production = await new Place(app, 'default').start(ofProduction);
+      const staging = await new Place(app, 'staging', 'other').start(ofStaging);
+      await production.backUp('production');
+      expect(await production.over(staging, {}, forbid(/^(POST|PATCH|DELETE)/))).toMatch(
+        refusalWith(reason),
+      );
+    }),
+  );
+});
+
+/** Production and staging have the same names in two clusters, and share a location. */
+const inTwoClusters = (story: (production: Place, staging: Place) => Promise<void>) => async () => {
+  const stage = new Stage(1, { isScripted: true });
+  const first = new SmallApplication(stage, await stage.startSite('source', 1));
+  const second = new SmallApplication(stage, await stage.startSite('target', 2));
+  const { violation, trace } = await stage.play(async () => {
+    const production = await new Place(first, 'default').start();
+    await production.backUp('production');
+    await story(production, new Place(second, 'default'));
+  });
+  expect(violation?.message, trace.join('\n')).toBeUndefined();
+};
+
+describe.skipIf(!hasGnuTar)('in another cluster', () => {
+  test(
+    "a copy with the original's names takes the original's backup, and cannot overwrite it",
+    inTwoClusters(async (production, staging) => {
+      expect(await staging.restore({ newNamespace: 'default' })).toMatch(OK);
+      await production.backUp('later');
+      await staging.backUp('staging');
+      expect(await staging.over(staging, terminal(false))).toMatch(
+        /^ok: .*with that of StatefulSet default\/db of another cluster/,
+      );
+      expect(await staging.read()).toBe('later');
+      expect(await production.over(production)).toMatch(IS_ORIGINAL);
+      expect(await runPrinted(production.app, staging.undo)).toMatch(IS_ORIGINAL);
+      expect(await runPrinted(staging.app, staging.undo)).toMatch(OK);
+      expect([await production.read(), await staging.read()]).toEqual(['later', 'staging']);
+    }),
+  );
+
+  test(
+    'a wrong context does not overwrite production, although staging has no record yet',
+    inTwoClusters(async (production, staging) => {
+      await staging.start();
+      await production.backUp('production');
+      await staging.backUp('staging');
+      expect(await production.over(production)).toMatch(refusalWith("this cluster's own backups"));
+      expect(await staging.over(staging, { allowDataLoss: true })).toMatch(OK);
+      expect(await staging.over(staging)).toMatch(OK);
+      expect([await production.read(), await staging.read()]).toEqual(['production', 'production']);
+    }),
+  );
+
+  test(
+    'plain --in-place is a recovery, and the refresh that it names keeps the configuration',
+    inTwoClusters(async (production, staging) => {
+      const record = (config: string) => ({
+        ...addressOf('ConfigMap', 'db-config'),
+        metadata: {
+          namespace: 'default',
+          name: 'db-config',
+          labels: { app: 'db' },
+          annotations: { config },
+        },
+      });
+      await staging.start();
+      const outcome = await staging.restore({ inPlace: true });
+      expect([await staging.read(), await staging.originals()]).toEqual(['production', []]);
+      const [, ...args] = /recovers the original.*`(.*)`/.exec(outcome)![1]!.split(' ');
+      await staging.app.site.create(record('staging'));
+      expect(await runPrinted(staging.app, args)).toMatch(OK);
+      expect((await staging.app.site.get(record('')))?.metadata.annotations).toEqual({
+        config: 'staging',
+      });
+      expect(await staging.originals()).toEqual(['default/data-db-0']);
+      expect(await production.read()).toBe('production');
+    }),
+  );
+
+  test(
+    'a refresh needs the name of the backup if two other clusters have one',
+    inTwoClusters(async (production, staging) => {
+      const { location } = production.app;
+      await staging.start();
+      const [name = ''] = readdirSync(location).filter((one) => one.endsWith('default.db'));
+      const third = join(location, name.replace(/^\d{4}/, '2020'));
+      cpSync(join(location, name), third, { recursive: true });
+      const before = readFileSync(join(third, 'backup.yaml'), 'utf8');
+      const after = before.replace(/system: \S+/, 'system: third');
+      writeFileSync(join(third, 'backup.yaml'), after);
+      const sums = join(third, 'SHA256SUMS');
+      writeFileSync(sums, readFileSync(sums, 'utf8').replace(sha256(before), sha256(after)));
+      expect(await staging.over(staging)).toMatch(refusalWith('backups of 2 other clusters'));
+      expect(await staging.over(staging, { from: join(location, name) })).toMatch(OK);
+    }),
+  );
+});
+
+test.skipIf(!hasGnuTar).for([
+  ['postgres:17', 'primary_conninfo'],
+  ['mariadb:11', 'MASTER_HOST'],
+] as const)('a copy of %s with replicas is warned of until it is cut off', ([image, setting]) =>
+  play(async (app) => {
+    const production = await new Place(app, 'default').start({
+      spec: { replicas: 2 },
+      pod: { containers: containersOf(image) },
+    });
+    await production.backUp('production');
+    expect(
+      await production.restore({
+        newNamespace: 'isolated',
+        isolated: true,
+        mayReachOriginal: true,
+      }),
+    ).not.toContain(setting);
+    expect(await production.restore({ newNamespace: 'staging' })).toContain(setting);
+    const outcome = await production.over(new Place(app, 'staging'));
+    const [, command = '', policy = ''] =
+      /refresh the copy with `ordinal (.*?)`: (\{.*\})/.exec(outcome) ?? [];
+    await app.site.create(JSON.parse(policy) as object);
+    expect(await runPrinted(app, command.split(' '))).toMatch(new RegExp(`^ok(?!.*${setting})`));
+  }),
+);
