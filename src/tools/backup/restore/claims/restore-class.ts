@@ -28,6 +28,7 @@ import type { ObjectToRestore } from '../objects/restore-selection.ts';
 import { isSet } from '../../objects/set-objects.ts';
 import { ownVolumeOf, namedVolumeOf } from '../plan/own-volume.ts';
 import { defaultAmong } from '../plan/cluster-storage.ts';
+import { withUsableAttributesClasses } from './attributes-class.ts';
 
 type ClaimSpec = NonNullable<PersistentVolumeClaim['spec']>;
 
@@ -65,6 +66,20 @@ export interface ClaimBinding {
  * as large as `template` asks.
  */
 export async function bindingOf(
+  client: Client,
+  claim: PersistentVolumeClaim,
+  context: BindingContext,
+): Promise<ClaimBinding> {
+  const binding = await chooseVolume(client, claim, context);
+  const { spec = {} } = await withUsableAttributesClasses(
+    client,
+    { ...claim, spec: binding.spec },
+    context,
+  );
+  return { ...binding, spec };
+}
+
+async function chooseVolume(
   client: Client,
   claim: PersistentVolumeClaim,
   { warn, newClasses = [], template }: BindingContext,
@@ -142,7 +157,10 @@ function isOffered({ metadata, spec, status }: PersistentVolume, claim: Persiste
   return (spec?.storageClassName ?? '') === storageClassName && isSelected;
 }
 
-/** Sets and their operators' objects get the default class in place of one that does not exist. */
+/**
+ * Sets and their operators' objects get the default class in place of one that does not exist, and
+ * lose a VolumeAttributesClass that they cannot use.
+ */
 export async function withExistingClasses(
   client: Client,
   all: readonly ObjectToRestore[],
@@ -166,6 +184,13 @@ export async function withExistingClasses(
       earlier = earlier?.map((one) => withClass(one, name, other));
       warn(
         `the claim templates of ${titleOf(object)} get the default storage class${other ? ` "${other}"` : ''}, because "${name}" does not exist; change your manifests too`,
+      );
+    }
+    if (!wanted.skipped && hasTemplates(object)) {
+      object = await withUsableAttributesClasses(client, object, { restored: objects, warn });
+      const silently = { restored: objects, warn: () => {} };
+      earlier &&= await Promise.all(
+        earlier.map((one) => withUsableAttributesClasses(client, one, silently)),
       );
     }
     result.push({ ...wanted, object, earlier });
