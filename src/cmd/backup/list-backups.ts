@@ -53,6 +53,7 @@ import {
 import { futureWarnings, inOrderOfTime } from '../../tools/backup/format/future-backups.ts';
 import { isOnlySmaller } from '../../tools/backup/retention/volume-loss.ts';
 import { manyHoldsWarnings } from '../../tools/backup/retention/many-holds.ts';
+import { damagedVerificationsWarning } from '../../tools/backup/format/verifications.ts';
 
 export interface ListOptions extends ClusterOptions, OutputOption, RetentionPolicy {
   readonly maxAge?: number;
@@ -98,6 +99,7 @@ export async function printBackups(
   const summaries: Summary[] = [];
   for (const one of backups) {
     const isArchived = one.isArchived === true || (await place.isArchived?.(one.name)) === true;
+    if (one.hasDamagedVerifications) warn(damagedVerificationsWarning(one.name));
     summaries.push(summaryOf({ ...one, isArchived }, held, clusters.get(one.name)));
   }
   const isAsked = (namespace: string) =>

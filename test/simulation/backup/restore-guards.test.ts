@@ -1,5 +1,5 @@
 // Each refusal of a restore that protects data, judged by what the volume has afterwards.
-import { readFileSync } from 'node:fs';
+import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { nameOf, controllerReference } from '../../../src/core/api/meta/object.ts';
@@ -299,6 +299,16 @@ describe.skipIf(!hasGnuTar)('a restore', () => {
         onceAt(UNPACKING, () => app.site.delete(CLAIM)),
       );
       expect(app.site.pods.flatMap(({ metadata }) => metadata.finalizers ?? [])).toEqual([]);
+    }));
+
+  test('warns of a damaged record of verifications, and takes the backup', () =>
+    play(async (app) => {
+      await app.start();
+      await app.backUp();
+      const name = readdirSync(app.location).find((one) => one.endsWith('default.db'))!;
+      writeFileSync(join(app.location, name, 'verification.json'), '[{"sco');
+      expect(await app.restore({ inPlace: true })).toMatch(/^ok: .*counts as unverified/);
+      expect(await app.read()).toBe('old');
     }));
 
   test('overwrites nothing unless all present data has been stored', () =>

@@ -38,6 +38,7 @@ export interface DescribedBackup {
   /** The description is in an archive storage class. */
   readonly isArchived?: boolean;
   readonly verifications?: readonly Verification[];
+  readonly hasDamagedVerifications?: boolean;
   /**
    * A user has released the backup, so retention no longer keeps it because of a break in the
    * data's history.
@@ -97,8 +98,19 @@ async function describeBackup(place: BackupLocation, name: string): Promise<Desc
     ...(release && { isReleased: true }),
     ...(namespaces && { releasedNamespaces: namespaces.toString().match(/\S+/g) ?? [] }),
   };
-  return await Promise.all([readDescription(place, name), readVerifications(place, name)]).then(
-    ([description, verifications]) => ({ ...known, info: description?.info, verifications }),
+  let damage = {};
+  const reading = readVerifications(
+    place,
+    name,
+    () => (damage = { hasDamagedVerifications: true }),
+  );
+  return await Promise.all([readDescription(place, name), reading]).then(
+    ([description, verifications]) => ({
+      ...known,
+      ...damage,
+      info: description?.info,
+      verifications,
+    }),
     (error: unknown) => ({ ...known, info: ignoreDamaged(error), isArchived: isArchived(error) }),
   );
 }

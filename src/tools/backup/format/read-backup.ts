@@ -35,7 +35,7 @@ import { failureText, lastBackup, type BackupChoiceOptions } from '../retention/
 import { parseNamespaceFacts, type NamespaceFacts } from '../objects/namespace-facts.ts';
 import type { OpenedLocation } from '../storage/open-location.ts';
 import { scopeText, backupViewsWithScope, backupViewForScope } from './scope-view.ts';
-import { readVerifications } from './verifications.ts';
+import { damagedVerificationsWarning, readVerifications } from './verifications.ts';
 import { archiveReader } from './archive-reader.ts';
 import type { VolumeReader } from './volume-data.ts';
 import { systemClock } from '../../../core/base/clock.ts';
@@ -93,7 +93,8 @@ export async function readBackup(
     const message = `the backup ${name} has format ${info.format}, which this version does not support`;
     throw new OrdinalError('ORD_BACKUP_FORMAT', message, { action });
   }
-  const verifications = options.isRehearsal ? [] : await readVerifications(place, name);
+  const onDamage = () => options.warn?.(damagedVerificationsWarning(name));
+  const verifications = options.isRehearsal ? [] : await readVerifications(place, name, onDamage);
   const described = { name, info, verifications };
   const failure = failureText(scope ? backupViewForScope(described, scope) : described);
   if (failure) options.warn?.(`the backup ${failure}`);

@@ -83,3 +83,18 @@ it('commandFailureOf() finds a stored failure of the verification command, for t
   expect(await commandFailureOf({ ...whole, scope: 'shop.db' })).toMatchObject({ reason });
   expect(await commandFailureOf(subject)).toBeUndefined();
 });
+
+it.for([
+  ['[{"scope":"shop.web","ti', []],
+  ['', []],
+  ['{}', []],
+  ['[null, {"scope":"a","time":"1"}, {"scope":"b","time":"1","failure":"no rows"}]', ['b']],
+] as const)('the damaged record %j is reported, and counts for no pass', async ([text, scopes]) => {
+  const onDamage = vi.fn<() => void>();
+  await subject.place.amend(backup, 'verification.json', Buffer.from(text));
+  const found = await readVerifications(subject.place, backup, onDamage);
+  expect(found.map(({ scope }) => scope)).toEqual(scopes);
+  await storeSuccess(subject, operationContextOf({}));
+  await readVerifications(subject.place, backup, onDamage);
+  expect(onDamage).toHaveBeenCalledOnce();
+});

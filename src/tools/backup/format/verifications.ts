@@ -3,9 +3,10 @@
 import { systemClock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
-import { ignoreDamaged, VERIFICATION_FILE } from './backup-format.ts';
+import { ignoreDamaged, isArchived, VERIFICATION_FILE } from './backup-format.ts';
 import type { BackupLocation } from '../storage/backup-location.ts';
 import { COMMAND_FAILED } from '../verify/plan/verdict.ts';
+import { isJsonObject } from '../../../core/api/meta/object.ts';
 
 export interface Verification {
   /** `shop.web`: the set that was started. A backup may contain several. */
@@ -23,18 +24,43 @@ export interface Verification {
  */
 const MERE_TIMEOUT = 'the members did not become ready';
 
-export const readVerifications = async (place: BackupLocation, backup: string) =>
-  (await readEntries(place, backup)).filter(({ failure }) => failure !== MERE_TIMEOUT);
+/** A damaged record counts for no passed verification, but its readable failures still count. */
+export async function readVerifications(
+  place: BackupLocation,
+  backup: string,
+  onDamage?: () => void,
+): Promise<Verification[]> {
+  const entries = await readEntries(place, backup, onDamage);
+  return entries.filter(({ failure }) => failure !== MERE_TIMEOUT);
+}
 
-async function readEntries(place: BackupLocation, backup: string): Promise<Verification[]> {
-  const content = await place.read(backup, VERIFICATION_FILE).catch(ignoreDamaged);
+export const damagedVerificationsWarning = (backup: string) =>
+  `warning: ${VERIFICATION_FILE} of the backup ${backup} is damaged, so a failed verification may be lost; the backup counts as unverified until you verify it again`;
+
+async function readEntries(place: BackupLocation, backup: string, onDamage?: () => void) {
+  const text = await place.read(backup, VERIFICATION_FILE).then(
+    (content) => content?.toString() ?? '[]',
+    (error: unknown) => ignoreDamaged(error) ?? (isArchived(error) ? '[]' : ''),
+  );
+  const all = parseList(text);
+  const entries = (all ?? []).filter(isVerification);
+  if (entries.length === all?.length) return entries;
+  onDamage?.();
+  return entries.filter(({ failure }) => failure !== undefined);
+}
+
+function parseList(text: string): unknown[] | undefined {
   try {
-    const all = JSON.parse(content?.toString() ?? '[]') as Verification[];
-    return all.filter(({ scope, time }) => typeof scope === 'string' && typeof time === 'string');
+    const value: unknown = JSON.parse(text);
+    return Array.isArray(value) ? value : undefined;
   } catch {
-    return [];
+    return undefined;
   }
 }
+
+const isVerification = (value: unknown): value is Verification =>
+  isJsonObject(value) &&
+  [value['scope'], value['time'], value['failure'] ?? ''].every((one) => typeof one === 'string');
 
 /** Identifies what was verified: a scope within one backup. */
 interface Subject {
