@@ -1,5 +1,5 @@
 // Backup and restore of random clusters; `npm run sim -- --backup --seeds 1000` runs more.
-import { beforeAll, expect, test, describe } from 'vitest';
+import { expect, test, describe } from 'vitest';
 import { runBackup } from './run-backup.ts';
 import { runCrashing, type CrashingStory } from './run-crashing.ts';
 import { runOwned, type OwnedStory } from './run-owned.ts';
@@ -146,18 +146,13 @@ describe.skipIf(!hasGnuTar)('scripted stories', () => {
     await passes(runStatic(1, { gets: 'any volume', outage }), /^(?!.*was kept)/s);
   });
 
-  describe('a restore that is killed right after it has filled a reserved volume', () => {
-    let run: BackupRun;
-    beforeAll(async () => {
-      const onSpare = killed(/^after .*unfinished-copy":null/).interruption;
-      run = await runStatic(1, { gets: 'any volume', onSpare });
-    });
-
-    test('ends on that volume, with the files of the backup', () =>
-      passes(Promise.resolve(run), /^the PVC has the volume spare$/m));
-
-    test.fails('known failure: is not said to have left the backup unwritten', () => {
-      expect(run.trace.join('\n')).not.toContain("the backup's was not written");
-    });
-  });
+  test.for(['before', 'after'])(
+    'a restore that is killed %s it unmarks a filled volume is not said to have written nothing',
+    async (when) => {
+      const { interruption } = killed(new RegExp(`^${when} .*unfinished-copy":null`));
+      const written = /^(?![^]*the backup's was not written)[^]*the PVC has the volume (spare|own)/;
+      await passes(runStatic(1, { gets: 'any volume', onSpare: interruption }), written);
+      await passes(runStatic(1, { gets: 'own empty volume', interruption }), written);
+    },
+  );
 });

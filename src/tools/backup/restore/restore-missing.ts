@@ -22,6 +22,7 @@ import type { PreparedRestore } from './prepare-restore.ts';
 import type { UncheckedResult } from './restore-result.ts';
 import type { ObjectToRestore } from './objects/restore-selection.ts';
 import { withOriginals } from './plan/copy-record.ts';
+import { markClaimsOfKilledRestore } from './claims/filled-claims.ts';
 
 export async function restoreMissing(
   cluster: OpenCluster,
@@ -93,6 +94,8 @@ async function createMissing(
     withRecord(one, decision),
   );
   const isCopy = isForCopy(decision);
+  const withData = selected.flatMap(({ object, volume }) => (volume ? object : []));
+  await markClaimsOfKilledRestore(cluster.client, withData, backup.name);
   const { members, claims, kept } = await missingMembers(cluster, {
     backup,
     wanted: isCopy ? [] : selected,

@@ -11,11 +11,7 @@ import {
 } from '../../../../core/api/meta/object.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { ignoring, isConflict, isNotFound } from '../../../../core/api/meta/status-error.ts';
-import {
-  RESTORED_FROM,
-  restoredMarks,
-  RESTORING_ANNOTATION,
-} from '../../../../core/api/ordinal/restore-marks.ts';
+import { RESTORED_FROM, RESTORING_ANNOTATION } from '../../../../core/api/ordinal/restore-marks.ts';
 import { persistentVolumeClaims } from '../../../../core/api/resources.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
@@ -52,7 +48,6 @@ import type { VolumeFiles } from '../../format/backup-format.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { claimUsers, mountsOf, type ClaimUser } from '../../objects/claim-users.ts';
 import { claimState } from '../plan/claim-state.ts';
-import { namedVolumeOf } from '../plan/own-volume.ts';
 import { existingClaimsError, viewNamespace } from './claim-facts.ts';
 import { assertOnlyHelpersUse, patchClaim, rereadClaim } from './claim-identity.ts';
 import type { Blockers } from '../blockers/blockers.ts';
@@ -69,6 +64,7 @@ import { bindingOf } from './restore-class.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
 import { liveSet } from '../in-place/restored-members.ts';
+import { FILLED_UID, markFilled } from './filled-claims.ts';
 
 /**
  * Which existing volumes a new PVC may bind to. `own-data`: empty volumes, or the PVC's own volume,
@@ -359,16 +355,15 @@ async function fill(
       );
       await checkUnused();
       const ownerReferences = [{ $patch: 'delete', uid: helper.owner.uid }];
-      // Without its mark, a reserved volume would not be found again if the Job took the PVC along.
-      const isReserved = mayKeep && !namedVolumeOf(claim);
-      if (isReserved) {
-        const annotations = { [UNEXAMINED]: helper.owner.name };
+      // Without its mark, the PVC's own volume would seem to have the application's data if the
+      // Job took the PVC along.
+      if (mayKeep) {
+        const annotations = { [UNEXAMINED]: helper.owner.name, [FILLED_UID]: uidOf(own) };
         await patchClaim(client, own, { ownerReferences, annotations });
       }
-      await setUnfinishedCopyAnnotation(client, bound, 'complete');
-      await patchClaim(client, own, {
-        ...(!isReserved && { ownerReferences }),
-        annotations: { ...restoredMarks(backup.name, uidOf(own)), [UNEXAMINED]: null },
+      await markFilled(client, bound, {
+        backup: backup.name,
+        ...(!mayKeep && { ownerReferences }),
       });
     } catch (error) {
       restore.failed.set(claim, error);
