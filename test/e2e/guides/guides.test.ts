@@ -206,7 +206,6 @@ describeUnless(noPods ?? noPostgresql ?? noSizes, 'the guides show real output',
       await reader.follow('The application or its namespace is gone');
       expect(await count('shop', 'orders')).toBe('1000');
 
-      await backUp('sts/db -n shop');
       const volume = await reader.server.field('pvc/data-db-0', '{.spec.volumeName}', '-n', 'shop');
       reader.placeholders.set('VOLUME', volume);
       await reader.run('ordinal delete pvc data-db-0 -n shop --wait=false --allow-data-loss');

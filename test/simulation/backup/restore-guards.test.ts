@@ -26,6 +26,9 @@ import { previousData } from '../../../src/tools/backup/restore/in-place/previou
 import type { BackupOutput } from '../../../src/tools/backup/create/part-writer.ts';
 import { pluralOf } from './site.ts';
 import type { RestoreOptions } from '../../../src/tools/backup/restore/restore-options.ts';
+import type { PersistentVolumeClaim } from '../../../src/core/api/generated/types.ts';
+import { backup as takeBackup } from '../../../src/tools/backup/create/backup.ts';
+import { reassignVolume } from '../../../src/tools/reassign/reassign-volume.ts';
 
 const OTHER_POD = { containers: containersOf(), volumes: VOLUMES, nodeName: 'source-0' };
 const podOf = (name: string, labels: object = { app: 'other' }) => ({
@@ -309,6 +312,30 @@ describe.skipIf(!hasGnuTar)('a restore', () => {
       writeFileSync(join(app.location, name, 'verification.json'), '[{"sco');
       expect(await app.restore({ inPlace: true })).toMatch(/^ok: .*counts as unverified/);
       expect(await app.read()).toBe('old');
+    }));
+
+  test('leaves no break if its PVC is deleted before the next backup, and is bound again', () =>
+    play(async (app) => {
+      const { client } = app.site;
+      await app.start();
+      await app.backUp();
+      await app.remove(app.set, CLAIM);
+      expect(await app.restore()).toMatch(/^ok/);
+      const volume = ((await app.site.get(CLAIM)) as PersistentVolumeClaim).spec!.volumeName!;
+      const address = { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: volume } };
+      await app.site.patch(address, { spec: { persistentVolumeReclaimPolicy: 'Retain' } });
+      await app.remove(app.set, CLAIM);
+      const request = { namespace: 'default', from: nameOf(CLAIM), to: nameOf(CLAIM), volume };
+      const { time } = app.stage;
+      await time.complete(
+        reassignVolume(request, { client, clock: time.clock, timeoutMs: 60_000, onStep: () => {} }),
+      );
+      await app.start();
+      expect(await app.read()).toBe('old');
+      const options = { to: app.location, set: 'sts/db' };
+      expect(
+        await app.run(({ cluster, work }) => takeBackup(cluster, { ...options, ...work })),
+      ).toBe('ok: ');
     }));
 
   test('overwrites nothing unless all present data has been stored', () =>

@@ -1,6 +1,6 @@
 // Tracks where the data of a PVC came from after a migration, a move or a reassignment. Backups use
 // this to distinguish such a PVC from one that was recreated empty.
-import type { PersistentVolumeClaim } from '../generated/types.ts';
+import type { PersistentVolume, PersistentVolumeClaim } from '../generated/types.ts';
 import { uidOf } from '../meta/object.ts';
 import { RESTORED_UID, restoredFromOf } from './restore-marks.ts';
 
@@ -39,6 +39,15 @@ export function dataOriginOf(claim: PersistentVolumeClaim): DataOrigin {
 export const originMark = (old: PersistentVolumeClaim, volume: string) => ({
   [DATA_ORIGIN]: JSON.stringify({ volume, ...dataOriginOf(old) }),
 });
+
+/**
+ * The annotation that a restore has left on a volume, unless another PVC has had it since.
+ */
+export function originOnVolume({ metadata, spec }: PersistentVolume): Record<string, string> {
+  const text = metadata.annotations?.[DATA_ORIGIN];
+  const uid = spec?.claimRef?.uid;
+  return uid && text?.includes(`"${uid}"`) ? { [DATA_ORIGIN]: text } : {};
+}
 
 function inheritedOrigin({ metadata, spec }: PersistentVolumeClaim): DataOrigin | undefined {
   try {

@@ -20,6 +20,7 @@ import { restoreMissing } from './restore-missing.ts';
 import type { RestoreOptions } from './restore-options.ts';
 import type { RestoreResult, UncheckedResult } from './restore-result.ts';
 import { readFacts } from './read-facts.ts';
+import { noteOriginOnVolumes } from './claims/volume-origin.ts';
 
 /**
  * Restores all that it can. If anything is left, it reports each object to `warn` and throws
@@ -35,6 +36,7 @@ export async function decideAndRestore(given: OpenCluster, options: RestoreOptio
   const cluster = withOutageRetries(given, work);
   const { prepared, afterwards } = await planRestore(cluster, options);
   const { claims, ...result } = await write(cluster, prepared, work);
+  if (result.hasWritten) await noteOriginOnVolumes(cluster.client, claims);
   await assertClaimsStillExist(cluster.client, claims, result.member && result.backup);
   for (const warning of afterwards) work.warn(warning);
   return { decision: prepared.decision, result };

@@ -8,7 +8,7 @@ import type {
 } from '../../../core/api/generated/types.ts';
 import { HELM_RELEASE_NAME, HELM_RELEASE_NAMESPACE } from '../../../core/api/meta/helm-release.ts';
 import { nameOf, uidOf } from '../../../core/api/meta/object.ts';
-import { originMark } from '../../../core/api/ordinal/data-origin.ts';
+import { originMark, originOnVolume } from '../../../core/api/ordinal/data-origin.ts';
 import {
   emptinessIfUnbound,
   type LossReason,
@@ -97,9 +97,10 @@ export function claimOfVolume(volume: PersistentVolume): { namespace: string; na
 
 /** The PVC from which a retained volume was released, as far as the volume tells. */
 export function formerClaimOf(
-  { spec = {}, status }: PersistentVolume,
+  volume: PersistentVolume,
   { namespace, from: name }: ReassignRequest,
 ): PersistentVolumeClaim | undefined {
+  const { spec = {}, status } = volume;
   const { claimRef, accessModes = [], capacity = {}, volumeMode = 'Filesystem' } = spec;
   const isRetained =
     status?.phase === 'Released' && spec.persistentVolumeReclaimPolicy === 'Retain';
@@ -107,8 +108,13 @@ export function formerClaimOf(
   return {
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
-    metadata: { name, namespace, uid: claimRef.uid ?? '' },
-    spec: { accessModes, volumeMode, resources: { requests: capacity } },
+    metadata: { name, namespace, uid: claimRef.uid ?? '', annotations: originOnVolume(volume) },
+    spec: {
+      accessModes,
+      volumeMode,
+      volumeName: nameOf(volume),
+      resources: { requests: capacity },
+    },
   };
 }
 

@@ -23,7 +23,7 @@ const isOriginal = (value: unknown) =>
   typeof value['namespace'] === 'string' &&
   typeof value['name'] === 'string';
 
-/** The original of the PVC, followed by those of which that is a copy. Empty unless it is a copy. */
+/** The original of the PVC, followed by the originals of that. Empty unless it is a copy. */
 export function originalsOf(claim: Pick<KubernetesObject, 'metadata'> | undefined): Original[] {
   try {
     const all: unknown = JSON.parse(claim?.metadata.annotations?.[ORIGINALS_ANNOTATION] ?? '[]');
