@@ -29,6 +29,8 @@ import {
 } from './small-application.ts';
 import { LEASE_OVER_MS, Stage } from './stage.ts';
 import { sha256 } from '../../../src/tools/backup/format/backup-format.ts';
+import { operationContextOf } from '../../../src/core/volume-copy/operation-context.ts';
+import { abortRestores } from '../../../src/tools/backup/unfinished/abort-restore.ts';
 
 /** One set, of which the story restores backups. */
 class Place {
@@ -121,10 +123,13 @@ function runPrinted(
   });
 }
 
-async function finishAsPrinted({ app, namespace }: Place): Promise<string> {
+async function finishAsPrinted(
+  { app, namespace }: Place,
+  more?: Partial<RestoreOptions>,
+): Promise<string> {
   await app.stage.time.pass(LEASE_OVER_MS);
   const [unfinished] = findUnfinishedRestores(await viewNamespace(app.site.client, namespace));
-  return await runPrinted(app, finishOrUndoInstructions(unfinished!)[0].commands[0]!.args);
+  return await runPrinted(app, finishOrUndoInstructions(unfinished!)[0].commands[0]!.args, more);
 }
 
 /** A terminal whose user gives this answer. */
@@ -328,6 +333,55 @@ describe.skipIf(!hasGnuTar)('a set with another name', () => {
       expect(await production.over(staging, {}, forbid(/^(POST|PATCH|DELETE)/))).toMatch(
         refusalWith(reason),
       );
+    }),
+  );
+});
+
+describe.skipIf(!hasGnuTar)('a refresh that a version without records of copies has begun', () => {
+  /** Leaves the member stopped, with the record as that version has written it. */
+  const begunUntil = (step: RegExp, story: (staging: Place) => Promise<void>) => () =>
+    play(async (app) => {
+      const production = await new Place(app, 'default').start();
+      const staging = await new Place(app, 'staging').start();
+      await production.backUp('production');
+      await staging.write('staging');
+      expect(await production.over(staging, {}, { interruption: { type: 'kill', step } })).toBe(
+        'killed',
+      );
+      expect(await staging.originals()).toEqual([]);
+      const name = readdirSync(app.location).find((one) => one.endsWith('default.db'));
+      const record = `{"source":"${app.location}/${name}","set":"sts/db","flags":["--in-place"],"original":"default"}`;
+      const metadata = {
+        namespace: 'staging',
+        name: 'db-0',
+        annotations: { 'ordinal.dev/restore-record': record },
+      };
+      await app.site.patch({ apiVersion: 'v1', kind: 'Pod', metadata }, { metadata });
+      await story(staging);
+      expect(app.images('staging')).toBe('db:1');
+    });
+
+  test(
+    'is finished without a question, and the copy gets its record',
+    begunUntil(/^after PATCH \S*claims\S* .*incomplete":"/, async (staging) => {
+      expect(await finishAsPrinted(staging, terminal(false))).toMatch(OK);
+      expect([await staging.read(), await staging.originals()]).toEqual([
+        'production',
+        ['default/data-db-0'],
+      ]);
+    }),
+  );
+
+  test(
+    'is aborted',
+    begunUntil(/^after PATCH .*unpacking/, async (staging) => {
+      const { app, namespace } = staging;
+      await app.stage.time.pass(LEASE_OVER_MS);
+      const aborting = app.run(({ cluster, work }) =>
+        abortRestores({ ...cluster, namespace }, 'sts/db', operationContextOf(work)),
+      );
+      expect(await aborting).toMatch(OK);
+      expect([await staging.read(), await staging.originals()]).toEqual(['staging', []]);
     }),
   );
 });

@@ -71,7 +71,7 @@ export async function bindingOf(
   context: BindingContext,
 ): Promise<ClaimBinding> {
   const binding = await chooseVolume(client, claim, context);
-  const { spec = {} } = await withUsableAttributesClasses(
+  const { spec } = await withUsableAttributesClasses(
     client,
     { ...claim, spec: binding.spec },
     context,
