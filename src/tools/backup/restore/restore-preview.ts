@@ -82,7 +82,7 @@ export async function previewRestore(
   if (set && extent.of === 'all-data') {
     const { members, missing } = await planInPlace(
       cluster,
-      { backup, subject: set, isCopy: isForCopy(decision) },
+      { backup, subject: set, decision },
       work,
     );
     await checkFreeSpace(cluster, { backup, members }, work);

@@ -45,6 +45,7 @@ import type { Client } from '../../../../core/client/client.ts';
 import { unmountedClaimsProblem } from '../claims/unmounted-claims.ts';
 import { refuseUnsafeStops } from './unsafe-stops.ts';
 import { reportedStall } from '../../../../core/api/ordinal/accepted-spec.ts';
+import { isForCopy, type RestoreDecision } from '../plan/decide-restore.ts';
 
 export interface InPlacePlan {
   /** The workloads that use the PVCs: as they are now, or else as in the backup. */
@@ -69,7 +70,11 @@ export function storedSubject({ objects }: ReadBackup, subject: SetName): SetNam
 /** Changes nothing. Throws OrdinalError unless all data of the application can be replaced. */
 export async function planInPlace(
   cluster: OpenCluster,
-  { backup, subject, isCopy = false }: { backup: ReadBackup; subject: SetName; isCopy?: boolean },
+  {
+    backup,
+    subject,
+    decision,
+  }: { backup: ReadBackup; subject: SetName; decision?: RestoreDecision },
   work: OperationContext,
 ): Promise<InPlacePlan> {
   const { client } = cluster;
@@ -84,6 +89,7 @@ export async function planInPlace(
     throw new OrdinalError('ORD_BACKUP_WHAT', `the backup ${backup.name} contains no ${what}`);
   }
   const claims = stored.filter(isClaim).map(nameOf);
+  const isCopy = !!decision && isForCopy(decision);
   const isOfClaim = subject.kind === CLAIM_SUBJECT;
   const { workloads, missing } = isOfClaim
     ? { workloads: await usersOfClaims(client, { namespace, claims }), missing: [] }
@@ -117,7 +123,7 @@ export async function planInPlace(
   // Objects of an operator that keeps data records need no warning, because it makes the restored
   // data accept the present Secrets.
   const unmanaged = stored.filter((one) => !operated.some(({ objects }) => objects.includes(one)));
-  await warnOfSecrets(cluster, { stored: unmanaged, isCopy }, work);
+  await warnOfSecrets(cluster, { stored: unmanaged, decision }, work);
   return plan;
 }
 
@@ -282,7 +288,7 @@ function refuseOtherPods(
  */
 async function warnOfSecrets(
   { client }: OpenCluster,
-  { stored, isCopy }: { stored: KubernetesObject[]; isCopy: boolean },
+  { stored, decision }: { stored: KubernetesObject[]; decision: RestoreDecision | undefined },
   { warn }: OperationContext,
 ) {
   const [changed, absent] = [new Set<string>(), new Set<string>()];
@@ -297,14 +303,17 @@ async function warnOfSecrets(
       );
     if (live && !jsonEqual(live.data ?? {}, secret.data ?? {})) changed.add(name.name);
   }
+  const isCopy = !!decision && isForCopy(decision);
+  const source = decision?.isPromotion ? 'the copy' : 'the original';
+  const target = decision?.isPromotion ? 'the original' : 'the copy';
   if (isCopy && absent.size > 0)
     warn(
-      `warning: the copy lacks the original's Secret ${[...absent].join(', ')}, whose passwords or keys the data may expect`,
+      `warning: ${target} lacks ${source}'s Secret ${[...absent].join(', ')}, whose passwords or keys the data may expect`,
     );
   if (changed.size === 0) return;
   if (isCopy)
     return warn(
-      `warning: Secret ${[...changed].join(', ')} of the copy differs from the original's and stays as it is, but the data may expect the original's passwords or keys; until you set the copy's in its database, its clients and replicas may be unable to log in`,
+      `warning: Secret ${[...changed].join(', ')} of ${target} differs from ${source}'s and stays as it is, but the data may expect ${source}'s passwords or keys; until you set ${target}'s in its database, its clients and replicas may be unable to log in`,
     );
   warn(
     `Secret ${[...changed].join(', ')} has changed since the backup and stays as it is, but the restored data may expect the earlier passwords or keys; ` +

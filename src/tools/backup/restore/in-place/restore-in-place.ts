@@ -127,11 +127,10 @@ async function planAndReplace(
   const { namespace } = subject;
   const claims = all.flatMap(({ volume }) => volume?.claim ?? []);
   await awaitPodsOfDeletedNodes(client, { namespace, claims }, work);
-  const isCopy = isForCopy(decision);
-  let plan = await planInPlace(cluster, { backup, subject, isCopy }, work);
+  let plan = await planInPlace(cluster, { backup, subject, decision }, work);
   refuseOtherBackup(plan.members, { backup, options });
   if (await bindOwnVolumes(client, plan.members, work))
-    plan = await planInPlace(cluster, { backup, subject, isCopy }, { ...work, warn: () => {} });
+    plan = await planInPlace(cluster, { backup, subject, decision }, { ...work, warn: () => {} });
   const { workloads, members, missing, operated } = plan;
   const sets = workloads.filter(isSet);
   const previous = await previousData(
@@ -144,7 +143,7 @@ async function planAndReplace(
   const beforeStart = async () => {
     before = await readOperatorManagedObjects(client, objects);
     for (const one of operated) await restoreDataRecords(client, one);
-    const reset = isCopy ? resetRecordsOfCopy : resetCoordinationRecords;
+    const reset = isForCopy(decision) ? resetRecordsOfCopy : resetCoordinationRecords;
     const names = await reset(client, { sets, stored: backup.objects });
     if (names.length > 0)
       work.warn(`the application's records in these ConfigMaps were reset: ${names.join(', ')}`);

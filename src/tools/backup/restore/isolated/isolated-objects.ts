@@ -33,11 +33,13 @@ import { withMergePatches } from '../operators/for-operators.ts';
 /** The objects that a restore creates, isolated if that is asked for. */
 export function objectsToRestore(
   backup: ReadBackup,
-  choice: RestoreSelection & { readonly isolated?: boolean | undefined },
+  choice: RestoreSelection & { readonly isolated?: boolean | undefined; readonly isCopy?: boolean },
 ): ObjectToRestore[] {
   const all = selectObjects(backup, choice).map((one) => withOriginalBlocked(one, backup));
-  const { isolated, set } = choice;
-  return (isolated ? isolatedObjects(all, { backup, set }) : all).map(withDatabaseCaveat);
+  const { isolated, set, isCopy = false } = choice;
+  return (isolated ? isolatedObjects(all, { backup, set }) : all).map((one) =>
+    withDatabaseCaveat(one, isCopy),
+  );
 }
 
 function withOriginalBlocked(wanted: ObjectToRestore, { objects }: ReadBackup): ObjectToRestore {

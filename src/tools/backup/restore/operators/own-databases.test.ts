@@ -42,7 +42,7 @@ test("the user's TLS certificate is dropped only from a copy of a database that 
 
 test('restoring a MongoDB warns that clients need a restart, and copying it warns that the passwords are shared', () => {
   const caveatOf = (kind: string, namespace: string) =>
-    withDatabaseCaveat({ object: database(kind, namespace), original: database(kind) }).caveat;
+    withDatabaseCaveat({ object: database(kind, namespace) }, namespace === 'copy').caveat;
   expect(caveatOf('MongoDB', 'prod')).toContain('restart the clients');
   expect(caveatOf('MongoDB', 'copy')).toMatch(/^it has the original's passwords and keyfile/);
   expect(caveatOf('Cassandra', 'prod')).toBeUndefined();

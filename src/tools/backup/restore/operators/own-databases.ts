@@ -1,11 +1,6 @@
 // What a restore has to know about Ordinal's own MongoDB and Cassandra. Pure.
 import type { ConfigMap } from '../../../../core/api/generated/types.ts';
-import {
-  controllerOf,
-  keyOf,
-  nameOf,
-  type KubernetesObject,
-} from '../../../../core/api/meta/object.ts';
+import { controllerOf, nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { DATABASES_GROUP } from '../../../../core/api/ordinal/operator-names.ts';
 import { groupOf } from '../../objects/stored-objects.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
@@ -51,12 +46,12 @@ export function operatorCaText(object: KubernetesObject): string[] {
 }
 
 /** Adds what the user has to know when a restore creates a database. */
-export function withDatabaseCaveat(wanted: ObjectToRestore): ObjectToRestore {
-  const { object, original = object } = wanted;
+export function withDatabaseCaveat(wanted: ObjectToRestore, isCopy: boolean): ObjectToRestore {
+  const { object } = wanted;
   if (!isOwnDatabase(object)) return wanted;
   const isMongodb = object.kind === 'MongoDB';
   const ofCopy = `it has the original's ${isMongodb ? 'passwords and keyfile' : 'password'}, so whoever may read its Secrets can log in to the original`;
-  const caveat = keyOf(object) === keyOf(original) ? isMongodb && UNKNOWN_TERM : ofCopy;
+  const caveat = isCopy ? ofCopy : isMongodb && UNKNOWN_TERM;
   return caveat ? { ...wanted, caveat: [wanted.caveat ?? [], caveat].flat().join('; ') } : wanted;
 }
 

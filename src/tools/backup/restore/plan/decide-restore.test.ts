@@ -118,7 +118,7 @@ describe.for(['own', 'unknown', 'other'] as const)(
         expect(isForCopy(decision)).toBe(isCopy);
         expect(isRefreshOfCopy(decision)).toBe(expected.startsWith('refresh'));
         const { newName, newNamespace } = flags;
-        expect(selectionOf(decision)).toEqual({ set: DB, newName, newNamespace, isolated });
+        expect(selectionOf(decision)).toEqual({ set: DB, newName, newNamespace, isolated, isCopy });
       }
     });
 

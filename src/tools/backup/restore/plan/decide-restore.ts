@@ -164,9 +164,10 @@ export const isRefreshOfCopy = ({ purpose, isPromotion }: RestoreDecision) =>
   purpose === 'refresh-copy' && !isPromotion;
 
 /** Which objects of the backup are created, and under which names. */
-export const selectionOf = ({ from, target, isolated }: RestoreDecision) => ({
-  set: from.subject,
-  newName: target?.name,
-  newNamespace: target?.namespace,
-  isolated,
+export const selectionOf = (decision: RestoreDecision) => ({
+  set: decision.from.subject,
+  newName: decision.target?.name,
+  newNamespace: decision.target?.namespace,
+  isolated: decision.isolated,
+  isCopy: isForCopy(decision),
 });
