@@ -3,7 +3,6 @@ import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { KubernetesObject } from '../../../src/core/api/meta/object.ts';
-import { backup } from '../../../src/tools/backup/create/backup.ts';
 import { previewRestore } from '../../../src/tools/backup/restore/restore-preview.ts';
 import { restore } from '../../../src/tools/backup/restore/restore.ts';
 import {
@@ -370,27 +369,29 @@ describe.skipIf(!hasGnuTar)('in another cluster', () => {
 });
 
 test.skipIf(!hasGnuTar).for([
-  ['postgres:17', 'primary_conninfo'],
-  ['mariadb:11', 'MASTER_HOST'],
-] as const)('a copy of %s with replicas is warned of until it is cut off', ([image, setting]) =>
-  play(async (app) => {
-    const production = await new Place(app, 'default').start({
-      spec: { replicas: 2 },
-      pod: { containers: containersOf(image) },
-    });
-    await production.backUp('production');
-    expect(
-      await production.restore({
-        newNamespace: 'isolated',
-        isolated: true,
-        mayReachOriginal: true,
-      }),
-    ).not.toContain(setting);
-    expect(await production.restore({ newNamespace: 'staging' })).toContain(setting);
-    const outcome = await production.over(new Place(app, 'staging'));
-    const [, command = '', policy = ''] =
-      /refresh the copy with `ordinal (.*?)`: (\{.*\})/.exec(outcome) ?? [];
-    await app.site.create(JSON.parse(policy) as object);
-    expect(await runPrinted(app, command.split(' '))).toMatch(new RegExp(`^ok(?!.*${setting})`));
-  }),
+  ['postgres:17', 'primary_conninfo', '/var/lib/postgresql/data'],
+  ['mariadb:11', 'MASTER_HOST', '/var/lib/mysql'],
+] as const)(
+  'a copy of %s with replicas is warned of until it is cut off',
+  ([image, setting, mountPath]) =>
+    play(async (app) => {
+      const production = await new Place(app, 'default').start({
+        spec: { replicas: 2 },
+        pod: { containers: containersOf(image, { mountPath }) },
+      });
+      await production.backUp('production');
+      expect(
+        await production.restore({
+          newNamespace: 'isolated',
+          isolated: true,
+          mayReachOriginal: true,
+        }),
+      ).not.toContain(setting);
+      expect(await production.restore({ newNamespace: 'staging' })).toContain(setting);
+      const outcome = await production.over(new Place(app, 'staging'));
+      const [, command = '', policy = ''] =
+        /refresh the copy with `ordinal (.*?)`: (\{.*\})/.exec(outcome) ?? [];
+      await app.site.create(JSON.parse(policy) as object);
+      expect(await runPrinted(app, command.split(' '))).toMatch(new RegExp(`^ok(?!.*${setting})`));
+    }),
 );

@@ -11,7 +11,13 @@ import { viewNamespace } from '../../../src/tools/backup/restore/claims/claim-fa
 import { originalsOf } from '../../../src/tools/backup/restore/plan/copy-record.ts';
 import type { RestoreOptions } from '../../../src/tools/backup/restore/restore-options.ts';
 import { restore } from '../../../src/tools/backup/restore/restore.ts';
-import { CLAIM, setOf, SmallApplication, type Faults, type SetShape } from './small-application.ts';
+import {
+  CLAIM,
+  setOf,
+  type SmallApplication,
+  type Faults,
+  type SetShape,
+} from './small-application.ts';
 import { LEASE_OVER_MS } from './stage.ts';
 
 /** One set, of which the story restores backups. */
