@@ -65,6 +65,7 @@ import type { Client } from '../../../../core/client/client.ts';
 import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
 import { liveSet } from '../in-place/restored-members.ts';
 import { FILLED_UID, markFilled } from './filled-claims.ts';
+import { awaitBinding } from './await-binding.ts';
 
 /**
  * Which existing volumes a new PVC may bind to. `own-data`: empty volumes, or the PVC's own volume,
@@ -291,6 +292,7 @@ async function createClaim(
       .catch(ignoring(isNotFound));
     if (existing && isTerminating(existing)) return undefined;
     if (existing) {
+      await awaitBinding(client, existing, work);
       const facts = blockers.factsOf(name, await viewNamespace(client, namespace));
       if (!facts.live || isTerminating(facts.live)) return undefined;
       if (claimState(facts, backup.name) !== 'unused' || isUnexamined(facts.live))

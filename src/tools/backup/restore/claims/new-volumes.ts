@@ -57,6 +57,7 @@ import {
 import { rereadClaim, patchClaim } from './claim-identity.ts';
 import type { ClaimBinding } from './restore-class.ts';
 import { retryOnConflict } from '../../../../core/client/retry-on-conflict.ts';
+import { awaitBinding } from './await-binding.ts';
 
 /**
  * After a failure or Ctrl-C, the command waits this long for a helper pod that is checking whether
@@ -227,6 +228,8 @@ export async function deleteUnexaminedClaim(
   const claim = await rereadClaim(client, disposal.claim);
   if (!claim || isTerminating(claim) || !isUnexamined(claim)) return true;
   try {
+    if (await awaitBinding(client, claim, work))
+      return await deleteUnexaminedClaim(cluster, disposal, work);
     const reason = disposal.isRefused
       ? undefined
       : await reasonToDelete(cluster, { ...disposal, claim }, work);
