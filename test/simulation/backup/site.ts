@@ -60,6 +60,8 @@ export class Site {
   readonly #embedded: Embedded;
   readonly #informers: InformerFactory;
   readonly #directory: string;
+  /** The UIDs of the pods whose containers have started. */
+  readonly #started = new Set<string>();
 
   private constructor(embedded: Embedded, { time: { clock }, random, ...options }: SiteOptions) {
     const {
@@ -251,12 +253,14 @@ export class Site {
     if (isTerminating(pod) && pod.metadata.deletionGracePeriodSeconds !== 0) {
       if (!/^(Succeeded|Failed)$/.test(pod.status?.phase ?? '')) {
         await api.updateStatus({ ...pod, status: { ...pod.status, phase: 'Succeeded' } });
-        if (pod.status?.phase === 'Running') this.onStop(pod);
+        // A pod that is deleted while it starts has had its containers, but was never `Running`.
+        if (pod.status?.phase === 'Running' || this.#started.has(uidOf(pod))) this.onStop(pod);
         return;
       }
       await api.delete(name, { gracePeriodSeconds: 0, preconditions: { uid: uidOf(pod) } });
     } else if (!isTerminating(pod) && pod.spec?.nodeName && pod.status?.phase === 'Pending') {
       await this.onStart(pod);
+      this.#started.add(uidOf(pod));
       const containerStatuses = pod.spec.containers.map(({ name: container, image = '' }) => {
         const running = { containerID: `sim://${uidOf(pod)}`, state: { running: {} } };
         return { name: container, image, imageID: '', ready: true, restartCount: 0, ...running };
