@@ -5,6 +5,7 @@ import { bulkTransfer, type BulkTransfer } from '../base/bulk-transfer.ts';
 import { systemClock } from '../base/clock.ts';
 import type { HttpConnection } from './connection/http-transport.ts';
 import { openSocket } from './connection/open-socket.ts';
+import { renewingIfRefused } from './connection/renew-refused.ts';
 
 export interface ExecCommand {
   readonly namespace: string;
@@ -80,10 +81,16 @@ interface ExecStatus {
  * Resolves when the command has ended. Throws if the command could not be run or the connection
  * broke, and passes on errors from `stdin` and `onStdout`.
  */
-export async function execStream(
+export const execStream = (
   connection: HttpConnection,
   command: ExecCommand,
-  { onStderr, inputEnd, onTerminal }: StreamOptions = {},
+  options: StreamOptions = {},
+) => renewingIfRefused(connection, () => execOnce(connection, command, options));
+
+async function execOnce(
+  connection: HttpConnection,
+  command: ExecCommand,
+  { onStderr, inputEnd, onTerminal }: StreamOptions,
 ): Promise<ExecOutcome> {
   const url = execUrl(connection.server, command, onTerminal !== undefined);
   const socket = await openSocket(connection, url, protocolFor(command));

@@ -62,7 +62,7 @@ test('exec finds a server behind a proxy, at an address with a path', async () =
   ]);
 });
 
-test('without a CA in the connection, that of SSL_CERT_FILE is trusted', async ({
+test('without a CA in the connection, that of SSL_CERT_FILE or SSL_CERT_DIR is trusted', async ({
   onTestFinished,
 }) => {
   const { port } = api.address() as AddressInfo;
@@ -72,6 +72,11 @@ test('without a CA in the connection, that of SSL_CERT_FILE is trusted', async (
   const folder = mkdtempSync(join(tmpdir(), 'ordinal-ca-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   writeFileSync(join(folder, 'ca.crt'), authority.certificate);
-  const defaultCas = () => trustedCaCertificates({ SSL_CERT_FILE: join(folder, 'ca.crt') });
-  expect((await execInPod({ ...connection, defaultCas }, command)).exitCode).toBe(0);
+  for (const env of [
+    { SSL_CERT_FILE: join(folder, 'ca.crt') },
+    { SSL_CERT_DIR: `/missing:${folder}` },
+  ]) {
+    const defaultCas = () => trustedCaCertificates(env);
+    expect((await execInPod({ ...connection, defaultCas }, command)).exitCode).toBe(0);
+  }
 });

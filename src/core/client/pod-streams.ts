@@ -4,6 +4,7 @@ import { resourcePath } from '../api/resource-definition.ts';
 import { pods } from '../api/resources.ts';
 import type { HttpConnection } from './connection/http-transport.ts';
 import { refusalOf } from './connection/refusal.ts';
+import { renewingIfRefused } from './connection/renew-refused.ts';
 import { socketOptions } from './connection/socket-options.ts';
 import { execStream, type TerminalInput } from './exec-stream.ts';
 
@@ -39,9 +40,14 @@ export interface ReadLogOptions extends ContainerName {
 }
 
 /** Returns the bytes of a log. Throws on a server error. */
-export async function openLog(
+export const openLog = (connection: HttpConnection, reading: LogRequest) =>
+  renewingIfRefused(connection, () => requestLog(connection, reading));
+
+type LogRequest = ContainerName & Pick<ReadLogOptions, 'query'> & { readonly signal?: AbortSignal };
+
+async function requestLog(
   connection: HttpConnection,
-  reading: ContainerName & Pick<ReadLogOptions, 'query'> & { readonly signal?: AbortSignal },
+  reading: LogRequest,
 ): Promise<IncomingMessage> {
   const { query, signal } = reading;
   const url = logUrl(connection, reading);

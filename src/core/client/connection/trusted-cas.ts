@@ -1,5 +1,6 @@
 // The CAs that this machine trusts.
-import { readFile } from 'node:fs/promises';
+import { readdir, readFile } from 'node:fs/promises';
+import { delimiter, join } from 'node:path';
 import type { Environment } from './proxy.ts';
 
 /** Where distributions keep the CAs that a machine trusts. */
@@ -17,6 +18,11 @@ export async function trustedCaCertificates(env: Environment): Promise<string[]>
   const texts: string[] = [];
   for (const file of [env['SSL_CERT_FILE'], env['NODE_EXTRA_CA_CERTS']]) {
     if (file) texts.push(await read(file));
+  }
+  for (const folder of (env['SSL_CERT_DIR'] ?? '').split(delimiter).filter(Boolean)) {
+    const names = await readdir(folder).catch(() => []);
+    const found = await Promise.all(names.map((name) => read(join(folder, name))));
+    texts.push(...new Set(found.filter((text) => text.includes('-----BEGIN CERTIFICATE-----'))));
   }
   for (const file of MACHINE_AUTHORITIES) {
     const text = await read(file);
