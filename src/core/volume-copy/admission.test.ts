@@ -46,3 +46,19 @@ test('a helper pod with its own ServiceAccount gets the Azure Workload Identity 
   const { metadata } = await admit({ account: 'ordinal-restic' });
   expect(metadata?.labels?.['azure.workload.identity/use']).toBe('true');
 });
+
+test.each([
+  [undefined, 's0:c1,c2', { level: 's0:c1,c2' }],
+  [{ type: 'db_t' }, 's0:c1,c2', { type: 'db_t', level: 's0:c1,c2' }],
+  [{ level: 's0:c3' }, 's0:c1,c2', { level: 's0:c3' }],
+  [undefined, undefined, undefined],
+])(
+  'with the SELinux options %j and the running level %s, a helper has %j',
+  async (seLinuxOptions, level, expected) => {
+    const securityContext = { seLinuxOptions, seLinuxChangePolicy: 'Recursive' };
+    const member = { name: 'db-0', template: { spec: { containers: [], securityContext } } };
+    const { spec } = await admit({ member, findLevel: () => Promise.resolve(level) });
+    expect(spec?.containers[0]?.securityContext?.seLinuxOptions).toEqual(expected);
+    expect(spec?.securityContext?.seLinuxChangePolicy).toBe('Recursive');
+  },
+);

@@ -14,7 +14,7 @@ import { OrdinalError } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
 import { helperPod, type HelperPodRequest, type HelperSettings } from './plan/helper-pod.ts';
 import type { NamespaceLimits } from './plan/helper-resources.ts';
-import { userOf, type UserIds } from './plan/member.ts';
+import { seLinuxOptionsOf, userOf, type UserIds } from './plan/member.ts';
 
 export interface HelperAdmissionRequest extends HelperPodRequest {
   readonly namespace: string;
@@ -26,6 +26,8 @@ export interface HelperAdmissionRequest extends HelperPodRequest {
   readonly rootRefusal?: Error | undefined;
   /** Called only if root is refused and the API does not show the member's user and group. */
   readonly findUser?: (() => Promise<UserIds | undefined>) | undefined;
+  /** Reads the running member's SELinux level. Called only if its spec has none. */
+  readonly findLevel?: (() => Promise<string | undefined>) | undefined;
 }
 
 /**
@@ -55,7 +57,12 @@ export async function admitHelper(
   client: Client,
   request: HelperAdmissionRequest,
 ): Promise<PodTemplateSpec> {
-  const settings = await readSettings(client, request);
+  const needsLevel = request.volumes.length > 0 && !seLinuxOptionsOf(request.member)?.level;
+  const [read, seLinuxLevel] = await Promise.all([
+    readSettings(client, request),
+    needsLevel ? request.findLevel?.() : undefined,
+  ]);
+  const settings = { ...read, seLinuxLevel };
   const dryRun = async (user: HelperSettings['user'], ...more: LimitRange[]) => {
     const ranges = [...settings.limitRanges, ...more];
     const pod = helperPod(request, { ...settings, limitRanges: ranges, user });

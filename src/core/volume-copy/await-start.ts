@@ -2,13 +2,13 @@
 import type { Event, OwnerReference, Pod } from '../api/generated/types.ts';
 import { nameOf, uidOf, controllerOf, isTerminating } from '../api/meta/object.ts';
 import { ignoring, isForbidden, isNotFound } from '../api/meta/status-error.ts';
-import { configMaps, events, nodes, persistentVolumeClaims, pods } from '../api/resources.ts';
+import { events, persistentVolumeClaims, pods } from '../api/resources.ts';
 import { monotonicMs, systemClock } from '../base/clock.ts';
 import { OrdinalError } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
-import { OUTAGE_MS_MAX } from '../client/outage.ts';
 import { pollUntilDefined } from '../client/poll.ts';
-import { progressOf, waitsForKubelet } from './plan/pod-progress.ts';
+import { NodeWait } from './node-wait.ts';
+import { progressOf } from './plan/pod-progress.ts';
 import { timeoutOf, type OperationContext } from './operation-context.ts';
 import { claimNames } from '../api/core/volume/claims-of-pod.ts';
 import { BACKUP_MANAGER } from './leased-job.ts';
@@ -40,8 +40,8 @@ export interface AwaitedHelper {
   readonly claims: readonly string[];
   /** For messages. */
   readonly member: string;
-  /** The pod can run on one node only, so more nodes would not help. */
-  readonly isPinned: boolean;
+  /** The only node on which the pod can run, if it has one. */
+  readonly node: string | undefined;
 }
 
 /** Throws OrdinalError `ORD_HELPER_POD` or `ORD_TIMEOUT`. */
@@ -68,13 +68,13 @@ class HelperWatch {
   readonly #work: OperationContext;
   readonly #reported = new Set<string>();
   #eventsReadMs = monotonicMs(systemClock);
-  #unschedulableSinceMs: number | undefined;
-  #mayGrow: boolean | undefined;
+  readonly #nodeWait: NodeWait;
 
   constructor(client: Client, helper: AwaitedHelper, work: OperationContext) {
     this.#client = client;
     this.#helper = helper;
     this.#work = work;
+    this.#nodeWait = new NodeWait(client, UNSCHEDULABLE_MS_MAX);
   }
 
   async look(): Promise<Pod | undefined> {
@@ -98,7 +98,7 @@ class HelperWatch {
         throw this.#failure(`cannot start: ${progress.reason}`, action);
       }
       if (progress.state === 'unschedulable') await this.#onUnschedulable(progress.reason);
-      else this.#unschedulableSinceMs = undefined;
+      else this.#nodeWait.reset();
     }
     await this.#readEvents(pod);
     return undefined;
@@ -113,15 +113,16 @@ class HelperWatch {
   }
 
   async #onUnschedulable(reason: string): Promise<void> {
-    const nowMs = monotonicMs(systemClock);
     this.obstacle = reason;
-    this.#unschedulableSinceMs ??= nowMs;
-    if (nowMs - this.#unschedulableSinceMs < UNSCHEDULABLE_MS_MAX) return;
-    if (waitsForKubelet(reason) && nowMs - this.#unschedulableSinceMs < OUTAGE_MS_MAX)
-      return this.#report(`waits for a node that is not ready: ${reason}`);
-    this.#mayGrow ??= !this.#helper.isPinned && (await mayAddNodes(this.#client));
-    if (!this.#mayGrow) throw this.#failure(`cannot be scheduled: ${reason}`);
-    this.#report(`cannot be scheduled yet, and waits for a new node: ${reason}`);
+    const { node } = this.#helper;
+    const { isHopeless, news } = await this.#nodeWait.judge({ reason, node });
+    if (news) this.#report(news);
+    if (!isHopeless) return;
+    const isFull = node !== undefined && /Insufficient|Too many pods/.test(reason);
+    throw this.#failure(
+      `cannot be scheduled: ${reason}`,
+      isFull ? fullNodeAdvice(node) : undefined,
+    );
   }
 
   /**
@@ -213,21 +214,8 @@ class HelperWatch {
   }
 }
 
+const fullNodeAdvice = (node: string) =>
+  `the helper pod must run on node ${node}, to which the volume is attached, so make room for it there by moving another pod; a backup from volume snapshots can use any node`;
+
 const runsElsewhere = ({ spec, status }: Pod, helper: Pod | undefined) =>
   status?.phase === 'Running' && spec?.nodeName !== helper?.spec?.nodeName;
-
-/** True if Cluster Autoscaler or Karpenter runs, or if the caller lacks the permission to check. */
-async function mayAddNodes(client: Client): Promise<boolean> {
-  try {
-    const status = await client
-      .resource(configMaps)
-      .get({ namespace: 'kube-system', name: 'cluster-autoscaler-status' })
-      .catch(ignoring(isNotFound));
-    if (status) return true;
-    const selection = { labelSelector: 'karpenter.sh/nodepool', limit: 1 };
-    return (await client.resource(nodes).list(selection)).items.length > 0;
-  } catch (error) {
-    if (isForbidden(error)) return true;
-    throw error;
-  }
-}

@@ -19,6 +19,7 @@ import { dropMemberLabels } from './member-labels.ts';
 import { DEFAULT_HELPER_IMAGE, type HelperVolume } from './plan/helper-pod.ts';
 import type { OperationContext } from './operation-context.ts';
 import { refusalOfJob } from './job-refusal.ts';
+import { runningLevelOf, runThroughApi } from './selinux-level.ts';
 
 export interface HelperRequest extends Omit<HelperAdmissionRequest, 'name' | 'container'> {
   /** The name of the Job. Default: a generated one. */
@@ -122,7 +123,9 @@ export async function createHelper(
 ): Promise<Helper> {
   const { client } = cluster;
   const { namespace, name = newJobName(), member, labels, owner } = request;
-  const { metadata, spec } = await planHelper(client, request, work);
+  const isBeside = request.placement === 'beside-member';
+  const findLevel = isBeside ? () => runningLevelOf(runThroughApi(cluster), member) : undefined;
+  const { metadata, spec } = await planHelper(client, { ...request, findLevel }, work);
   const gated = { containers: [], ...spec, schedulingGates: [{ name: CLAIMS_GATE }] };
   const template = { metadata, spec: gated };
   const job = await createLeasedJob(client, { namespace, name, template, labels, owner }, work);
@@ -142,14 +145,14 @@ export async function createHelper(
     ...job,
     async start() {
       const claims = request.volumes.map(({ claim }) => claim);
-      const isPinned = request.placement === 'beside-member' && !!member.pod?.spec?.nodeName;
+      const node = request.placement === 'beside-member' ? member.pod?.spec?.nodeName : undefined;
       const awaited = {
         namespace,
         job: job.owner,
         container: HELPER_CONTAINER,
         member: member.name,
       };
-      pod = await awaitHelper(client, { ...awaited, claims, isPinned }, work);
+      pod = await awaitHelper(client, { ...awaited, claims, node }, work);
       shell = new HelperShell(cluster, pod, work);
     },
     async dropMemberLabels() {

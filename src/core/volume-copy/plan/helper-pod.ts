@@ -7,9 +7,10 @@ import type {
   PersistentVolumeClaim,
   PodSpec,
   PodTemplateSpec,
+  SELinuxOptions,
 } from '../../api/generated/types.ts';
 import { helperResources, type NamespaceLimits } from './helper-resources.ts';
-import { dataContainerOf, type Member, type UserIds } from './member.ts';
+import { seLinuxOptionsOf, type Member, type UserIds } from './member.ts';
 import { PLACED_AS_MEMBER_LABEL, placementOf, schedulingLabelsOf } from './placement.ts';
 import { termAgainstReplacementPod, type Placement } from './placement.ts';
 import {
@@ -53,6 +54,8 @@ export interface HelperSettings extends NamespaceLimits {
   /** The image pull Secrets of the member's ServiceAccount. */
   readonly pullSecrets: NonNullable<PodSpec['imagePullSecrets']>;
   readonly user: 'root' | UserIds;
+  /** The level that the container runtime has given the running member. */
+  readonly seLinuxLevel?: string | undefined;
   readonly serviceAccountName?: string | undefined;
 }
 
@@ -80,7 +83,7 @@ export function helperPod(request: HelperPodRequest, settings: HelperSettings): 
       ...withBlocking(placementOf(member, placement), request),
       hostUsers: own?.hostUsers,
       imagePullSecrets: [...pullSecretNames].map((name) => ({ name })),
-      securityContext: podSecurityOf(request, settings.user),
+      securityContext: podSecurityOf(request, settings),
       ...(settings.serviceAccountName && { serviceAccountName: settings.serviceAccountName }),
       automountServiceAccountToken: false,
       enableServiceLinks: false,
@@ -138,7 +141,7 @@ function containerOf(request: HelperPodRequest, settings: HelperSettings): Conta
     resources: helperResources(settings, { requests, memoryLimit, count }),
     securityContext: {
       allowPrivilegeEscalation: false,
-      seLinuxOptions: dataContainerOf(member)?.securityContext?.seLinuxOptions,
+      seLinuxOptions: withLevel(seLinuxOptionsOf(member), settings.seLinuxLevel),
       // Root needs the default capabilities to read any file and to set owners.
       ...(settings.user !== 'root' && { capabilities: { drop: ['ALL'] } }),
     },
@@ -152,14 +155,19 @@ function containerOf(request: HelperPodRequest, settings: HelperSettings): Conta
   };
 }
 
+const withLevel = (options: SELinuxOptions | undefined, level: string | undefined) =>
+  level === undefined ? options : { ...options, level };
+
 function podSecurityOf(
   { member, volumes }: HelperPodRequest,
-  user: HelperSettings['user'],
+  { user, seLinuxLevel }: HelperSettings,
 ): PodSpec['securityContext'] {
   const own = (member.pod?.spec ?? member.template.spec)?.securityContext ?? {};
   const common = {
     seccompProfile: { type: 'RuntimeDefault' },
-    seLinuxOptions: own.seLinuxOptions,
+    // The pod's level also decides how the runtime labels what its containers share.
+    seLinuxOptions: withLevel(own.seLinuxOptions, seLinuxLevel),
+    seLinuxChangePolicy: own.seLinuxChangePolicy,
     // Avoid a recursive change of owners if admission adds an fsGroup, as it does on OpenShift.
     fsGroupChangePolicy: 'OnRootMismatch',
   };

@@ -1,5 +1,5 @@
 // The pod whose volumes a helper pod works on. It is usually a member of a set.
-import type { Container, Pod, PodTemplateSpec } from '../../api/generated/types.ts';
+import type { Container, Pod, PodTemplateSpec, SELinuxOptions } from '../../api/generated/types.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
 import { memberTemplate } from '../../api/ordinal/overrides.ts';
 import { podNameOf } from '../../api/ordinal/members.ts';
@@ -52,4 +52,12 @@ export function userOf(member: Member): UserIds {
     uid: own?.runAsUser ?? spec?.securityContext?.runAsUser ?? status?.user?.linux?.uid,
     gid: own?.runAsGroup ?? spec?.securityContext?.runAsGroup ?? status?.user?.linux?.gid,
   };
+}
+
+/** The options that apply to the member's data container. Its own replace those of the pod. */
+export function seLinuxOptionsOf(member: Member): SELinuxOptions | undefined {
+  const name = dataContainerOf(member)?.name;
+  const spec = member.pod?.spec ?? member.template.spec;
+  const own = spec?.containers.find((container) => container.name === name)?.securityContext;
+  return own?.seLinuxOptions ?? spec?.securityContext?.seLinuxOptions;
 }

@@ -55,7 +55,3 @@ function refusalOf(status: ContainerStatus | undefined): string | undefined {
   const { reason = '', message = '' } = status?.state?.waiting ?? {};
   return REFUSALS.has(reason) ? `${reason}: ${message}` : undefined;
 }
-
-/** True if the scheduler's message names a node whose kubelet may return. */
-export const waitsForKubelet = (message: string) =>
-  /node\.kubernetes\.io\/(unreachable|not-ready)/.test(message);

@@ -22,15 +22,13 @@ import { blockerSelects } from '../../../../core/api/ordinal/restore-blocker.ts'
 import { RESTORING_ANNOTATION } from '../../../../core/api/ordinal/restore-marks.ts';
 import { jobs } from '../../../../core/api/other-resources.ts';
 import { pods } from '../../../../core/api/resources.ts';
-import { monotonicMs, systemClock } from '../../../../core/base/clock.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
-import { OUTAGE_MS_MAX } from '../../../../core/client/outage.ts';
 import { pollUntilDefined } from '../../../../core/client/poll.ts';
 import { planHelper } from '../../../../core/volume-copy/helper-job.ts';
 import { BACKUP_MANAGER, MANAGED_BY } from '../../../../core/volume-copy/leased-job.ts';
 import { withoutPlacement } from '../../../../core/volume-copy/plan/placement.ts';
-import { waitsForKubelet } from '../../../../core/volume-copy/plan/pod-progress.ts';
+import { NodeWait } from '../../../../core/volume-copy/node-wait.ts';
 import {
   timeoutOf,
   type OperationContext,
@@ -100,7 +98,9 @@ export async function createBlocker(
         await patchPod(client, pod, { labels: { [BEFORE_BLOCKER_LABEL]: 'true' } });
     }
   };
-  let firstLookMs: number | undefined;
+  const nodeWait = new NodeWait(client, UNSCHEDULABLE_MS_MAX);
+  let obstacle: string | undefined;
+  let reported: string | undefined;
   const look = async () => {
     const all = await listPods(client, namespace);
     const blocker = all.find((pod) => nameOf(pod) === name);
@@ -108,10 +108,13 @@ export async function createBlocker(
       throw new OrdinalError('ORD_RESTORE', `pod ${name} was deleted during the restore`);
     if (isBlockerActive(blocker)) return blocker;
     await exemptRunning(all);
-    firstLookMs ??= monotonicMs(systemClock);
-    const { status, message } = findCondition(blocker.status?.conditions, 'PodScheduled') ?? {};
-    const limitMs = waitsForKubelet(message ?? '') ? OUTAGE_MS_MAX : UNSCHEDULABLE_MS_MAX;
-    const isHopeless = status === 'False' && monotonicMs(systemClock) - firstLookMs > limitMs;
+    const { status, message = '' } =
+      findCondition(blocker.status?.conditions, 'PodScheduled') ?? {};
+    if (status !== 'False') return undefined;
+    obstacle = message;
+    const { isHopeless, news } = await nodeWait.judge({ reason: message });
+    if (news && news !== reported) work.warn(`pod ${name} ${news}`);
+    reported = news;
     if (!isHopeless) return undefined;
     await removeBlocker(client, blocker);
     throw new OrdinalError('ORD_HELPER_POD', `pod ${name} cannot be scheduled: ${message}`);
@@ -127,6 +130,7 @@ export async function createBlocker(
     const what = `pod ${name} is scheduled`;
     return await pollUntilDefined(look, {
       what,
+      reason: () => obstacle,
       timeoutMs: timeoutOf(work),
       signal,
       isEager: true,
