@@ -64,6 +64,14 @@ it('a statically provisioned volume uses the snapshot class of its CSI driver, a
   expect(await withVolume({ hostPath: { path: '/data' } })).toContain('no CSI driver');
 });
 
+it('an in-tree volume has no snapshots, although its PVC names a CSI driver', async () => {
+  const get = () => Promise.resolve({ metadata: {}, spec: { awsElasticBlockStore: {} } });
+  const list = () => Promise.resolve({ items: [classOf('a', DRIVER)] });
+  const classes = snapshotClasses({ resource: () => ({ get, list }) } as unknown as Client);
+  const claim = { ...claimOf(DRIVER), spec: { volumeName: 'in-tree' } };
+  expect(await classes.ofClaim(claim)).toContain('no CSI driver');
+});
+
 it('a cluster without the snapshot API is named as the cause', async () => {
   const list = () => Promise.reject(notFound({ group: '', resource: 'classes' }, ''));
   const classes = snapshotClasses({ resource: () => ({ list }) } as unknown as Client);

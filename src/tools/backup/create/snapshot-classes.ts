@@ -55,7 +55,7 @@ export function snapshotClasses(client: Client): SnapshotClasses {
   let ofVolumes: ReturnType<typeof read> | undefined;
   return {
     async ofClaim(claim) {
-      const driver = driverOf(claim) ?? (await driverOfVolume(client, claim));
+      const driver = await snapshotDriverOf(client, claim);
       if (driver === LOCAL_PROVISIONER) return {};
       const known = await (ofVolumes ??= read(volumeSnapshotClasses));
       if (known === 'not-served') return 'the cluster does not serve the VolumeSnapshot API';
@@ -66,9 +66,7 @@ export function snapshotClasses(client: Client): SnapshotClasses {
       return chooseClass(driver, known) ?? `there is no VolumeSnapshotClass for ${driver}`;
     },
     async ofGroup(claims) {
-      const drivers = claims.map(
-        async (one) => driverOf(one) ?? (await driverOfVolume(client, one)),
-      );
+      const drivers = claims.map((one) => snapshotDriverOf(client, one));
       const [driver, ...others] = new Set(await Promise.all(drivers));
       if (driver === undefined || others.length > 0) return undefined;
       if (driver === LOCAL_PROVISIONER) return {};
@@ -83,6 +81,16 @@ export const driverOf = ({ metadata }: PersistentVolumeClaim): string | undefine
   metadata.annotations?.[STORAGE_PROVISIONER];
 
 const NO_DRIVER = '';
+
+/**
+ * The volume decides, because the PVC of an in-tree volume, as of `gp2` on EKS, names the CSI
+ * driver that it was migrated to, which takes no snapshot of it.
+ */
+async function snapshotDriverOf(client: Client, claim: PersistentVolumeClaim) {
+  const named = driverOf(claim);
+  if (named === LOCAL_PROVISIONER || (named && !claim.spec?.volumeName)) return named;
+  return (await driverOfVolume(client, claim)) ?? named;
+}
 
 /** Undefined if this user may not read the PersistentVolume. */
 async function driverOfVolume(client: Client, { spec }: PersistentVolumeClaim) {
