@@ -20,6 +20,7 @@ import {
   regainsQuorum,
   withStatefulSet,
 } from './quorum/ending.ts';
+import { LATE_NODES, lateNodes, untilNodesAccept } from './quorum/late-nodes.ts';
 import { quorumAccidents, quorumEdits, stopAndStart } from './quorum/story.ts';
 import type { Voters } from './quorum/voters.ts';
 import { runningOrdinals } from './random-database.ts';
@@ -70,6 +71,7 @@ async function runFaults(scenario: Scenario, bug?: PlantedBug) {
   const startMs = world.elapsedMs;
   await world.run(startMs + FAULTS_END_MS);
   if (!world.violation) cluster.heal();
+  await untilNodesAccept(cluster);
   return { cluster, observer };
 }
 
@@ -130,6 +132,7 @@ function schedule(cluster: Cluster, { steps }: Scenario): void {
           ...quorumEdits,
           ...quorumAccidents,
           'stop-and-start': stopAndStart,
+          [LATE_NODES]: lateNodes,
         }),
         ...(cluster.scenario.hasMistakes && { ...userEdits, adopt }),
       };

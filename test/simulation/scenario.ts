@@ -10,6 +10,7 @@ import { appsWorkloads } from './apps/apps-workloads.ts';
 import { DATABASE_FAULTS, databaseWorkloads } from './database-workloads.ts';
 import { faults } from './faults.ts';
 import { randomUserSet, WITH_HOLDS, WITH_PRUNING } from './mistakes/story.ts';
+import { LATE_NODES } from './quorum/late-nodes.ts';
 import { randomQuorumSet } from './quorum/random-quorum-set.ts';
 import { quorumAccidents, quorumDisasters, quorumEdits } from './quorum/story.ts';
 import { randomDatabase } from './random-database.ts';
@@ -139,7 +140,7 @@ export function quorumScenario(seed: number): Scenario {
     maxUnavailable: true,
     nodeCount: 5,
     sets: [randomQuorumSet(random) as StatefulSet],
-    steps: numbered([...steps, ...drawStops(random)]),
+    steps: withLateNodes(numbered([...steps, ...drawStops(random)]), random),
   };
 }
 
@@ -147,6 +148,12 @@ export function quorumScenario(seed: number): Scenario {
 function drawStops(random: Random): Omit<Step, 'index'>[] {
   const length = random.integer(3) === 0 ? 1 + random.integer(2) : 0;
   return Array.from({ length }, () => drawStep('stop-and-start', random));
+}
+
+/** A third of the stories lack nodes for a while. The other steps keep their numbers. */
+function withLateNodes(steps: readonly Step[], random: Random): readonly Step[] {
+  if (random.integer(3) > 0) return steps;
+  return [...steps, { index: steps.length, ...drawStep(LATE_NODES, random) }];
 }
 
 /** The same database with an ordinary user. A quarter of the stories begin with a StatefulSet. */
@@ -175,7 +182,9 @@ export function mistakeScenario(seed: number): Scenario {
     maxUnavailable: false,
     sets: [set as StatefulSet],
     // The twin is not stopped, so only our members would have to start without a pruned Secret.
-    steps: numbered([...steps, ...(prunes ? [] : drawStops(random))]),
+    steps: prunes
+      ? numbered(steps)
+      : withLateNodes(numbered([...steps, ...drawStops(random)]), random),
   };
 }
 

@@ -16,6 +16,7 @@ import type { Client, ResourceClient } from '../../core/client/client.ts';
 import { TransientError } from '../../core/client/controller-context.ts';
 import { deleteClaim } from '../../core/volume-guard/guard.ts';
 import { emptinessIfUnbound } from '../../core/volume-guard/plan/reason.ts';
+import type { RunInPod } from '../../core/workload/run-hook.ts';
 import type { WriteLog } from '../../core/workload/write-log.ts';
 import { isToBeReplaced } from './plan/volumes/replacement.ts';
 import type { TrackedCache } from './set-caches.ts';
@@ -48,6 +49,8 @@ export interface ApplyContext {
   readonly events: SetEvents;
   readonly clock: Clock;
   readonly hooks: Pick<HookRunner, 'run'>;
+  /** Reads a member's SELinux level for the helper pod of a migration. */
+  readonly runInPod?: RunInPod | undefined;
   readonly lostPods: Pick<LostPods, 'release'>;
   /** Reads a pod of the set's namespace from the cache again, after a conflict. */
   readonly cachedPod: (name: string) => Pod | undefined;

@@ -46,7 +46,10 @@ export async function carryOut(
   const cachedPod = (name: string) => caches.pods.get({ namespace: namespaceOf(set), name });
   const claimWrites = claimWritesOf(set, edits);
   const apply = { client, set, writes, events, clock, cachedPod, hooks, lostPods, claimWrites };
-  const { updateDeletions, editedClaims, ...applied } = await applyPlan(decided, apply);
+  const { updateDeletions, editedClaims, ...applied } = await applyPlan(decided, {
+    ...apply,
+    runInPod: context.kind.runInPod,
+  });
   const ofActions = applied.error ?? budgetError;
   const error = decided.refusal === undefined ? ofActions : new Error(decided.refusal);
   // A StatefulSet reports failed actions by their events alone, as upstream does.

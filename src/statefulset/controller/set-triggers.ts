@@ -22,6 +22,7 @@ import type { Controller } from '../../core/client/controller-context.ts';
 import { budgetSelectsLabels } from '../../core/workload/plan/budgets.ts';
 import { hasBudgets } from './membership/keep-budget.ts';
 import { originsOfClaim } from './plan/acceptance/existing-claims.ts';
+import { ABANDONED_ANNOTATION } from './plan/volumes/abandoned-migration.ts';
 import { isProtectedFromPruning } from './plan/volumes/claim-marks.ts';
 import { isFileSystemResizePending } from './plan/volumes/held-growth.ts';
 import { OTHER_BUDGET_CONDITION } from './plan/membership/other-budgets.ts';
@@ -208,6 +209,8 @@ function claimEvents(
       if (isFileSystemResizePending(claim) && !isFileSystemResizePending(previous))
         wakeUsers(claim);
       if (isToBeReplaced(claim) || isToBeReplaced(previous)) wakeUsers(claim);
+      // OS-422: the removal of this mark asks for another attempt.
+      if (previous.metadata.annotations?.[ABANDONED_ANNOTATION]) wakeUsers(claim);
       // If an earlier set of the same name has released this PVC, queue the new set, which has
       // treated the PVC as settled until now (SS-264).
       const before = controllerOf(previous);

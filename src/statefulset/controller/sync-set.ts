@@ -31,10 +31,12 @@ import { plan } from './plan/plan.ts';
 import { isRevisionOfSet, currentRevisionOf, revisionsToTruncate } from './plan/revisions.ts';
 import { withAwaitedPod } from './plan/rollout/awaited-pod.ts';
 import { failedRevision } from './plan/rollout/progress.ts';
+import { failurePatch, failuresAtStop } from './plan/rollout/revision-failure.ts';
 import type { Snapshot } from './plan/snapshot.ts';
 import { nextAvailabilityCheckMs } from './plan/status.ts';
 import { dueClaimEdits, withClaimEdits } from './plan/volumes/claim-edits.ts';
 import { claimWritesOf } from './plan/volumes/claim-writes.ts';
+import { podsToCheckForLoss } from './plan/volumes/replacement.ts';
 import { patchableRevisions } from './rollout/rewrite-revisions.ts';
 import { ensureUpdateRevision, recordFailure } from './rollout/update-revision.ts';
 import type { TrackedCache } from './set-caches.ts';
@@ -150,7 +152,9 @@ async function syncAccepted(set: AnySet, context: SyncContext): Promise<number> 
     { decided, edits, budgetError, report: reportOnBudgets(snapshot) },
     context,
   );
-  await recordFailure(history.wanted, status, context);
+  await recordFailure(history.wanted, failurePatch(history.wanted, status), context);
+  for (const { revision, body } of failuresAtStop(snapshot))
+    await recordFailure(revision, body, context);
   await truncateRevisionHistory(set, { ...history, pods }, context);
   if (error !== undefined) throw namespaceIsGoing(error) ? transient(error) : error;
   const checkMs = nextAvailabilityCheckMs(set, { status, pods, nowMs: clock.now() });
@@ -189,7 +193,9 @@ async function observe(set: AnySet, selector: Selector, context: SyncContext) {
   const { revisions, ...history } = await resolveRevisions(set, adopted, { client, decide });
   const claim = (name: string) => caches.claims.get({ namespace: namespaceOf(set), name });
   const lostForMs =
-    set.spec?.memberReplacement && (await context.lostVolumes.look({ set, pods, claim }, context));
+    podsToCheckForLoss({ set, pods }).length > 0 || set.spec?.memberReplacement
+      ? await context.lostVolumes.look({ set, pods, claim }, context)
+      : undefined;
   const claimsVersion = caches.versions().claims;
   const budgets = caches.informers.budgets?.lister;
   const budget = budgets?.get(splitKey(keyOf(set)));

@@ -2,7 +2,8 @@
 import { findCondition } from '../../../src/core/api/meta/conditions.ts';
 import { nameOf } from '../../../src/core/api/meta/object.ts';
 import type { AnySet } from '../../../src/core/api/ordinal/any-set.ts';
-import { pods } from '../../../src/core/api/resources.ts';
+import { persistentVolumeClaims, pods } from '../../../src/core/api/resources.ts';
+import { ABANDONED_ANNOTATION } from '../../../src/statefulset/controller/plan/volumes/abandoned-migration.ts';
 import type { Cluster } from '../cluster.ts';
 import { memberOrdinals, runningOrdinals } from '../random-database.ts';
 import { IMAGES, NAMESPACE } from '../random-set.ts';
@@ -52,6 +53,7 @@ export async function correctAndConverge(cluster: Cluster): Promise<void> {
     updateStrategy: { rollingUpdate: { partition: 0 } },
     ...(waitsInOrder(cluster) && { podManagementPolicy: 'Parallel' }),
   });
+  retryMigration(cluster);
   await world.run(world.elapsedMs + 5_000);
   const hasConverged = () =>
     isReadyAndComplete(database.set) &&
@@ -59,6 +61,15 @@ export async function correctAndConverge(cluster: Cluster): Promise<void> {
     [...history.objects(pods).values()].every(({ spec }) => spec?.containers[0]?.image === image);
   await world.run(world.elapsedMs + CORRECTED_MS, hasConverged);
   if (!hasConverged()) world.fail('correctionWorks', describeState(cluster));
+}
+
+/** OS-422: after a copy has found no node in time, the user removes the mark as `why` advises. */
+function retryMigration({ history, users }: Cluster): void {
+  const body = { metadata: { annotations: { [ABANDONED_ANNOTATION]: null } } };
+  for (const claim of history.objects(persistentVolumeClaims).values()) {
+    if (claim.metadata.annotations?.[ABANDONED_ANNOTATION])
+      users.patch(persistentVolumeClaims, claim, body).catch(() => {});
+  }
 }
 
 /**

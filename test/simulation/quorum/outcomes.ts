@@ -68,6 +68,24 @@ function crashesDoNotSpread(): Check {
   };
 }
 
+/** A faulty image that one member has reaches no further member whose pod only waits for a node. */
+const waitingIsNoFault: Check = ({ containers }, { set, pods }, plan) => {
+  const image = set.spec?.template.spec?.containers[0]?.image;
+  const first = pods.find((pod) => imageOf(pod) === image && containers.defectOf(pod));
+  const hasWorked = pods.some((pod) => imageOf(pod) === image && isReady(pod));
+  if (!first || hasWorked) return undefined;
+  const waiting = pods.find(
+    (pod) =>
+      !pod.spec?.nodeName &&
+      !containers.defectOf(pod) &&
+      runningOrdinals(set).includes(ordinalOf(nameOf(pod))) &&
+      actionsOf(plan).some(
+        (one) => one.type === 'delete-pod' && one.why === 'update' && one.uid === uidOf(pod),
+      ),
+  );
+  return waiting && `${nameOf(waiting)} waits for a node, and gets the image of ${nameOf(first)}`;
+};
+
 /** After a stop, a member that ran comes back with the image that it had. */
 function returnsAsItWas(): Check {
   let before: ReadonlyMap<string, Pod> | undefined;
@@ -124,6 +142,7 @@ export function outcomeJudge(cluster: Cluster, database: Voters) {
   });
   const checks = {
     noHarm,
+    waitingIsNoFault,
     crashesDoNotSpread: crashesDoNotSpread(),
     returnsAsItWas: returnsAsItWas(),
   };

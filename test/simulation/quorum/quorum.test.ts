@@ -7,6 +7,7 @@ import { randomDividedSpec } from '../divided/random-run.ts';
 import { run } from '../run.ts';
 import { quorumScenario, type Scenario } from '../scenario.ts';
 import { without } from '../schedule-filter.ts';
+import { LATE_NODES } from './late-nodes.ts';
 import { randomQuorumSet } from './random-quorum-set.ts';
 
 /** The paths of the fields in a schema, without those inside lists, selectors and the template. */
@@ -119,6 +120,27 @@ test.each(
 });
 
 test.each([
+  ['a start, before the deadline', 0, 'Parallel'],
+  ['a start, after the deadline and in turn', 6, 'OrderedReady'],
+  ['the loss of all pods', 1, 'Parallel'],
+  ['the loss of all pods, in turn', 7, 'Parallel'],
+])(
+  'OS-341: an image that hangs costs no quorum if the nodes come late after %s',
+  async (_when, pick, podManagementPolicy) => {
+    const spec = { podManagementPolicy, progressDeadlineSeconds: 90 };
+    const scenario = story(spec, [1, LATE_NODES, pick]);
+    const steps = scenario.steps.map((step) => ({ ...step, strength: 0 }));
+    const { violation, trace } = await run({ ...scenario, steps });
+    expect(violation).toBeUndefined();
+    const unaided = trace.slice(
+      0,
+      trace.findIndex((line) => line.includes('is corrected')),
+    );
+    expect(unaided.findLast((line) => line.endsWith('] serve'))).toMatch(/\[\d,\d\] serve/);
+  },
+);
+
+test.each([
   ['OS-302: a broken template arrives while the quorum is returning', 1091],
   ['OS-335: a crashing member is taken offline, and is then needed for the quorum', 1022],
   ['OS-312: the extra member of an update is taken offline, and is still a voter', 5032],
@@ -129,6 +151,10 @@ test.each([
   ['OS-307: two members of an ordered set are unready, because they have left', 7000235],
   ['SS-801: a fenced pod is removed while the watch of pods lags', 20261395],
 ])('the seed that once found this bug violates no invariant: %s', async (_title, seed) => {
-  const scenario = without(quorumScenario(seed), ['stop-and-start']);
+  const scenario = without(quorumScenario(seed), ['stop-and-start', LATE_NODES]);
   expect((await run(scenario)).violation).toBeUndefined();
+});
+
+test('OS-341: the member that tries an edit is scaled away while no node accepts pods', async () => {
+  expect((await run(quorumScenario(71280027))).violation).toBeUndefined();
 });

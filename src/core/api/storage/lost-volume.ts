@@ -11,12 +11,16 @@ export const REPLACE_VOLUME_ANNOTATION = 'apps.ordinal.dev/replace';
  */
 const OF_ONE_NODE = /^metadata\.name$|(^|\/)(host|node)-?(name|id)?$/i;
 
-/** True if the volume's node affinity names specific nodes, and none of them exists any more. */
+/** True if the volume's node affinity names specific nodes. */
+export const isTiedToNodes = ({ spec }: PersistentVolume): boolean =>
+  spec?.nodeAffinity?.required?.nodeSelectorTerms.every(
+    ({ matchExpressions = [], matchFields = [] }) =>
+      [...matchExpressions, ...matchFields].some(({ key }) => OF_ONE_NODE.test(key)),
+  ) === true;
+
+/** True if the volume is tied to nodes of which none exists any more. */
 export function isPinnedToMissingNode(volume: PersistentVolume, nodes: readonly Node[]): boolean {
   const required = volume.spec?.nodeAffinity?.required;
   if (!required || nodes.length === 0) return false;
-  const isLocal = required.nodeSelectorTerms.every(({ matchExpressions = [], matchFields = [] }) =>
-    [...matchExpressions, ...matchFields].some(({ key }) => OF_ONE_NODE.test(key)),
-  );
-  return isLocal && !nodes.some((node) => matchesNodeSelector(required, node));
+  return isTiedToNodes(volume) && !nodes.some((node) => matchesNodeSelector(required, node));
 }

@@ -64,6 +64,7 @@ export class DividedSetState {
   /** The error of the previous syncs, if they keep failing. */
   failure: string | undefined;
   readonly failures: SyncFailures;
+  readonly runInPod: RunInPod;
   claims: readonly PersistentVolumeClaim[] = [];
   /**
    * The combined version of the objects that the last sync observed, and the polling interval that
@@ -87,9 +88,9 @@ export class DividedSetState {
       const pods = this.#observation?.seen.get(context)?.pods ?? [];
       return { client: this.clientOf(context), pods, owner: { home: this.uid, there } };
     });
-    const runInPod: RunInPod = async (pod, hook, signal) =>
+    this.runInPod = async (pod, hook, signal) =>
       await this.#runIn(this.#holderOf(ordinalOf(pod)).context)(pod, hook, signal);
-    const beside = { ...engine, client: this.members, runInPod };
+    const beside = { ...engine, client: this.members, runInPod: this.runInPod };
     const onMarked = (_set: AnySet, pod: Pod) => void this.justMarked.add(uidOf(pod));
     this.#hooks = new HookRunner({ ...beside, onMarked });
     const get = ({ name }: { name: string }) => this.claims.find((one) => nameOf(one) === name);

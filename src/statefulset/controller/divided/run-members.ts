@@ -162,6 +162,7 @@ async function carryOut(
       client,
       set,
       hooks,
+      runInPod: memory.runInPod,
       claimWrites: decided.claimWrites,
       clock: engine.clock,
       events: createSetEvents(engine.recorder, set),

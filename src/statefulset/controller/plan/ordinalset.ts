@@ -21,6 +21,7 @@ import { planRestartsToLeave } from './membership/restart-to-leave.ts';
 import { withStartedMembers } from './membership/started-members.ts';
 import { isOrdered, executionOrderOf } from './ordinals.ts';
 import { desiredOrdinals } from '../../../core/api/ordinal/members.ts';
+import { nextPullDeadlineMs } from './rollout/pending-pods.ts';
 import { pendingWork } from './rollout/pending-work.ts';
 import { nextHealthChangeMs } from './rollout/pod-health.ts';
 import { reportProgress, type ProgressInput, type UpdateProgress } from './rollout/progress.ts';
@@ -102,6 +103,7 @@ export function withOrdinalSetSteps(
       found.downMembers || snapshot.set.spec?.hooks?.leave ? snapshot.pods : [],
       snapshot.nowMs,
     ),
+    found.downMembers && nextPullDeadlineMs(snapshot),
     replacementDueMs(snapshot),
     snapshot.set.status?.leftMembers ? nextStableMs(snapshot, members) : undefined,
     removalDueMs(snapshot, condemned),

@@ -12,6 +12,7 @@ import { countStatus } from './status.ts';
 import { planStopOrStart } from './stop/stop-or-start.ts';
 import { updateOutdated } from './update-outdated.ts';
 import { hasUpdateBudget, maxUnavailableOf } from './update.ts';
+import { withoutAbandonedMigration } from './volumes/abandoned-migration.ts';
 import { completionWait } from './waits/update-waits.ts';
 import { waitForSelf, setWaitKey } from './waits/waits.ts';
 
@@ -37,11 +38,14 @@ function planSet(snapshot: Snapshot): Plan {
   return report(snapshot, found, decided);
 }
 
-const planRunningSet = (snapshot: Snapshot) => withOrdinalSetRecords(snapshot, planSet(snapshot));
+function planRunningSet(observed: Snapshot): Plan {
+  const snapshot = withExtraMembers(withoutAbandonedMigration(observed));
+  return withOrdinalSetRecords(snapshot, planSet(snapshot));
+}
 
 /** The plan of one sync: ordered actions, the status, and a reason for everything that waits. */
 export function plan(observed: Snapshot): Plan {
-  const decided = planStopOrStart(observed) ?? planRunningSet(withExtraMembers(observed));
+  const decided = planStopOrStart(observed) ?? planRunningSet(observed);
   assertKeepsData(observed, decided);
   return decided;
 }

@@ -34,10 +34,18 @@ export interface GuardProgram {
   readonly command?: readonly string[];
 }
 
+/** A migration whose copy did not begin (OS-422). */
+export interface AbandonedMigration {
+  readonly claim: PersistentVolumeClaim;
+  readonly cause: string;
+}
+
 export interface Snapshot {
   readonly set: AnySet;
   /** The set as the user wrote it. The planner fills this in when it gives `set` extra members. */
   readonly asked?: AnySet;
+  /** The planner fills this in when it takes `volumeMigration` out of `set`. */
+  readonly abandonedMigration?: AbandonedMigration;
   readonly revisions: {
     readonly current: ControllerRevision;
     readonly update: ControllerRevision;

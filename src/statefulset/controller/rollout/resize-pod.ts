@@ -8,9 +8,10 @@ import {
   namespaceOf,
   uidOf,
 } from '../../../core/api/meta/object.ts';
-import { isInvalid } from '../../../core/api/meta/status-error.ts';
+import { isForbidden, isInvalid } from '../../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { pods } from '../../../core/api/resources.ts';
+import { errorMessage } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { WriteLog } from '../../../core/workload/write-log.ts';
 import { RESIZING_ANNOTATION, REVISION_LABEL } from '../plan/identity.ts';
@@ -41,7 +42,7 @@ export async function resizePod(pod: Pod, revision: string, context: ResizeConte
     const body = { metadata: { uid: uidOf(pod) }, spec };
     record(await client.resource(pods).patch(target, { type: 'strategic', body }), context);
   } catch (error) {
-    if (!isInvalid(error)) {
+    if (!isInvalid(error) && !exceedsNode(error)) {
       events.pod('Update', nameOf(pod), error);
       throw error;
     }
@@ -53,6 +54,13 @@ export async function resizePod(pod: Pod, revision: string, context: ResizeConte
     events.resizeRefused(nameOf(pod), error);
   }
 }
+
+/**
+ * From 1.36, the API server refuses a size that the node can never grant. Any other 403, such as a
+ * quota's, would refuse the replacement too, so the member keeps running.
+ */
+const exceedsNode = (error: unknown) =>
+  isForbidden(error) && errorMessage(error).includes('enough allocatable resources');
 
 /** Labels a resized pod with its new revision. */
 export async function finishResize(

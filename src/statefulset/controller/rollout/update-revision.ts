@@ -1,7 +1,7 @@
 // Makes sure that the update revision exists in the API (SS-517 … SS-526), and records a
 // failed rollout on it (OS-331).
 import type { ControllerRevision } from '../../../core/api/generated/types.ts';
-import type { AnySet, AnySetStatus } from '../../../core/api/ordinal/any-set.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { nameOf, namespacedName, namespaceOf } from '../../../core/api/meta/object.ts';
 import { isAlreadyExists } from '../../../core/api/meta/status-error.ts';
 import { controllerRevisions } from '../../../core/api/resources.ts';
@@ -9,7 +9,6 @@ import { errorMessage } from '../../../core/base/errors.ts';
 import type { Logger } from '../../../core/base/logger.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { dataText, revisionHash } from '../../../core/workload/plan/revision-data.ts';
-import { failurePatch } from '../plan/rollout/revision-failure.ts';
 import { type decideUpdateRevision, revisionName } from '../plan/revisions.ts';
 
 export interface UpdateRevision {
@@ -45,10 +44,9 @@ export async function ensureUpdateRevision(
 /** Never throws: the record only serves a warning, and the next sync tries again. */
 export async function recordFailure(
   revision: ControllerRevision,
-  status: AnySetStatus,
+  body: object | undefined,
   { client, logger }: { client: Client; logger: Logger },
 ): Promise<void> {
-  const body = failurePatch(revision, status);
   if (!body) return;
   const name = namespacedName(revision);
   try {

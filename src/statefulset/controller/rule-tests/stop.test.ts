@@ -5,9 +5,15 @@ import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import { statusError } from '../../../core/api/meta/status-error.ts';
 import type { AnySetSpec } from '../../../core/api/ordinal/any-set.ts';
-import { persistentVolumeClaims, podDisruptionBudgets, pods } from '../../../core/api/resources.ts';
+import {
+  controllerRevisions,
+  persistentVolumeClaims,
+  podDisruptionBudgets,
+  pods,
+} from '../../../core/api/resources.ts';
 import { rolloutState } from '../../rollout/plan/rollout-state.ts';
 import { HOOK_DONE, LEAVING_ANNOTATION } from '../plan/membership/hooks.ts';
+import { recordedFailure } from '../plan/rollout/revision-failure.ts';
 import { claimTemplate } from '../plan/testing/rules-test-kit.ts';
 import { DEFAULT_OPTIONS } from '../plan/testing/set-builder.ts';
 import { ordinalSetKind } from '../set-kind.ts';
@@ -137,6 +143,19 @@ describe('a stopped OrdinalSet', () => {
     await kit.ready(...ALL);
     expect(images()).toEqual(['v1', 'v1', 'v2']);
     expect(kit.set().status?.stop).toBeUndefined();
+  });
+
+  it.each([
+    [40_000, ['the rollout was stuck at pod web-2: it did not become ready']],
+    [0, []],
+  ])('OS-331: after %i ms without a ready pod, marks its revision with %j', async (ms, marks) => {
+    await running();
+    await edit({ template: templateOf('v2') });
+    await kit.phase('web-2', 'Running');
+    kit.clock.advance(ms);
+    await edit({ stopped: true });
+    const revisions = kit.api.list(controllerRevisions, namespace);
+    expect(revisions.flatMap((one) => recordedFailure(one) ?? [])).toEqual(marks);
   });
 
   it('OS-210: lets a correction reach a set that was unhealthy before the stop', async () => {

@@ -12,22 +12,28 @@ import {
   nameOf,
   uidOf,
 } from '../../../core/api/meta/object.ts';
+import type { AnySetSpec } from '../../../core/api/ordinal/any-set.ts';
 import { dataOriginOf } from '../../../core/api/ordinal/data-origin.ts';
 import { persistentVolumeClaims, persistentVolumes, pods } from '../../../core/api/resources.ts';
 import type { TransportRequest } from '../../../core/client/transport.ts';
 import { MIN_READY_MS } from '../../../core/workload/plan/working-pods.ts';
 import { namespace, type TestController, useController } from '../testing/controller-test-kit.ts';
 import { OLD_VOLUME_ANNOTATION } from '../plan/claims.ts';
+import { ABANDONED_ANNOTATION } from '../plan/volumes/abandoned-migration.ts';
 import { COPIED_ANNOTATION, MIGRATION_SET_ANNOTATION } from '../plan/volumes/migration.ts';
 import { DEFAULT_OPTIONS } from '../plan/testing/set-builder.ts';
 import { claimTemplate } from '../plan/testing/rules-test-kit.ts';
 import { ordinalSetKind } from '../set-kind.ts';
 
 const gates = { featureGates: new Map<string, boolean>(), emulatedVersion: '1.36' } as const;
-const kit = useController(DEFAULT_OPTIONS, ordinalSetKind(gates));
+const readContext = () =>
+  Promise.resolve({ exitCode: 0, output: 'system_u:system_r:container_t:s0:c1,c2\0' });
+const kit = useController(DEFAULT_OPTIONS, ordinalSetKind(gates, readContext));
 
 /** Distinguishes the test's own writes from those of the controller. */
 const OURS = { fieldManager: 'cluster' };
+
+const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
 
 const mountOf = (pod: Pod, volume: string) =>
   pod.spec?.volumes?.find(({ name }) => name === volume)?.persistentVolumeClaim?.claimName ?? '';
@@ -40,6 +46,8 @@ class Cluster {
   written = '';
   /** What the next volumes have before anything is written. */
   oldFiles = '';
+  /** The helper pod's step that never gets a node. */
+  stuckStep = '';
   readonly #kit: TestController;
 
   constructor(controller: TestController) {
@@ -113,6 +121,7 @@ class Cluster {
     if (nameOf(pod) !== 'web-0') {
       const [from, to] = ['old', 'new'].map((name) => this.volumeOf(mountOf(pod, name)));
       const [{ name, image } = { name: '' }] = pod.spec?.containers ?? [];
+      if (name === this.stuckStep) return;
       if (name === 'look' && to && image !== 'absent') return await this.#look(pod, to);
       if (!from || image === 'absent' || (name !== 'check' && !to)) return;
       if (to) this.contents.set(to, this.contents.get(from) ?? '');
@@ -161,6 +170,15 @@ async function migrate(nth: number, when: 'beforeRequest' | 'beforeReply'): Prom
   expect(cluster.written).toBe('x');
   const claim = () => kit.api.get(persistentVolumeClaims, { namespace, name: 'data-web-0' })!;
   const oldUid = uidOf(claim());
+  const own = {
+    labels: { 'recurring-job.longhorn.io/daily': 'enabled' },
+    annotations: { 'k8up.io/backup': 'true' },
+  };
+  const annotations = { ...own.annotations, [SELECTED_NODE]: 'old-node' };
+  const patch = { type: 'merge', body: { metadata: { ...own, annotations } } } as const;
+  await kit.client
+    .resource(persistentVolumeClaims)
+    .patch({ namespace, name: 'data-web-0' }, patch, OURS);
   let left = nth;
   kit.api[when] = (request) => {
     if (isOfEngine(request) && --left === 0) throw new Error('the connection broke');
@@ -181,11 +199,13 @@ async function migrate(nth: number, when: 'beforeRequest' | 'beforeReply'): Prom
   expect(cluster.contents.get(cluster.volumeOf('data-web-0'))).toBe(cluster.written);
   // Backups recognize the data by this.
   expect(dataOriginOf(claim()).claims).toEqual([uidOf(claim()), oldUid]);
+  expect(claim().metadata).toMatchObject(own);
+  expect(claim().metadata.annotations).not.toHaveProperty([SELECTED_NODE]);
   return left <= 0;
 }
 
 it.each(['beforeRequest', 'beforeReply'] as const)(
-  'OS-406: a migration loses no data, whichever write of the controller fails (%s)',
+  'OS-406, OS-423: a migration loses no data and no label, whichever write of the controller fails (%s)',
   async (when) => {
     let nth = 1;
     while (await migrate(nth, when)) {
@@ -270,6 +290,109 @@ it('OS-405: a member stays up while the image is missing, and a corrected image 
   expect(cluster.contents.get(cluster.volumeOf('data-web-0'))).toBe('xx');
   const claim = kit.api.get(persistentVolumeClaims, { namespace, name: 'data-web-0' });
   expect(claim?.spec?.storageClassName).toBe('fast');
+});
+
+it('OS-405: the trial beside a running member has its SELinux level', async () => {
+  const cluster = new Cluster(kit);
+  cluster.stuckStep = 'check';
+  await kit.create({ replicas: 1, volumeMigration: {}, volumeClaimTemplates: templateOf('slow') });
+  await cluster.turn();
+  await kit.change(({ spec }) => void (spec && (spec.volumeClaimTemplates = templateOf('fast'))));
+  for (let turn = 0; turn < 6; turn++) await cluster.turn();
+  expect(helperContainer()).toMatchObject({
+    name: 'check',
+    securityContext: { seLinuxOptions: { level: 's0:c1,c2' } },
+  });
+});
+
+describe('OS-422: a migration whose copy does not begin', () => {
+  const claim = () => kit.api.get(persistentVolumeClaims, { namespace, name: 'data-web-0' })!;
+  const edit = (fields: Partial<AnySetSpec>) =>
+    kit.change(({ spec }) => void Object.assign(spec!, fields));
+  const withPodSpec = (fields: object) => {
+    const { template } = kit.set().spec!;
+    return edit({ template: { ...template, spec: { ...template.spec!, ...fields } } });
+  };
+  const turns = async (cluster: Cluster, count: number) => {
+    for (let turn = 0; turn < count; turn++) await cluster.turn();
+  };
+
+  async function stopForCopy(): Promise<Cluster> {
+    const cluster = new Cluster(kit);
+    cluster.stuckStep = 'copy';
+    const volumeClaimTemplates = templateOf('slow');
+    await kit.create({
+      replicas: 1,
+      progressDeadlineSeconds: 60,
+      volumeMigration: {},
+      volumeClaimTemplates,
+    });
+    await cluster.turn();
+    await edit({ volumeClaimTemplates: templateOf('fast') });
+    // The time before the stop does not count.
+    kit.clock.advance(100_000);
+    await turns(cluster, 8);
+    expect([isCopying(), kit.podNames()]).toEqual([true, ['data-web-0-next']]);
+    return cluster;
+  }
+
+  async function abandon(): Promise<Cluster> {
+    const cluster = await stopForCopy();
+    await kit.restart();
+    kit.clock.advance(60_000);
+    await turns(cluster, 6);
+    expect([cluster.written, kit.podNames()]).toEqual(['xx', ['web-0']]);
+    cluster.stuckStep = '';
+    return cluster;
+  }
+
+  it('is abandoned and reported, and later updates do not try it again', async () => {
+    const cluster = await abandon();
+    await withPodSpec({ containers: [{ name: 'c', image: 'next' }] });
+    await turns(cluster, 8);
+    expect([cluster.written, claim().spec?.storageClassName]).toEqual(['xxx', 'slow']);
+    expect(kit.api.list(persistentVolumes)).toHaveLength(1);
+    expect(kit.set().status?.conditions).toContainEqual(
+      expect.objectContaining({ type: 'Stalled', status: 'True', reason: 'MigrationAbandoned' }),
+    );
+  });
+
+  it.each([
+    ['volumeMigration changes', () => edit({ volumeMigration: { image: 'other' } })],
+    ['the placement changes', () => withPodSpec({ nodeSelector: { pool: 'both' } })],
+    [
+      'the class is changed back and forth',
+      async () => {
+        await edit({ volumeClaimTemplates: templateOf('slow') });
+        await edit({ volumeClaimTemplates: templateOf('fast') });
+      },
+    ],
+    [
+      'the mark is removed',
+      () => {
+        const body = { metadata: { annotations: { [ABANDONED_ANNOTATION]: null } } };
+        return kit.client
+          .resource(persistentVolumeClaims)
+          .patch({ namespace, name: 'data-web-0' }, { type: 'merge', body });
+      },
+    ],
+  ])('is tried again when %s', async (_what, change) => {
+    const cluster = await abandon();
+    await change();
+    await turns(cluster, 14);
+    expect([cluster.written, claim().spec?.storageClassName]).toEqual(['xxx', 'fast']);
+    expect(claim().metadata.annotations).not.toHaveProperty([ABANDONED_ANNOTATION]);
+  });
+
+  it('is not abandoned once the copy runs, however long that takes', async () => {
+    const cluster = await stopForCopy();
+    const own = { name: 'copy', image: '', imageID: '', ready: false, restartCount: 0 };
+    const status = { phase: 'Running', containerStatuses: [{ ...own, state: { running: {} } }] };
+    await kit.client.resource(pods).updateStatus({ ...kit.pod('data-web-0-next'), status }, OURS);
+    kit.clock.advance(600_000);
+    await turns(cluster, 3);
+    expect(kit.podNames()).toEqual(['data-web-0-next']);
+  });
 });
 
 describe("OS-420: annotations that a tenant writes change nobody else's volume", () => {

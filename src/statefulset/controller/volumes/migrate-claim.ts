@@ -10,14 +10,18 @@ import {
   namespaceOf,
   uidOf,
 } from '../../../core/api/meta/object.ts';
-import { ignoring, isNotFound } from '../../../core/api/meta/status-error.ts';
+import { ignoring, isForbidden, isNotFound } from '../../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { DATA_ORIGIN, originMark } from '../../../core/api/ordinal/data-origin.ts';
 import { persistentVolumeClaims } from '../../../core/api/resources.ts';
-import { OrdinalError } from '../../../core/base/errors.ts';
+import type { Clock } from '../../../core/base/clock.ts';
+import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { admitHelper, type HelperAdmissionRequest } from '../../../core/volume-copy/admission.ts';
 import { userOf } from '../../../core/volume-copy/plan/member.ts';
+import type { HelperProgress } from '../../../core/volume-copy/plan/pod-progress.ts';
+import { runningLevelOf } from '../../../core/volume-copy/selinux-level.ts';
+import type { RunInPod } from '../../../core/workload/run-hook.ts';
 import {
   beginVolumeReturn,
   unretainVolume,
@@ -62,13 +66,18 @@ import {
   migrationClaim,
   migrationClaimName,
 } from '../plan/volumes/migration.ts';
+import { abandonedMark } from '../plan/volumes/abandoned-migration.ts';
+import { KEPT_METADATA, keptMetadataOf, metadataToKeep } from '../plan/volumes/kept-metadata.ts';
+import { isOverdue, withWaitBegun, withWaitEnded } from '../plan/volumes/migration-deadline.ts';
 import type { ClaimMigration } from '../plan/snapshot.ts';
 import type { TrackedCache } from '../set-caches.ts';
 import type { SetEvents } from '../status/set-events.ts';
 
 export interface MigrationContext {
   readonly client: Client;
+  readonly clock: Clock;
   readonly set: AnySet;
+  readonly runInPod?: RunInPod | undefined;
   readonly writes: WriteLog<TrackedCache>;
   readonly events: Pick<SetEvents, 'migration' | 'ownersChanged'>;
 }
@@ -138,9 +147,13 @@ async function check(migration: ClaimMigration, context: MigrationContext): Prom
   const claims = client.resource(persistentVolumeClaims);
   const next = await claims.get(nextPlaceOf(migration.claim));
   if (isUnexamined(next) && !emptinessIfUnbound(next))
-    return await examine(emptinessCheckPodOf(migration), { migration, next }, context);
-  const trial = readCheckPodOf(migration, await claims.get(namespacedName(migration.claim)));
-  if ((await outputOf(trial, { migration, next }, context)) === undefined) return;
+    return void (await examine(emptinessCheckPodOf(migration), { migration, next }, context));
+  const { runInPod } = context;
+  const trial = {
+    ...readCheckPodOf(migration, await claims.get(namespacedName(migration.claim))),
+    findLevel: runInPod && (() => runningLevelOf(runInPod, migration.member)),
+  };
+  if ((await runAndReport(trial, { migration, next }, context)).state !== 'succeeded') return;
   const annotations = { ...withoutUncheckedMark(next).metadata.annotations };
   // Add the UNEXAMINED annotation, which is missing if an earlier version created the PVC.
   if (emptinessIfUnbound(next)) annotations[UNEXAMINED] = 'migration';
@@ -152,27 +165,31 @@ async function check(migration: ClaimMigration, context: MigrationContext): Prom
 
 /**
  * OS-421: checks the volume of the new PVC. It is accepted if it is empty, and otherwise released
- * again.
+ * again. Returns the helper's progress while there is no result.
  */
 async function examine(
   request: HelperAdmissionRequest,
   { migration, next }: { migration: ClaimMigration; next: PersistentVolumeClaim },
   context: MigrationContext,
-): Promise<void> {
+): Promise<HelperProgress | undefined> {
   const { client, set, events } = context;
   const claims = client.resource(persistentVolumeClaims);
   await retainUnexaminedVolume(client, next);
   const progress = await runHelper(client, request, next);
   const failure = 'reason' in progress ? progress.reason : undefined;
-  if (failure !== undefined && !isConclusiveFailure(failure))
-    return events.migration(nameOf(migration.claim), new Error(`pod ${request.name}: ${failure}`));
-  if (emptinessIfUnbound(next) || (failure === undefined && progress.state !== 'succeeded')) return;
+  if (failure !== undefined && !isConclusiveFailure(failure)) {
+    events.migration(nameOf(migration.claim), new Error(`pod ${request.name}: ${failure}`));
+    return progress;
+  }
+  if (emptinessIfUnbound(next) || (failure === undefined && progress.state !== 'succeeded'))
+    return progress;
   const look = judgeEmptiness(next, failure);
   if (look.is === 'empty') {
     await unretainVolume(client, next, look);
     const { [UNEXAMINED]: _mark, ...annotations } = next.metadata.annotations ?? {};
     record(context, await claims.update({ ...next, metadata: { ...next.metadata, annotations } }));
-    return await removeHelper(client, migration);
+    await removeHelper(client, migration);
+    return undefined;
   }
   const old = await claims.get(namespacedName(migration.claim));
   const refusal = `${set.metadata.generation} ${next.spec?.volumeName} ${look.found}`;
@@ -180,19 +197,62 @@ async function examine(
   record(context, await claims.update({ ...old, metadata: { ...old.metadata, annotations } }));
   await beginVolumeReturn(client, next);
   await removeHelper(client, migration);
+  return undefined;
 }
 
 async function copy(migration: ClaimMigration, context: MigrationContext): Promise<void> {
-  const { claim } = migration;
-  const claims = context.client.resource(persistentVolumeClaims);
-  const next = await claims.get(nextPlaceOf(claim));
+  const { client, clock, set } = context;
+  const claims = client.resource(persistentVolumeClaims);
+  const stored = await claims.get(nextPlaceOf(migration.claim));
   // The copy may have finished after this plan was made. Do not start a second helper pod, which
   // would erase the copied data.
-  if (copiedVolumes(next)) return;
-  if (isUnexamined(next))
-    return await examine(copyPodOf(migration, next), { migration, next }, context);
-  const unowned = await outputOf(copyPodOf(migration, next), { migration, next }, context);
-  if (unowned === undefined) return;
+  if (copiedVolumes(stored)) return;
+  const write = async (before: PersistentVolumeClaim, changed: PersistentVolumeClaim) =>
+    changed === before ? before : record(context, await claims.update(changed));
+  const waitOrGiveUp = async (cause: string) => {
+    const next = await write(stored, withWaitBegun(stored, clock.now()));
+    if (isOverdue(set, next, clock.now())) await giveUp(migration, cause, context);
+  };
+  const run = isUnexamined(stored) ? examine : runAndReport;
+  let progress: HelperProgress | undefined;
+  try {
+    progress = await run(copyPodOf(migration, stored), { migration, next: stored }, context);
+  } catch (error) {
+    // Any other error may be passing, and the copy may be running meanwhile.
+    if (isRefusal(error)) await waitOrGiveUp(errorMessage(error));
+    throw error;
+  }
+  if (!progress) return;
+  if (isUnexamined(stored) || !BEGUN.includes(progress.state))
+    return await waitOrGiveUp('reason' in progress ? progress.reason : NOT_STARTED);
+  if (progress.state !== 'succeeded') return void (await write(stored, withWaitEnded(stored)));
+  await markCopied(migration, { next: stored, unowned: progress.message.trim() }, context);
+}
+
+const BEGUN: readonly HelperProgress['state'][] = ['running', 'failed', 'succeeded'];
+const NOT_STARTED =
+  'its helper pod did not start, perhaps because a volume was not provisioned or attached';
+
+const isRefusal = (error: unknown) => error instanceof OrdinalError || isForbidden(error);
+
+/** OS-422: the next plan discards the new PVC, and recreates the member. */
+async function giveUp({ claim }: ClaimMigration, cause: string, context: MigrationContext) {
+  const claims = context.client.resource(persistentVolumeClaims);
+  const old = await claims.get(namespacedName(claim));
+  const annotations = { ...old.metadata.annotations, ...abandonedMark(context.set, old, cause) };
+  record(context, await claims.update({ ...old, metadata: { ...old.metadata, annotations } }));
+  context.events.migration(
+    nameOf(claim),
+    new Error(`the copy did not begin by the progress deadline: ${cause}`),
+  );
+}
+
+async function markCopied(
+  { claim }: ClaimMigration,
+  { next, unowned }: { next: PersistentVolumeClaim; unowned: string },
+  context: MigrationContext,
+): Promise<void> {
+  const claims = context.client.resource(persistentVolumeClaims);
   if (unowned !== '') context.events.ownersChanged(nameOf(claim), unowned);
   const old = await claims.get(namespacedName(claim));
   const [from = '', to = ''] = [old.spec?.volumeName, next.spec?.volumeName];
@@ -204,21 +264,17 @@ async function copy(migration: ClaimMigration, context: MigrationContext): Promi
   record(context, await claims.update({ ...next, metadata: marked }));
 }
 
-/**
- * Runs the helper pod, and returns its termination message once it has succeeded. Until then, it
- * returns undefined and reports the pod's problems as events.
- */
-async function outputOf(
+/** Runs the helper pod, and reports its problems as events. */
+async function runAndReport(
   request: HelperAdmissionRequest,
   { migration, next }: { migration: ClaimMigration; next: PersistentVolumeClaim },
   { client, events }: MigrationContext,
-): Promise<string | undefined> {
+): Promise<HelperProgress> {
   const progress = await runHelper(client, request, next);
-  if (progress.state === 'succeeded') return progress.message.trim();
   if ('reason' in progress) {
     events.migration(nameOf(migration.claim), new Error(`pod ${request.name}: ${progress.reason}`));
   }
-  return undefined;
+  return progress;
 }
 
 /**
@@ -238,20 +294,38 @@ async function handOver(migration: ClaimMigration, context: MigrationContext): P
   if (found?.spec?.volumeName === from) {
     await checkNewVolume(client, to, { next, claim });
     await retainVolume(client, found);
-    return await removeClaim(client, found, { is: 'stored', at: `PersistentVolume ${to}` });
+    await keepMetadata(found, next, context);
+    const reason = { is: 'stored', at: `PersistentVolume ${to}` } as const;
+    if (!isTerminating(found)) await deleteClaim(client, found, { reason, ifUnchanged: true });
+    return;
   }
   if (!found) {
     await reserveVolume(client, await checkNewVolume(client, to, { next, claim }), claim);
     const origin = next.metadata.annotations?.[DATA_ORIGIN];
     const marks = { [OLD_VOLUME_ANNOTATION]: from, ...(origin && { [DATA_ORIGIN]: origin }) };
-    const annotations = { ...claim.metadata.annotations, ...marks };
-    const metadata = { ...claim.metadata, annotations };
+    const kept = keptMetadataOf(next);
+    const labels = { ...claim.metadata.labels, ...kept.labels };
+    const annotations = { ...claim.metadata.annotations, ...kept.annotations, ...marks };
+    const metadata = { ...claim.metadata, labels, annotations };
     const spec = { ...next.spec, volumeName: to };
     record(context, await claims.create({ ...claim, metadata, spec }));
   } else if (found.spec?.volumeName !== to) {
     throw new Error(`another PVC of this name was created; ${nameOf(next)} has the data`);
   }
   await removeClaim(client, next, { is: 'stored', at: `PVC ${nameOf(claim)}` });
+}
+
+/** OS-423: stores the labels and annotations of the old PVC before it is deleted. */
+async function keepMetadata(
+  old: PersistentVolumeClaim,
+  next: PersistentVolumeClaim,
+  context: MigrationContext,
+): Promise<void> {
+  const kept = metadataToKeep(old);
+  if (next.metadata.annotations?.[KEPT_METADATA] === kept) return;
+  const annotations = { ...next.metadata.annotations, [KEPT_METADATA]: kept };
+  const claims = context.client.resource(persistentVolumeClaims);
+  record(context, await claims.update({ ...next, metadata: { ...next.metadata, annotations } }));
 }
 
 /** OS-406: the member works with its new volume, so the old one gets its reclaim policy back. */
@@ -298,6 +372,7 @@ async function removeClaim(client: Client, claim: PersistentVolumeClaim, reason:
   if (!isTerminating(claim)) await deleteClaim(client, claim, { reason });
 }
 
-function record({ writes, set }: MigrationContext, written: PersistentVolumeClaim): void {
+function record({ writes, set }: MigrationContext, written: PersistentVolumeClaim) {
   writes.record({ key: keyOf(set), uid: uidOf(set) }, 'claims', written);
+  return written;
 }

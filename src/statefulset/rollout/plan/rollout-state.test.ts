@@ -80,3 +80,8 @@ test.each([
     spec: partition(value),
   });
 });
+
+test('a surge member is not counted among the updated pods', () => {
+  const set = setOf('OrdinalSet', {}, { replicas: 4, updatedReplicas: 4, ...progress('Updating') });
+  expect(rolloutState(set).message).toMatch(/^3 of 3 pods updated/);
+});

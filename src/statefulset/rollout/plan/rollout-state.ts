@@ -32,7 +32,8 @@ export function rolloutState(set: AnySet): RolloutState {
 
   const { count } = desiredOrdinals(set);
   const { updatedReplicas: updated = 0, availableReplicas: available = 0 } = status;
-  const counts = `${updated} of ${count} pods updated, ${available} available`;
+  // The status also counts the pods of a surge and of a scale-down.
+  const counts = `${Math.min(updated, count)} of ${count} pods updated, ${available} available`;
   const awaited = awaitedBy(set, status, count);
   if (awaited !== undefined) return running(`${counts}: ${awaited}`);
   const partition = updated < count ? ` up to partition ${partitionOf(spec)}` : '';

@@ -58,7 +58,8 @@ export function planMembers(
   placement: MemberPlacementInput,
   given: Omit<Snapshot, 'pods' | 'claim'>,
 ): MembersPlan {
-  const snapshot = unionOf(placement, given);
+  const namedClaims = [...placement.observation.seen.values()].flatMap(({ claims }) => claims);
+  const snapshot = { ...unionOf(placement, given), namedClaims };
   const decided = planWithQuorum(snapshot);
   const { floors, isSafe } = budgetsOf(placement, snapshot, decided);
   const awaited = awaitedOrdinals(placement.observation, placement.division);
@@ -77,9 +78,8 @@ export function planMembers(
   const admitted = heldPods(placement).filter(
     (pod) => isGated(pod) && !isTerminating(pod) && mayStart(placement, ordinalOf(pod)),
   );
-  const namedClaims = [...placement.observation.seen.values()].flatMap(({ claims }) => claims);
-  const accepted = withAcceptance({ ...snapshot, namedClaims }, { ...decided, stages });
-  const edits = dueClaimEdits({ ...snapshot, namedClaims }, accepted);
+  const accepted = withAcceptance(snapshot, { ...decided, stages });
+  const edits = dueClaimEdits(snapshot, accepted);
   const claimWrites = claimWritesOf(snapshot.set, edits);
   return { snapshot, plan: withClaimEdits(accepted, edits), claimWrites, admitted, floors };
 }

@@ -48,6 +48,7 @@ const STALLED = [
   'ProgressDeadlineExceeded',
   'UpdateUndone',
   'VerifyFailed',
+  'MigrationAbandoned',
   'FeatureGateDisabled',
   CHANGED_OUTSIDE_HOME,
 ];

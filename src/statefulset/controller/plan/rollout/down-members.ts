@@ -1,20 +1,29 @@
 // Decides which of the members that are down get the update revision (OS-302, OS-334). A revision
 // that fixes them has to reach them although they are not ready, but a faulty revision must not
 // spread to them.
-import type { ControllerRevision } from '../../../../core/api/generated/types.ts';
+import type { ControllerRevision, Pod } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { quorumSize } from '../../../../core/api/meta/share.ts';
+import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import { isRunningReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { isPausedByStall } from '../acceptance/stalled-set.ts';
 import { internedNameOf } from '../cache/pod-facts.ts';
 import { needsMigration } from '../claims.ts';
-import { revisionOf } from '../identity.ts';
+import { ordinalOf, revisionOf } from '../identity.ts';
 import type { Member } from '../member.ts';
 import { spareBesideOffline } from '../ordinals.ts';
 import type { Snapshot, Wait } from '../snapshot.ts';
 import { memberBlocker, waitsOfBlockedRanges } from '../waits/waits.ts';
 import { isGroupAwaitingUpdate } from './group.ts';
-import { historyOf, lastRevisionOf } from './history.ts';
+import { historyOf, lastRevisionOf, revisionNamed } from './history.ts';
+import {
+  editMayHelp,
+  hasLostVolume,
+  isLeftBehind,
+  isOnlyPending,
+  mayFitOtherNodes,
+  waitsForNode,
+} from './pending-pods.ts';
 import {
   brokenFromMs,
   cannotRun,
@@ -63,7 +72,9 @@ export function decideDownMembers(
   const existing = down.filter((member) => !isNew(member));
   let chosen = existing;
   if (updated.length === 0) {
-    const candidates = existing.filter((one) => !waitsForGroup(snapshot, one));
+    const candidates = existing.filter(
+      (one) => !waitsForGroup(snapshot, one) && !staysPending(snapshot, one, members),
+    );
     chosen = firstToTry(snapshot, candidates).filter((one) => !mayRecover(snapshot, one, members));
   } else if (unproven.length > 0) {
     chosen = neededForQuorum(snapshot, existing, { unproven, members });
@@ -135,15 +146,26 @@ function isDownAndOutdated(snapshot: Snapshot, member: Member): boolean {
 
 /**
  * Picks the one down member that gets a new revision first. It is the member that is least likely
- * to recover with its present revision.
+ * to recover with its present revision. A Pending member that led last may have the latest writes.
  */
-function firstToTry({ revisions, nowMs }: Snapshot, down: readonly Member[]): Member[] {
+function firstToTry(snapshot: Snapshot, down: readonly Member[]): Member[] {
+  const { set, revisions, nowMs } = snapshot;
   const hasCurrent = ({ pod }: Member) =>
     Number(!pod || revisionOf(pod) === nameOf(revisions.current));
   const brokenMs = ({ pod }: Member) => (pod ? brokenFromMs(pod, nowMs) : 0);
+  const hasLed = ({ pod, podName }: Member) =>
+    Number(pod !== undefined && isOnlyPending(pod) && podName === set.status?.leader?.name);
+  // Of several Pending members, the one that has tried the previous edit also tries this one.
+  const newness = ({ pod }: Member) =>
+    pod && isOnlyPending(pod) ? Number(revisionNamed(snapshot, revisionOf(pod))?.revision ?? 0) : 0;
   return down
     .toSorted(
-      (a, b) => hasCurrent(a) - hasCurrent(b) || brokenMs(a) - brokenMs(b) || b.ordinal - a.ordinal,
+      (a, b) =>
+        hasCurrent(a) - hasCurrent(b) ||
+        (newness(a) && newness(b) && newness(b) - newness(a)) ||
+        hasLed(a) - hasLed(b) ||
+        brokenMs(a) - brokenMs(b) ||
+        b.ordinal - a.ordinal,
     )
     .slice(0, 1);
 }
@@ -163,13 +185,37 @@ function waitsForGroup(snapshot: Snapshot, { pod, ordinal }: Member): boolean {
  */
 function mayRecover(snapshot: Snapshot, member: Member, members: readonly Member[]): boolean {
   const { pod, ordinal } = member;
-  const implied = spareBesideOffline(snapshot.set) === Infinity ? 1 : 'Majority';
-  const { minAvailable = implied, replicas = 1 } = snapshot.set.spec ?? {};
-  const others = members.flatMap((other) => (other !== member && other.pod) || []);
-  const hasQuorum = others.filter(isRunningReady).length >= quorumSize(minAvailable, replicas);
-  if (hasQuorum || others.length === 0 || cannotStart(snapshot, member)) return false;
+  if (!mayBeNeeded(snapshot, member, members) || cannotStart(snapshot, member)) return false;
   if (!pod || isTerminal(pod)) return historyOf(snapshot).working.has(ordinal);
   return !isBroken(pod, snapshot.nowMs);
+}
+
+/** True if the other members have pods, but no quorum. */
+function mayBeNeeded({ set }: Snapshot, member: Member, members: readonly Member[]): boolean {
+  const implied = spareBesideOffline(set) === Infinity ? 1 : 'Majority';
+  const { minAvailable = implied, replicas = 1 } = set.spec ?? {};
+  const others = members.flatMap((other) => (other !== member && other.pod) || []);
+  const hasQuorum = others.filter(isRunningReady).length >= quorumSize(minAvailable, replicas);
+  return others.length > 0 && !hasQuorum;
+}
+
+/** OS-341: true if trying the edit on this member would show nothing, and could cost the quorum. */
+function staysPending(snapshot: Snapshot, member: Member, members: readonly Member[]): boolean {
+  const { set, pods, revisions } = snapshot;
+  const { pod } = member;
+  if (!pod || !isOnlyPending(pod) || hasLostVolume(snapshot, pod)) return false;
+  if (!mayBeNeeded(snapshot, member, members)) return false;
+  // The member that got the edit first may be scaled away, and still be a voter.
+  const departing = pods.filter(
+    (one) =>
+      desiredOrdinals(set).indexOf(ordinalOf(one)) < 0 &&
+      revisionOf(one) === nameOf(revisions.update) &&
+      !isRunningReady(one) &&
+      !hasLostVolume(snapshot, one),
+  );
+  if (departing.length > 0) return !isLeftBehind(snapshot, pod, departing);
+  const hasCurrent = revisionOf(pod) === nameOf(revisions.current);
+  return hasCurrent && waitsForNode(pod) && !mayFitOtherNodes(snapshot, pod);
 }
 
 /**
@@ -192,13 +238,34 @@ function neededForQuorum(
   if (!others.every(mayLackQuorum)) return [];
   const isAllDown = !members.some(({ pod }) => pod && isRunningReady(pod));
   const { working } = historyOf(snapshot);
-  const broken = down.filter((member) => {
+  const awaitsQuorum = awaitsOldQuorum(snapshot, down);
+  const running = others.flatMap(({ pod }) => pod ?? []);
+  const followsPending = (pod: Pod, member: Member) => {
+    // A lost volume keeps the updated member from showing anything, however long the others wait.
+    if (stranded?.pod && running.length === 0 && hasLostVolume(snapshot, stranded.pod))
+      return editMayHelp(snapshot, pod);
+    const isSuspect = editMayHelp(snapshot, pod) || (isAllDown && !working.has(member.ordinal));
+    return isSuspect && isLeftBehind(snapshot, pod, running);
+  };
+  const mayFollow = (member: Member) => {
     const { pod, ordinal } = member;
+    if (pod && isOnlyPending(pod)) return followsPending(pod, member);
     if (cannotStart(snapshot, member)) return true;
-    if (working.has(ordinal)) return false;
-    return pod ? brokenFromMs(pod, nowMs) <= nowMs && (isAllDown || cannotRun(pod)) : isAllDown;
-  });
+    if (working.has(ordinal) || (pod && brokenFromMs(pod, nowMs) > nowMs)) return false;
+    return (pod !== undefined && cannotRun(pod)) || (isAllDown && !awaitsQuorum);
+  };
+  const broken = down.filter(mayFollow);
   return others.length > 0 ? broken : firstToTry(snapshot, broken);
+}
+
+/** OS-341: the outdated members that run may be unready only because others have yet to start. */
+function awaitsOldQuorum(snapshot: Snapshot, down: readonly Member[]): boolean {
+  const { set, nowMs } = snapshot;
+  const pods = down.flatMap(({ pod }) => (pod && !hasLostVolume(snapshot, pod) ? pod : []));
+  const coming = pods.filter((pod) => isOnlyPending(pod) || !isBroken(pod, nowMs));
+  const running = pods.filter((pod) => !coming.includes(pod) && !cannotRun(pod));
+  const { minAvailable = 'Majority', replicas = 1 } = set.spec ?? {};
+  return coming.length > 0 && running.length < quorumSize(minAvailable, replicas);
 }
 
 /** The updated member whose crash keeps the rollout from taking down ready members. */

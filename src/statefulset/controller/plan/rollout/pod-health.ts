@@ -70,12 +70,27 @@ export function hasStarted(pod: Pod): boolean {
   );
 }
 
-/** When a pod that is not ready counts as broken. */
-export function brokenFromMs({ metadata, status }: Pod, nowMs: number): number {
+/**
+ * When a pod that is not ready counts as broken. The time before its scheduling does not count,
+ * and neither does the pull of an image once the container runs.
+ */
+export function brokenFromMs(pod: Pod, nowMs: number): number {
+  const { metadata, spec, status } = pod;
   const ready = findCondition(status?.conditions, 'Ready');
   const sinceMs = parseTime(ready?.lastTransitionTime ?? metadata.creationTimestamp);
-  return sinceMs === undefined || isFutureTime(sinceMs, nowMs) ? 0 : sinceMs + BROKEN_MS;
+  if (sinceMs === undefined || isFutureTime(sinceMs, nowMs)) return 0;
+  const scheduled = spec?.nodeName ? findCondition(status?.conditions, 'PodScheduled') : undefined;
+  const starts = containerStatusesOf(pod).map(({ state, restartCount }) =>
+    restartCount === 0 ? state?.running?.startedAt : undefined,
+  );
+  const laterMs = [scheduled?.lastTransitionTime, ...starts]
+    .flatMap((time) => parseTime(time) ?? [])
+    .filter((atMs) => !isFutureTime(atMs, nowMs));
+  return Math.max(sinceMs, ...laterMs) + BROKEN_MS;
 }
+
+/** The time from which a running pod shows that Pending ones are not merely a little late. */
+export const pastPendingFromMs = (pod: Pod) => runningSteadilyFromMs(pod) + BROKEN_MS;
 
 export const isBroken = (pod: Pod, nowMs: number) =>
   !isRunningReady(pod) && (cannotRun(pod) || brokenFromMs(pod, nowMs) <= nowMs);
@@ -96,6 +111,7 @@ export function nextHealthChangeMs(pods: readonly Pod[], nowMs: number): number 
     .filter((pod) => !isRunningReady(pod) || hasRestarted(pod))
     .flatMap((pod) => [
       runningSteadilyFromMs(pod),
+      pastPendingFromMs(pod),
       brokenFromMs(pod, nowMs),
       strandedFromMs(pod, nowMs),
     ])

@@ -16,20 +16,19 @@ import { OTHER_BUDGET_CONDITION } from '../membership/other-budgets.ts';
 import { noSpareMemberMessage } from '../membership/quorum.ts';
 import { pendingLeaves, pendingLeaveMessage } from '../membership/restart-to-leave.ts';
 import { listedOrdinals } from '../ordinals.ts';
-import type { Snapshot } from '../snapshot.ts';
+import type { AbandonedMigration, Snapshot } from '../snapshot.ts';
 import { mayAdvanceRevision } from '../status.ts';
+import { abandonedMessage } from '../volumes/abandoned-migration.ts';
 import { podWait } from '../waits/waits.ts';
 import { SYNC_FAILED, UNKNOWN_FIELDS } from './conditions.ts';
 import { hasFailedMember, isStarting } from './failed-revision.ts';
 import { problemOf } from './pod-health.ts';
 import { groupSetToWaitFor } from './group.ts';
 import { MEMBER_REPLACEMENT_WORK, type PendingWork } from './pending-work.ts';
+import { progressDeadlineSeconds } from './pending-pods.ts';
 import { isInUpdateRange } from './reach.ts';
 import { isResizable } from './resize.ts';
 import type { Verification } from './verify.ts';
-
-/** The same default as for a Deployment. */
-const DEADLINE_SECONDS = 600;
 
 export interface UpdateProgress {
   readonly status: AnySetStatus;
@@ -92,6 +91,8 @@ export function reportProgress(
   const areAllDone = members.every(isDone);
   const isUpdated = hasReachedAll(snapshot, members, { counted, areAllDone });
   const isOver = isUpdated && areAllDone && !isGrowing;
+  const abandoned = isUpdated && !isGrowing && !pending && snapshot.abandonedMigration;
+  if (abandoned) return { status: withCondition(migrationFailure(abandoned)) };
   // Once the update is complete, losing or replacing a member does not count as an update, so no
   // progress deadline applies.
   const before = isUpdated ? reasonForThisSpec(set) : undefined;
@@ -105,13 +106,9 @@ export function reportProgress(
   );
   if (left.length === 0 && !isGrowing) return reported('Held');
   const needed = noSpareMemberMessage(set);
-  if (
-    needed !== undefined &&
-    left.length > 0 &&
-    left.every((member) => isHeldByQuorum(snapshot, member))
-  ) {
+  const isHeld = (member: Member) => isHeldByQuorum(snapshot, member);
+  if (needed !== undefined && left.length > 0 && left.every(isHeld))
     return reported('Held', needed);
-  }
   const ahead = groupSetToWaitFor(snapshot);
   if (ahead && !members.some(({ unavailable }) => unavailable)) {
     return reported('Waiting', `${ahead.object} of the rollout group comes first`);
@@ -144,6 +141,12 @@ function obstacleOf(snapshot: Snapshot, members: readonly Member[], held: string
   if (!impossible || members.some(({ unavailable }) => unavailable)) return undefined;
   return { reason: 'ScalingDown', message: pendingLeaveMessage(snapshot.set, impossible) };
 }
+
+const migrationFailure = (abandoned: AbandonedMigration): Progress => ({
+  status: 'False',
+  reason: 'MigrationAbandoned',
+  message: abandonedMessage(abandoned),
+});
 
 function undone({ status }: AnySet, revision: string): Progress {
   const { reason, message: before } = findCondition(status?.conditions, 'Progressing') ?? {};
@@ -181,7 +184,7 @@ function followDeadline(
   withCondition: (progress: Progress) => AnySetStatus,
 ): UpdateProgress {
   const { set, nowMs } = snapshot;
-  const seconds = set.spec?.progressDeadlineSeconds ?? DEADLINE_SECONDS;
+  const seconds = progressDeadlineSeconds(set);
   const before = findCondition(set.status?.conditions, 'Progressing');
   const isProgress = hasAdvanced(set.status, told) || hasFinishedStarting(snapshot, members);
   const sinceMs = isProgress ? nowMs : parseTime(before?.lastUpdateTime);

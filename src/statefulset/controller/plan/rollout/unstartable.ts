@@ -1,9 +1,12 @@
 // Recognizes a member whose old template can no longer start, for example because its Secret was
 // pruned or its image removed. That it has worked earlier then says nothing (OS-302).
 import type { Pod, PodSpec } from '../../../../core/api/generated/types.ts';
-import { findCondition } from '../../../../core/api/meta/conditions.ts';
+import { findCondition, isConditionTrue } from '../../../../core/api/meta/conditions.ts';
+import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { memberTemplate } from '../../../../core/api/ordinal/overrides.ts';
 import { isPending } from '../../../../core/workload/plan/pod-state.ts';
 import { containerStatusesOf } from '../../../../core/workload/plan/working-pods.ts';
+import { ordinalOf } from '../identity.ts';
 import type { Member } from '../member.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { SYNC_FAILED } from './conditions.ts';
@@ -19,16 +22,18 @@ export function cannotStart({ set, nowMs }: Snapshot, { pod, podName }: Member):
   const isRefused = containerStatusesOf(pod).some(({ state }) =>
     /Image|^CreateContainer/.test(state?.waiting?.reason ?? ''),
   );
-  return isRefused || waitsForDroppedVolume(pod, set.spec?.template.spec);
+  return isRefused || waitsForDroppedVolume(set, pod);
 }
 
 /**
  * A pod's status does not say which volume it waits for. So this suspects a Secret or a ConfigMap
  * that the new template no longer mounts.
  */
-function waitsForDroppedVolume(pod: Pod, wanted: PodSpec | undefined): boolean {
+export function waitsForDroppedVolume(set: AnySet, pod: Pod): boolean {
   if (!isPending(pod) || !pod.spec?.nodeName || hasStarted(pod)) return false;
-  const kept = mountedObjects(wanted);
+  // The kubelet creates the sandbox after it has mounted all volumes.
+  if (isConditionTrue(pod.status?.conditions, 'PodReadyToStartContainers')) return false;
+  const kept = mountedObjects(memberTemplate(set, ordinalOf(pod), set.spec?.template ?? {}).spec);
   return mountedObjects(pod.spec).some((name) => name !== ROOT_CA && !kept.includes(name));
 }
 

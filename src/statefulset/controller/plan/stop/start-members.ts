@@ -18,6 +18,13 @@ import { withLeavingMark } from '../membership/leave.ts';
 import { terminationLeftMs } from '../membership/removal-order.ts';
 import { buildPod } from '../new-pod.ts';
 import { failsToStart } from '../rollout/failed-revision.ts';
+import {
+  editMayHelp,
+  hasLostVolume,
+  isOnlyPending,
+  progressDeadlineSeconds,
+  waitsForNode,
+} from '../rollout/pending-pods.ts';
 import { cannotRun } from '../rollout/pod-health.ts';
 import type { MemberTask, PlanContribution, PlanStage, Snapshot } from '../snapshot.ts';
 import { isToBeReplaced } from '../volumes/replacement.ts';
@@ -26,9 +33,6 @@ import { podsByOrdinal, type EarlierMembers, type StopRecord } from './stop-reco
 
 /** A pod that cannot be created within this time may need one of the changes that wait. */
 const CREATION_MS = 30_000;
-
-/** The default of `progressDeadlineSeconds`. */
-const RECOVERY_SECONDS = 600;
 
 /** Several limits end without an event, and a start is short. */
 const POLL_MS = 5000;
@@ -102,14 +106,16 @@ function creation(earlier: Snapshot, ordinal: number, revision: ControllerRevisi
 }
 
 /**
- * A set that was healthy gets its progress deadline to recover. Any other may need one of the
- * changes that wait, so its start ends as soon as each pod is ready or broken.
+ * A set that was healthy gets its progress deadline to recover, also from a lack of nodes. Any
+ * other may need one of the changes that wait, so its start ends as soon as each pod is ready or
+ * broken. The same holds once a pod shows that waiting will not help it.
  */
 function mayBecomeReady(
-  { set, pods, nowMs }: Snapshot,
+  snapshot: Snapshot,
   { earlier, records }: EarlierMembers,
   forMs: number,
 ): boolean {
+  const { set, pods, nowMs } = snapshot;
   const { wereReady } = records.stop;
   // A member may have been taken offline because it must not run on its volume.
   const isStarting = (pod: Pod) =>
@@ -118,8 +124,14 @@ function mayBecomeReady(
     !joinCall(earlier, pod) &&
     ordinalState(set, ordinalOf(pod)) !== 'offline';
   const starting = pods.filter(isStarting);
-  const limitMs = secondsToMs(set.spec?.progressDeadlineSeconds ?? RECOVERY_SECONDS);
-  if (wereReady && forMs < limitMs && !starting.some(cannotRun)) return starting.length > 0;
+  const needsHelp = (pod: Pod) =>
+    isOnlyPending(pod)
+      ? hasLostVolume(snapshot, pod) || editMayHelp(snapshot, pod)
+      : cannotRun(pod);
+  if (wereReady && forMs < secondsToMs(progressDeadlineSeconds(set))) {
+    if (!starting.some(needsHelp)) return starting.length > 0;
+    if (starting.some((pod) => waitsForNode(pod) && !needsHelp(pod))) return true;
+  }
   return starting.some((pod) => !failsToStart(pod, nowMs));
 }
 

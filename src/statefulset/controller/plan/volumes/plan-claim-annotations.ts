@@ -3,6 +3,7 @@
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { legacyOverrideMark, overrideMark } from '../../../../core/api/ordinal/overrides.ts';
+import { planOutdatedMarks } from './abandoned-migration.ts';
 import { CLAIM_TEMPLATE_ANNOTATION, pruningProtection, claimTemplateHash } from './claim-marks.ts';
 import { selectorMatchesAll } from '../cache/pod-facts.ts';
 import { withRestoredLabels } from '../membership/lost-labels.ts';
@@ -20,6 +21,7 @@ export function planClaimAnnotations(snapshot: Snapshot, stages: readonly PlanSt
   const { set, pods, unmarkedClaims = [] } = snapshot;
   const tasks = [
     ...unmarkedClaims.flatMap((claim) => markClaim(snapshot, claim)),
+    ...planOutdatedMarks(snapshot),
     ...(selectorMatchesAll(set, pods) ? [] : pods.flatMap((pod) => relabel(snapshot, pod))),
     ...(set.spec?.overrides ? pods.flatMap((pod) => markPod(snapshot, pod)) : []),
   ];

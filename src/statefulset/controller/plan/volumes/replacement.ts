@@ -1,7 +1,8 @@
 // Gives a member new, empty volumes, either on request or, with `memberReplacement`, when its
 // volume is lost (OS-413, OS-414). All of the member's PVCs are annotated before the first is
 // deleted, so the annotations alone record the progress.
-import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
+import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
+import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import { quorumSize } from '../../../../core/api/meta/share.ts';
 import { REPLACE_VOLUME_ANNOTATION } from '../../../../core/api/storage/lost-volume.ts';
@@ -148,8 +149,16 @@ function withdrawn(claim: PersistentVolumeClaim): PersistentVolumeClaim {
   return { ...claim, metadata: { ...claim.metadata, annotations } };
 }
 
-/** When a set with `memberReplacement` has to look at the volumes of its pending pods again. */
-export function replacementDueMs({ set, pods, nowMs }: Snapshot): number | undefined {
-  const isWatching = set.spec?.memberReplacement && pods.some(({ spec }) => !spec?.nodeName);
-  return isWatching ? nowMs + POLL_MS : undefined;
+/** The pods whose volumes may be lost, if that matters to the set (OS-210, OS-341, OS-414). */
+export function podsToCheckForLoss({ set, pods }: Pick<Snapshot, 'set' | 'pods'>): readonly Pod[] {
+  if (set.spec?.memberReplacement) return pods.filter(({ spec }) => !spec?.nodeName);
+  if (!set.status?.stop && !set.status?.rollout) return [];
+  return pods.filter(
+    ({ status }) => findCondition(status?.conditions, 'PodScheduled')?.reason === 'Unschedulable',
+  );
+}
+
+/** When the set has to look at the volumes of its pending pods again. */
+export function replacementDueMs(snapshot: Snapshot): number | undefined {
+  return podsToCheckForLoss(snapshot).length > 0 ? snapshot.nowMs + POLL_MS : undefined;
 }

@@ -1,0 +1,123 @@
+// Judges pods that are Pending without an error (OS-341). Such a pod may only wait for a node or
+// an image, which says nothing about its template.
+import { aggregateResources } from '../../../../core/api/core/pod/pod-resources.ts';
+import type { Container, Pod, PodTemplateSpec } from '../../../../core/api/generated/types.ts';
+import { isConditionTrue } from '../../../../core/api/meta/conditions.ts';
+import { secondsToMs } from '../../../../core/api/meta/duration.ts';
+import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
+import { uidOf } from '../../../../core/api/meta/object.ts';
+import { compareQuantities, parseQuantity } from '../../../../core/api/meta/quantity.ts';
+import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { claimNames } from '../../../../core/api/ordinal/members.ts';
+import { memberTemplate } from '../../../../core/api/ordinal/overrides.ts';
+import { parseTime } from '../../../../core/base/pure/time.ts';
+import { isPending } from '../../../../core/workload/plan/pod-state.ts';
+import { containerStatusesOf } from '../../../../core/workload/plan/working-pods.ts';
+import { ordinalOf, revisionOf } from '../identity.ts';
+import { matchesOverridesAndVolumes } from '../new-pod.ts';
+import { templateAtRevision } from '../revisions.ts';
+import type { Snapshot } from '../snapshot.ts';
+import { revisionNamed } from './history.ts';
+import { brokenFromMs, cannotRun, pastPendingFromMs, runningSteadilyFromMs } from './pod-health.ts';
+import { waitsForDroppedVolume } from './unstartable.ts';
+
+/** The same default as for a Deployment. */
+const DEADLINE_SECONDS = 600;
+
+export const progressDeadlineSeconds = ({ spec }: AnySet) =>
+  spec?.progressDeadlineSeconds ?? DEADLINE_SECONDS;
+
+export const waitsForNode = (pod: Pod) => isPending(pod) && !pod.spec?.nodeName;
+
+/** True if the pod is Pending, and none of its containers reports an error. */
+export const isOnlyPending = (pod: Pod) => waitsForNode(pod) || (isPending(pod) && !cannotRun(pod));
+
+export const hasLostVolume = ({ set, claim, lostForMs }: Snapshot, pod: Pod) =>
+  claimNames(set, ordinalOf(pod))
+    .flatMap((name) => claim(name) ?? [])
+    .some((one) => lostForMs?.has(uidOf(one)));
+
+/** True if the update revision may remove what has kept the pod Pending for too long. */
+export function editMayHelp(snapshot: Snapshot, pod: Pod): boolean {
+  const { set, nowMs } = snapshot;
+  if (brokenFromMs(pod, nowMs) > nowMs) return false;
+  return waitsForNode(pod) ? mayFitOtherNodes(snapshot, pod) : waitsForDroppedVolume(set, pod);
+}
+
+/** False if the update changes nothing that the scheduler reads, or only raises requests. */
+export function mayFitOtherNodes(snapshot: Snapshot, pod: Pod): boolean {
+  const { set, revisions } = snapshot;
+  const ordinal = ordinalOf(pod);
+  const revision = revisionNamed(snapshot, revisionOf(pod));
+  if (!revision || !matchesOverridesAndVolumes(set, pod, ordinal)) return true;
+  const before = memberTemplate(set, ordinal, templateAtRevision(set, revision));
+  const after = memberTemplate(set, ordinal, templateAtRevision(set, revisions.update));
+  const requested = requestsOf(after);
+  const asksForLess = Object.entries(requestsOf(before)).some(
+    ([name, amount]) =>
+      compareQuantities(parseQuantity(requested[name] ?? 0), parseQuantity(amount)) < 0,
+  );
+  return asksForLess || !semanticEqual(constraintsOf(before), constraintsOf(after));
+}
+
+function requestsOf({ spec }: PodTemplateSpec) {
+  const completed = ({ resources, ...container }: Container) => ({
+    ...container,
+    resources: { requests: { ...resources?.limits, ...resources?.requests } },
+  });
+  const containers = spec?.containers.map(completed) ?? [];
+  const initContainers = spec?.initContainers?.map(completed) ?? [];
+  return aggregateResources({ containers, initContainers }, 'requests');
+}
+
+/** Leaves out the fields that are known not to matter, so that an unknown one counts. */
+function constraintsOf({ metadata, spec }: PodTemplateSpec): object {
+  const containers = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
+  return {
+    ...spec,
+    labels: metadata?.labels,
+    initContainers: undefined,
+    containers: containers
+      .flatMap(({ ports = [] }) => ports)
+      .filter(({ hostPort }) => hostPort || spec?.hostNetwork),
+    volumes: spec?.volumes?.filter(
+      (one) => !(one.configMap ?? one.secret ?? one.projected ?? one.downwardAPI ?? one.emptyDir),
+    ),
+    imagePullSecrets: undefined,
+    securityContext: undefined,
+    terminationGracePeriodSeconds: undefined,
+  };
+}
+
+/**
+ * True if the `updated` pods have got past what keeps this one Pending. They must have run for a
+ * while, because nodes and images do not arrive for all pods at the same moment.
+ */
+export function isLeftBehind(snapshot: Snapshot, pod: Pod, updated: readonly Pod[]): boolean {
+  const { set, nowMs } = snapshot;
+  if (updated.length === 0 || updated.some((one) => pastPendingFromMs(one) > nowMs)) return false;
+  if (brokenFromMs(pod, nowMs) > nowMs) return false;
+  if (waitsForDroppedVolume(set, pod)) return true;
+  // A pod that ran before this one was created has not met the same obstacle.
+  const createdMs = parseTime(pod.metadata.creationTimestamp) ?? 0;
+  if (updated.every((one) => runningSteadilyFromMs(one) < createdMs)) return false;
+  if (waitsForNode(pod)) return mayFitOtherNodes(snapshot, pod);
+  return !mayBePulling(pod) || pullDeadlineMs(snapshot, pod) <= nowMs;
+}
+
+const pullDeadlineMs = ({ set, nowMs }: Snapshot, pod: Pod) =>
+  brokenFromMs(pod, nowMs) + secondsToMs(progressDeadlineSeconds(set));
+
+/** No event announces that a pull has taken too long. */
+export function nextPullDeadlineMs(snapshot: Snapshot): number | undefined {
+  const times = snapshot.pods
+    .filter((pod) => isPending(pod) && mayBePulling(pod))
+    .map((pod) => pullDeadlineMs(snapshot, pod))
+    .filter((atMs) => atMs > snapshot.nowMs);
+  return times.length > 0 ? Math.min(...times) : undefined;
+}
+
+/** Its volumes are mounted, and no container runs. */
+const mayBePulling = (pod: Pod) =>
+  isConditionTrue(pod.status?.conditions, 'PodReadyToStartContainers') &&
+  !containerStatusesOf(pod).some(({ state }) => state?.running);
