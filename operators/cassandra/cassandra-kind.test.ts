@@ -26,6 +26,11 @@ test('a minimal Cassandra produces one OrdinalSet per rack, in one rollout group
   );
 });
 
+test('forecastObjects() starts the sets of a stopped Cassandra', async () => {
+  const { sets } = forecastObjects(await shop({}), await shop({ stopped: true }));
+  expect(sets.map((set) => set.spec?.stopped)).toEqual([false, false, false]);
+});
+
 test('changing nodes, snapshots, replace or repairSchedule leaves the pod template unchanged', async () => {
   const more = { nodes: 9, snapshots: ['x'], replace: ['0'.repeat(36)], repairSchedule: '' };
   const templateOf = async (given: object) =>

@@ -16,9 +16,11 @@ export function forecastObjects(wanted: Cassandra, live: Cassandra | undefined) 
     buildRackSet(wanted, rack, { nodes, variant: variantAfter(wanted, live, rack) }),
   );
   const notes = [...membershipNotes(wanted, live), ...versionNotes(wanted, live)];
-  if (!wanted.spec.stopped) return { sets, notes };
+  if (!wanted.spec.stopped && !live?.spec.stopped) return { sets, notes };
+  // The operator patches this field, so an apply without it would leave the sets stopped.
+  const stopped = wanted.spec.stopped === true;
   return {
-    sets: sets.map((set) => ({ ...set, spec: set.spec && { ...set.spec, stopped: true } })),
+    sets: sets.map((set) => ({ ...set, spec: set.spec && { ...set.spec, stopped } })),
     notes: notes.map((note) => `after the start, ${note}`),
   };
 }

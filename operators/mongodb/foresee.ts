@@ -32,8 +32,9 @@ export function forecastObjects(wanted: MongoDB, live: MongoDB | undefined) {
   const variant = variantAfter(wanted, live);
   const [stage, fcvs] = [stageAfter(wanted, live), fcvsOfSpec(wanted, wanted.spec.version)];
   const set = buildSet(wanted, { ordinals, variant, snapshot, stage, fcvs });
-  if (!wanted.spec.stopped) return { sets: [set], notes };
-  const sets = [{ ...set, spec: { ...set.spec, stopped: true } }];
+  if (!wanted.spec.stopped && !live?.spec.stopped) return { sets: [set], notes };
+  // The operator patches this field, so an apply without it would leave the set stopped.
+  const sets = [{ ...set, spec: { ...set.spec, stopped: wanted.spec.stopped === true } }];
   return { sets, notes: notes.map((note) => `after the start, ${note}`) };
 }
 

@@ -57,6 +57,11 @@ test('the OrdinalSet that forecastObjects() predicts has the annotation supporte
   expect(annotations?.['databases.ordinal.dev/supported-fcvs']).toBe('7.0,7.3,8.0');
 });
 
+test('forecastObjects() starts the set of a stopped MongoDB', () => {
+  const { sets } = forecastObjects(shop(), shop({ stopped: true }));
+  expect(sets[0]?.spec).toHaveProperty('stopped', false);
+});
+
 test('the order of keys in spec.template does not change the generated set', () => {
   const textOf = (template: object) =>
     JSON.stringify(buildSet(shop({ template }), { ordinals: [0], variant: LATEST_VARIANT }));

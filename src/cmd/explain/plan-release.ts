@@ -52,16 +52,18 @@ export async function planRelease(flags: ApplicationFlags, setting: Setting) {
     const given = printed.flatMap(({ steps }) =>
       steps.map(({ how, commands = [] }) => ({ how, commands })),
     );
+    const staying = new Set(wanted.map(identityOf));
+    const { live, effect } = result.change;
+    const dropped = previous.filter(
+      (one) => !isHook(one) && !staying.has(identityOf(one)) && live.has(identityOf(one)),
+    );
     const forecasts = await forecast(cluster.client, wanted.map(managed), {
       ...options,
       appliedOf,
       given,
+      pruned: dropped.filter((one) => leavingOf(one, effect).change === 'delete'),
     });
-    const staying = new Set(wanted.map(identityOf));
-    const { live, effect } = result.change;
-    const leaving = previous
-      .filter((one) => !isHook(one) && !staying.has(identityOf(one)) && live.has(identityOf(one)))
-      .map((one) => leavingOf(one, effect));
+    const leaving = dropped.map((one) => leavingOf(one, effect));
     return {
       result: { ...result, findings: withForecastDeletions(result, forecasts, setting.accepted) },
       forecasts: forecasts.map((one) => ({

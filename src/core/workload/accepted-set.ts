@@ -2,8 +2,9 @@
 // OS-209). The spec that the user wrote may name other PVCs than those with the data.
 import { nameOf, namespaceOf, type KubernetesObject } from '../api/meta/object.ts';
 import { ignoring, isNotFoundOrForbidden } from '../api/meta/status-error.ts';
-import { isAccepted, recordedSpec, reportedStall } from '../api/ordinal/accepted-spec.ts';
-import { isStoppedOrStarting, type AnySet } from '../api/ordinal/any-set.ts';
+import { reportedStall } from '../api/ordinal/accepted-spec.ts';
+import type { AnySet } from '../api/ordinal/any-set.ts';
+import { heldRevisionOf, setWithRunningSpec } from '../api/ordinal/running-spec.ts';
 import { withRunningSpec } from '../api/ordinal/stopped-objects.ts';
 import { controllerRevisions } from '../api/resources.ts';
 import type { Client } from '../client/client.ts';
@@ -13,23 +14,17 @@ export async function withAcceptedSpec(
   set: AnySet,
   client: Client,
 ): Promise<{ readonly set: AnySet; readonly warning?: string }> {
-  const record = set.status?.accepted;
-  const stall = reportedStall(set);
-  if (!record || !(stall || isStoppedOrStarting(set)) || isAccepted(set)) return { set };
+  const name = heldRevisionOf(set);
+  if (name === undefined) return { set };
   const revision = await client
     .resource(controllerRevisions)
-    .get({ namespace: namespaceOf(set), name: record.revision })
+    .get({ namespace: namespaceOf(set), name })
     .catch(ignoring(isNotFoundOrForbidden));
-  const { template } = set.spec ?? {};
-  const spec = revision ? recordedSpec(record, revision) : { ...record.spec, template };
-  if (!stall) {
-    const { stopped, persistentVolumeClaimRetentionPolicy } = set.spec ?? {};
-    return {
-      set: { ...set, spec: { ...spec, stopped, persistentVolumeClaimRetentionPolicy } } as AnySet,
-    };
-  }
+  const running = setWithRunningSpec(set, { revisions: revision && [revision] });
+  const stall = reportedStall(set);
+  if (!stall) return { set: running };
   return {
-    set: { ...set, spec } as AnySet,
+    set: running,
     warning: `The last edit of OrdinalSet ${nameOf(set)} is stalled, so the spec that its members have is used instead: ${stall.message}`,
   };
 }

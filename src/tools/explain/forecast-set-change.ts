@@ -27,7 +27,7 @@ import { forecastSet, type SetForecast } from './plan/forecast/forecast-set.ts';
 import type { SetChange } from './plan/forecast/stored-change.ts';
 import { objectsNeededBy } from './plan/forecast/missing-config.ts';
 import { notesOnDividedSet, notesOnElection } from './plan/kinds/divided-notes.ts';
-import { setWithRunningSpec } from './plan/sets/engine-view.ts';
+import { setWithRunningSpec } from '../../core/api/ordinal/running-spec.ts';
 import { membersOf } from '../../statefulset/controller/plan/observed-set.ts';
 import { readRoles } from './read-facts.ts';
 import { readExistence } from './read-needed-objects.ts';
@@ -51,6 +51,8 @@ interface Context {
   readonly write: WriteStep;
   /** The objects that are applied together with the set. */
   readonly manifests: readonly KubernetesObject[];
+  /** The objects that are deleted together with that. */
+  readonly pruned?: readonly KubernetesObject[] | undefined;
 }
 
 export interface SetChangeForecast extends Partial<SetForecast<string>> {
@@ -62,7 +64,7 @@ export async function forecastSetChange(
   change: Omit<SetChange, 'stall'>,
   context: Context,
 ): Promise<SetChangeForecast> {
-  const { client, kind, facts, write, manifests } = context;
+  const { client, kind, facts, write, manifests, pruned = [] } = context;
   const [live, wanted] = [change.live && kind.read(change.live), kind.read(change.wanted)];
   const namespace = namespaceOf(wanted);
   const before = live && kind.read(setWithRunningSpec(live, facts));
@@ -89,6 +91,7 @@ export async function forecastSetChange(
     client,
     needed.filter((one) => !comesWith(one, manifests)),
   );
+  for (const one of needed) if (comesWith(one, pruned)) exists.set(neededObjectKey(one), false);
   for (const one of needed) if (comesWith(one, manifests)) exists.set(neededObjectKey(one), true);
   const forecast = forecastSet({ ...change, live: before, wanted, stall }, { ...facts, exists });
   return { ...writeForecast(forecast, write), ...refusal };

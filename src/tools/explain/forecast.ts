@@ -26,7 +26,7 @@ import {
   tryCreate,
   type ApplyAttempt,
 } from './try-apply.ts';
-import { notesOnRollout } from './unfinished-rollout.ts';
+import { notesOnUnchangedSet } from './unfinished-rollout.ts';
 import { writeStep, type WriteStep, writeNotes } from './written.ts';
 import { forecastSetChange, setKindOf, type SetChangeForecast } from './forecast-set-change.ts';
 
@@ -56,6 +56,8 @@ export interface ForecastOptions {
   readonly appliedOf?: (manifest: KubernetesObject) => KubernetesObject | undefined;
   /** For a Helm upgrade: the steps that the caller prints in place of the workaround. */
   readonly given?: readonly Step[];
+  /** The objects that are deleted together with the apply, as by a Helm upgrade. */
+  readonly pruned?: readonly KubernetesObject[];
   /**
    * Predicts how a custom resource's operator would react. Returns undefined if that is unknown.
    */
@@ -102,6 +104,7 @@ export async function forecast(
         applied: options.appliedOf?.(manifest),
         given: options.given,
         manifests,
+        pruned: options.pruned,
         onUnfinished: options.onUnfinished,
         hasNewSchema: hasNewSchema(manifest, kind, forecasts),
       };
@@ -162,6 +165,7 @@ interface Target {
   readonly applied: KubernetesObject | undefined;
   readonly given: ForecastOptions['given'];
   readonly manifests: readonly KubernetesObject[];
+  readonly pruned: ForecastOptions['pruned'];
   readonly onUnfinished: ForecastOptions['onUnfinished'];
   readonly hasNewSchema: boolean;
 }
@@ -194,7 +198,7 @@ interface TriedManifest extends ApplyAttempt, ReturnType<typeof locateManifest> 
 
 async function forecastEffects(
   { live, wanted, refusal, untried, placed, path, changes, known }: TriedManifest,
-  { client, namespace, clock, write, foresee, given, manifests }: Target,
+  { client, namespace, clock, write, foresee, given, manifests, pruned }: Target,
 ): Promise<OwnForecast> {
   const nowMs = clock.now();
   // The operator's reaction is predicted only if the dry run succeeded, because only then does the
@@ -212,8 +216,10 @@ async function forecastEffects(
     return isTaken ? await withLostDatabases(client, { live, changes }, own) : own;
   }
   if (live && known.change === 'none') {
-    const notes = await notesOnRollout(kindOfSet.read(live), { client, clock, write });
-    return notes.length > 0 ? { ...known, notes } : known;
+    return {
+      ...known,
+      ...(await notesOnUnchangedSet(kindOfSet.read(live), { client, clock, write })),
+    };
   }
   // A rejected OrdinalSet has no workaround, and may even be malformed.
   if (refusal !== undefined && kindOfSet !== STATEFUL_SETS) return known;
@@ -236,12 +242,14 @@ async function forecastEffects(
     facts,
     write,
     manifests,
+    pruned,
   });
   return withSetForecast(known, await withLostDatabases(client, { live, changes }, ofSet), placed);
 }
 
 function withSetForecast(known: OwnForecast, ofSet: SetChangeForecast, set: KubernetesObject) {
-  const fields = ofSet.fields && !ofSet.stall ? maskSecrets(ofSet.fields, set) : known.fields;
+  const fields =
+    ofSet.fields?.length && !ofSet.stall ? maskSecrets(ofSet.fields, set) : known.fields;
   const change = ofSet.refusal === undefined ? known.change : 'refused';
   return { ...known, ...ofSet, change, fields };
 }

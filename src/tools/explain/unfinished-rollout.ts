@@ -7,6 +7,7 @@ import { ignoring, isNotFoundOrForbidden } from '../../core/api/meta/status-erro
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import type { Clock } from '../../core/base/clock.ts';
 import type { Client } from '../../core/client/client.ts';
+import { readMissingClaimWarnings } from '../../core/workload/stopped-claims.ts';
 import { NO_LEADER } from '../../statefulset/controller/plan/leader/no-leader.ts';
 import { OTHER_BUDGET_CONDITION } from '../../statefulset/controller/plan/membership/other-budgets.ts';
 import { desiredOrdinals } from '../../core/api/ordinal/members.ts';
@@ -21,8 +22,17 @@ interface Context {
   readonly write: WriteStep;
 }
 
+export async function notesOnUnchangedSet(set: AnySet, context: Context) {
+  const warnings = await readMissingClaimWarnings(context.client, [set]);
+  const notes = [
+    ...(await notesOnRollout(set, context)),
+    ...warnings.map((one) => `warning: ${one}`),
+  ];
+  return { ...(notes.length > 0 && { notes }), ...(warnings.length > 0 && { warnings }) };
+}
+
 /** Empty if the rollout is complete, is making progress, or is held as the spec asks. */
-export async function notesOnRollout(set: AnySet, context: Context): Promise<string[]> {
+async function notesOnRollout(set: AnySet, context: Context): Promise<string[]> {
   const problem = failureOf(set) ?? (await obstacleOf(set, context));
   const budget = findCondition(set.status?.conditions, OTHER_BUDGET_CONDITION);
   const risks = [

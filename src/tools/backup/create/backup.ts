@@ -8,6 +8,7 @@ import {
   operationContextOf,
   type OperationContext,
 } from '../../../core/volume-copy/operation-context.ts';
+import { readMissingClaimWarnings } from '../../../core/workload/stopped-claims.ts';
 import { isClaimIncomplete } from '../format/left-out.ts';
 import { backUpClaims } from './backup-claims.ts';
 import type { LeftOutItem } from '../format/backup-format.ts';
@@ -96,6 +97,7 @@ async function backUpOnce(cluster: OpenCluster, options: BackupOptions, work: Op
   );
   for (const { what, reason } of notes) work.warn(`${what}: ${reason}`);
   for (const warning of restoreHookWarnings(objects)) work.warn(warning);
+  for (const warning of await readMissingClaimWarnings(cluster.client, objects)) work.warn(warning);
   warnOfExclusions(excluded, options, work);
   const startMs = monotonicMs(systemClock);
   let [leftOut, stored]: [LeftOutItem[], string[]] = [[], []];

@@ -31,7 +31,8 @@ import { readNeighbours } from './read-neighbours.ts';
 import { crdsInUse, crdsOf, renderRelease } from './render-release.ts';
 import { renderSource, withNamespaces } from './render-source.ts';
 import { secretTextsOf } from './secret-texts.ts';
-import { recordedSpec, reportedStall } from '../../../core/api/ordinal/accepted-spec.ts';
+import { heldRevisionOf, setWithRunningSpec } from '../../../core/api/ordinal/running-spec.ts';
+import { withRunningSpec } from '../../../core/api/ordinal/stopped-objects.ts';
 import { ordinalSets, type AnySet } from '../../../core/api/ordinal/any-set.ts';
 
 type Objects = readonly KubernetesObject[];
@@ -164,12 +165,13 @@ async function readClaims(client: Client, objects: Objects) {
   return lists && new Map(lists.flatMap(({ items }) => items.map((one) => [keyOf(one), one])));
 }
 
-/** The members of a stalled set have its last accepted spec, not the stored one (OS-109). */
-async function asRunning(client: Client, set: AnySet): Promise<KubernetesObject> {
-  const record = set.kind === ordinalSets.kind && reportedStall(set) && set.status?.accepted;
-  if (!record) return set;
-  const name = { namespace: namespaceOf(set), name: record.revision };
-  const api = client.resource(controllerRevisions);
-  const revision = await api.get(name).catch(ignoring(isNotFoundOrForbidden));
-  return revision ? ({ ...set, spec: recordedSpec(record, revision) } as AnySet) : set;
+/** The members of a stalled or stopped set have an earlier spec than the stored one. */
+async function asRunning(client: Client, object: AnySet): Promise<KubernetesObject> {
+  const name = object.kind === ordinalSets.kind ? heldRevisionOf(object) : undefined;
+  if (name === undefined) return withRunningSpec(object);
+  const revision = await client
+    .resource(controllerRevisions)
+    .get({ namespace: namespaceOf(object), name })
+    .catch(ignoring(isNotFoundOrForbidden));
+  return setWithRunningSpec(object, { revisions: revision && [revision] });
 }

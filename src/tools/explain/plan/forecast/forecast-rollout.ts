@@ -12,7 +12,8 @@ import { snapshotOf } from '../sets/engine-view.ts';
 import { isLeavingWait, stepsForFailingLeave } from '../sets/explain-leaving.ts';
 import { createSchedulingSimulator } from '../pods/explain-placement.ts';
 import type { ClusterFacts } from '../facts.ts';
-import { isBrokenByTemplate, missingConfigOf } from './missing-config.ts';
+import { failingRevisions } from './failing-revisions.ts';
+import { isBrokenByTemplate, lacksVolume, missingConfigOf } from './missing-config.ts';
 import { simulateRollout } from './simulate-rollout.ts';
 import type { ForecastStep } from './simulated-pods.ts';
 import { hasNewTemplate } from '../sets/replacement.ts';
@@ -101,6 +102,11 @@ export function rolloutOf(
       broken: new Set(broken.map(nameOf)),
       placement: createSchedulingSimulator(facts),
       missingConfigOf: (pod) => missingConfigOf(pod, facts),
+      lacksVolume: (pod) => lacksVolume(pod, facts),
+      failing: failingRevisions(
+        snapshot,
+        broken.filter((pod) => pod.spec?.nodeName && !missingConfigOf(pod, facts)),
+      ),
     },
     canGrow: (claim) => canGrow(claim, facts),
     isQuick,
@@ -178,10 +184,15 @@ function stepForBroken(pod: Pod, snapshot: Snapshot): Step {
   return { how, commands: [kubectl('delete', pod)] };
 }
 
+const OBSTACLES: Readonly<Record<string, string>> = {
+  ConfigMissing: 'cannot start',
+  RevisionFailed: 'is not expected to become ready',
+};
+
 function stepForBlocked([podName, { reason, message, opens }]: [string, Reason]): Step {
   const remedies = opens.map(({ how }) => how).join('; ');
   const commands = opens.flatMap((step) => step.commands);
-  const what = reason === 'ConfigMissing' ? 'cannot start' : 'cannot be scheduled';
+  const what = OBSTACLES[reason] ?? 'cannot be scheduled';
   return { how: `${podName} ${what}: ${message}. To fix this: ${remedies}`, commands };
 }
 

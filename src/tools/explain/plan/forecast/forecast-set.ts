@@ -4,6 +4,7 @@ import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { missingClaimWarnings } from '../../../../core/api/ordinal/stopped-claims.ts';
 import {
   isLeaderless,
   noLeaderMessage,
@@ -66,9 +67,11 @@ export function forecastSet(change: SetChange, read: ClusterFacts): SetForecast 
     ? forecastClaims(snapshot, withHeld, { before: live, facts })
     : possibleLosses({ before: live, wanted }, facts);
   const lacking = podsLackingVolumes({ set: next, pods: snapshot.pods });
+  const missing = live ? missingClaimWarnings(live, read.claims) : [];
   return {
     ...base,
     ...claims,
+    warnings: [...claims.warnings, ...missing],
     wayAround: [...steps, ...replacementSteps(next, lacking)],
     rollout,
     ...(recovered && { stoppedPods: stoppedPodsOf(recovered, rollout) }),
@@ -77,6 +80,7 @@ export function forecastSet(change: SetChange, read: ClusterFacts): SetForecast 
         ? [noteOnStall(stall, { stored, next })]
         : notesOnChange({ live, wanted: stored, fields, facts, keepsPods: !stopsPods })),
       ...claims.notes,
+      ...missing.map((warning) => `warning: ${warning}`),
       ...(rollout.reachesEnd ? notesOnLeaving(snapshot, []) : []),
       ...notesOnBudgets(snapshot),
       ...(isLeaderless(snapshot) ? [`warning: ${noLeaderMessage(next)}`] : []),

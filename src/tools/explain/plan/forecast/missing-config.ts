@@ -37,6 +37,21 @@ export function missingConfigOf(pod: Pod, { exists }: ClusterFacts): Reason | un
   return missing && missingConfig(pod, missing);
 }
 
+/** The kubelet mounts the volumes before it looks at the variables of a container. */
+export function lacksVolume(pod: Pod, facts: ClusterFacts): boolean {
+  const { containers = [], initContainers = [] } = pod.spec ?? {};
+  const mounts = [...initContainers, ...containers].map(({ name, volumeMounts }) => ({
+    name,
+    volumeMounts,
+  }));
+  return (
+    missingConfigOf(
+      { ...pod, spec: { ...pod.spec, initContainers: [], containers: mounts } },
+      facts,
+    ) !== undefined
+  );
+}
+
 /** Whether an existing pod stays unready until its template is changed. */
 export function isBrokenByTemplate(pod: Pod, facts: ClusterFacts): boolean {
   if (!hasStarted(pod) && missingConfigOf(pod, facts)) return true;

@@ -258,9 +258,12 @@ class World {
     }
     const { options } = this.#start;
     const finished = finishStatus(this.#set, status, { updateDeletions, options, extra });
+    // The pods of a stopped set cannot show which member led last (OS-341).
+    const led = this.#start.set.status?.stop && this.#start.set.status.leader?.name;
+    const next = led ? { ...finished, leader: { name: led } } : finished;
     // A plan may only change a record, and ask for the next sync at once.
-    if (dueAtMs <= this.#pods.nowMs && !jsonEqual(finished, this.#set.status)) hasActed = true;
-    this.#set = { ...this.#set, status: finished };
+    if (dueAtMs <= this.#pods.nowMs && !jsonEqual(next, this.#set.status)) hasActed = true;
+    this.#set = { ...this.#set, status: next };
     this.#leastAvailable = Math.min(this.#leastAvailable, this.#available());
     return hasActed;
   }

@@ -1,13 +1,14 @@
 // The pods of a simulated rollout, which start and stop as the real ones have so far.
-import type { Pod } from '../../../../core/api/generated/types.ts';
+import type { ContainerStatus, Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
-import { REVISION_LABEL } from '../../../../statefulset/controller/plan/identity.ts';
+import { REVISION_LABEL, revisionOf } from '../../../../statefulset/controller/plan/identity.ts';
 import { HOOK_DONE } from '../../../../statefulset/controller/plan/membership/hooks.ts';
 import type { HookCall, Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
 import type { SchedulingSimulator } from '../pods/explain-placement.ts';
 import type { Reason } from '../reason.ts';
+import type { RevisionFailure } from './failing-revisions.ts';
 import type { PodTimings } from './pod-timings.ts';
 
 /** The creation, restart, resize or deletion of one pod. */
@@ -29,6 +30,10 @@ export interface PodObstacles {
   readonly placement: SchedulingSimulator;
   /** Why the containers of a new pod cannot be created, if that is known. */
   readonly missingConfigOf: (pod: Pod) => Reason | undefined;
+  /** Whether one of those objects is the source of a volume, of which its status says nothing. */
+  readonly lacksVolume: (pod: Pod) => boolean;
+  /** By the name of the revision. */
+  readonly failing: ReadonlyMap<string, RevisionFailure>;
 }
 
 /** The time at which a pod becomes ready or disappears. */
@@ -112,13 +117,33 @@ export class SimulatedPods {
     const metadata = { ...pod.metadata, uid, creationTimestamp: formatTime(this.nowMs) };
     const created = { ...pod, metadata, status: { phase: 'Pending' } };
     const unplaced = this.#obstacles?.placement.place(created);
-    const reason = unplaced ?? this.#obstacles?.missingConfigOf(created);
-    this.put(
-      reason ? { ...created, status: unplaced ? UNSCHEDULABLE : withoutConfig(pod) } : created,
-    );
-    if (reason) this.blocked.set(name, reason);
+    const placed = { ...created, spec: { containers: [], nodeName: 'simulated', ...pod.spec } };
+    const obstacle = unplaced
+      ? { reason: unplaced, status: UNSCHEDULABLE }
+      : this.#obstacleOnNode(placed);
+    this.put({ ...(unplaced ? created : placed), status: obstacle?.status ?? created.status });
+    if (obstacle) this.blocked.set(name, obstacle.reason);
     else this.#expect(created);
     return created;
+  }
+
+  #obstacleOnNode(pod: Pod): { reason: Reason; status: Pod['status'] } | undefined {
+    const missing = this.#obstacles?.missingConfigOf(pod);
+    if (missing) {
+      const reason = this.#obstacles?.lacksVolume(pod)
+        ? 'ContainerCreating'
+        : 'CreateContainerConfigError';
+      return {
+        reason: missing,
+        status: unready(pod, 'Pending', { state: { waiting: { reason } } }),
+      };
+    }
+    const failure = this.#obstacles?.failing.get(revisionOf(pod));
+    if (!failure) return undefined;
+    const container = failure.crashes
+      ? { restartCount: 1, state: { waiting: { reason: 'CrashLoopBackOff' } } }
+      : { state: { running: { startedAt: formatTime(this.nowMs) } } };
+    return { reason: failure.reason, status: unready(pod, 'Running', container) };
   }
 
   delete(name: string, does: 'end' | 'restart'): boolean {
@@ -202,9 +227,7 @@ const UNSCHEDULABLE = {
   conditions: [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable' }],
 };
 
-function withoutConfig({ spec }: Pod): NonNullable<Pod['status']> {
-  const state = { waiting: { reason: 'CreateContainerConfigError' } };
-  const unstarted = { image: '', imageID: '', ready: false, restartCount: 0, state };
-  const containerStatuses = spec?.containers.map(({ name }) => ({ name, ...unstarted }));
-  return { phase: 'Pending', containerStatuses };
+function unready({ spec }: Pod, phase: string, container: Partial<ContainerStatus>): Pod['status'] {
+  const common = { image: '', imageID: '', ready: false, restartCount: 0, ...container };
+  return { phase, containerStatuses: spec?.containers.map(({ name }) => ({ name, ...common })) };
 }

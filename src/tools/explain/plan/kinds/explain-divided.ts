@@ -144,7 +144,8 @@ function ofWhole(set: AnySet, isMemberStuck: boolean): Reason[] {
     const commands = [kubectl('annotate', set, `${CHANGE_DISCARDED}-`)];
     return [...waits, makeReason(reason, { message: message ?? '', opens, commands })];
   }
-  const updated = `${set.status?.updatedAvailableReplicas ?? 0} of ${desiredOrdinals(set).count}`;
+  const { count } = desiredOrdinals(set);
+  const updated = `${Math.min(set.status?.updatedAvailableReplicas ?? 0, count)} of ${count}`;
   const byItself = status === 'True' && reason !== 'Held';
   // Waiting does not help then, and the member's own reason says what does.
   if (byItself && isMemberStuck) return waits;

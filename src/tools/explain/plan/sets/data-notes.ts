@@ -1,5 +1,7 @@
 // The notes of `why` on a set's PVCs: edits that they lack, deletions that are to come, and claim
 // templates that nothing mounts.
+import { reportedStall } from '../../../../core/api/ordinal/accepted-spec.ts';
+import { missingClaimWarnings } from '../../../../core/api/ordinal/stopped-claims.ts';
 import { isDividedSet, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { validationErrorsOf } from '../../../../core/api/ordinal/ordinalset-validation.ts';
 import {
@@ -9,7 +11,8 @@ import {
 import type { ClusterFacts } from '../facts.ts';
 import { pendingDeletions } from '../forecast/pending-deletions.ts';
 import { truncatedListText } from '../reason.ts';
-import { setWithRunningSpec, snapshotOf } from './engine-view.ts';
+import { setWithRunningSpec } from '../../../../core/api/ordinal/running-spec.ts';
+import { snapshotOf } from './engine-view.ts';
 import { laterSet } from './planned-set.ts';
 import { membersOf } from '../../../../statefulset/controller/plan/observed-set.ts';
 import { notesOnDataOutside } from '../volumes/data-outside.ts';
@@ -23,7 +26,8 @@ export function notesOnData(set: AnySet, facts: ClusterFacts): string[] {
   const advice = 'Copy the data out of the pods before you add the mount.';
   return [
     ...notesOnClaimEdits(running, facts),
-    ...notesOnDeletions(set, running, facts),
+    ...notesOnDeletions(set, reportedStall(set) ? running : set, facts),
+    ...missingClaimWarnings(set, facts.claims).map((warning) => `warning: ${warning}`),
     ...outside,
     ...(unmounted ? [`warning: ${unmountedText(unmounted)} ${advice}`] : []),
   ];

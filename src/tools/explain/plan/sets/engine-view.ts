@@ -1,6 +1,5 @@
 // A set as its controller sees it, so that the planner decides here as it would in the cluster.
 import type { Pod } from '../../../../core/api/generated/types.ts';
-import { recordedSpec, reportedStall } from '../../../../core/api/ordinal/accepted-spec.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { isClaimOfSet } from '../../../../core/api/ordinal/members.ts';
 import { secondsToMs } from '../../../../core/api/meta/duration.ts';
@@ -35,16 +34,6 @@ export function snapshotOf(set: AnySet, facts: ClusterFacts): Snapshot {
     nowMs,
     options,
   };
-}
-
-/** The set with the spec that its members have, which is an earlier one if it is stalled. */
-export function setWithRunningSpec(
-  set: AnySet,
-  { revisions = [] }: Pick<ClusterFacts, 'revisions'>,
-): AnySet {
-  const record = reportedStall(set) && set.status?.accepted;
-  const revision = record && revisions.find((one) => nameOf(one) === record.revision);
-  return record && revision ? { ...set, spec: recordedSpec(record, revision) } : set;
 }
 
 function leaderOf(

@@ -8,6 +8,11 @@ import {
   UNKNOWN_FIELDS,
 } from '../../../../statefulset/controller/plan/rollout/conditions.ts';
 import type { Plan, Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
+import {
+  ABANDONED_ANNOTATION,
+  abandonedMessage,
+  abandonedMigrationOf,
+} from '../../../../statefulset/controller/plan/volumes/abandoned-migration.ts';
 import { explainSilentController } from './controller-silence.ts';
 import { kubectl, removeFinalizersCommand } from '../command.ts';
 import { truncatedListText, makeReason, type Reason } from '../reason.ts';
@@ -49,7 +54,21 @@ export function explainSetWaits(snapshot: Snapshot, { refusal, stages }: Plan): 
   if (silence) return [silence];
   const progress = findCondition(set.status?.conditions, 'Progressing');
   const undone = progress?.reason === 'UpdateUndone' ? [explainUndone(set, progress)] : [];
-  return [...undone, ...explainUnknownFields(set)];
+  return [...undone, ...explainAbandonedMigration(snapshot), ...explainUnknownFields(set)];
+}
+
+/** OS-422. */
+function explainAbandonedMigration(snapshot: Snapshot): Reason[] {
+  const abandoned = abandonedMigrationOf(snapshot);
+  if (!abandoned) return [];
+  return [
+    makeReason('MigrationAbandoned', {
+      message: `${abandonedMessage(abandoned)}; the members run on their old volumes`,
+      opens:
+        'one node must be able to mount the old volume and one of the new class. The set tries again when you change the class, volumeMigration or the placement of its pods, or else when you remove the mark, which stops the member again:',
+      commands: [kubectl('annotate', abandoned.claim, `${ABANDONED_ANNOTATION}-`)],
+    }),
+  ];
 }
 
 /** Reports unknown fields in `overrides`, which may have no effect (OS-206). */

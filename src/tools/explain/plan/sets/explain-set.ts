@@ -27,7 +27,8 @@ import { podWaitKey } from '../../../../statefulset/controller/plan/waits/waits.
 import { quoted } from '../../../../core/base/pure/command.ts';
 import { kubectl } from '../command.ts';
 import { notesOnReleasedVolumes } from '../volumes/deleted-claims.ts';
-import { setWithRunningSpec, snapshotOf } from './engine-view.ts';
+import { setWithRunningSpec } from '../../../../core/api/ordinal/running-spec.ts';
+import { snapshotOf } from './engine-view.ts';
 import { membersOf } from '../../../../statefulset/controller/plan/observed-set.ts';
 import { editedObjectOf } from './edited-object.ts';
 import { explainStop, notesOnStop, stoppedSummary } from './explain-stop.ts';
@@ -218,7 +219,10 @@ function explainStalled(set: AnySet, stall: Stall, facts: ClusterFacts) {
     const waits = [...explainPod(pod, facts), ...(removals.get(ordinal) ?? [])];
     return { object: podWaitKey(nameOf(pod)), ordinals, state: stateOf(pod), waits };
   });
-  const ready = reports.filter(({ state }) => state === 'ready').length;
+  const wanted = desiredOrdinals(setWithRunningSpec(set, facts));
+  const ready = reports.filter(
+    ({ state, ordinals }) => state === 'ready' && wanted.indexOf(ordinals.first) >= 0,
+  ).length;
   const reason = makeReason('InvalidSpec', {
     message: `${stall.reason === 'InvalidSpec' ? `${invalidText(set)}: ` : ''}${stall.message}`,
     opens:
@@ -231,9 +235,7 @@ function explainStalled(set: AnySet, stall: Stall, facts: ClusterFacts) {
     object: `${set.kind}/${nameOf(set)}`,
     namespace: namespaceOf(set),
     severity: severityOfSet([reason], reports),
-    summary:
-      stoppedSummary(set, reports) ??
-      `${ready} of ${desiredOrdinals(setWithRunningSpec(set, facts)).count} ready`,
+    summary: stoppedSummary(set, reports) ?? `${ready} of ${wanted.count} ready`,
     waits: [reason],
     members: mergeMembers(reports.toSorted((a, b) => a.ordinals.first - b.ordinals.first)),
     isSettled: false,

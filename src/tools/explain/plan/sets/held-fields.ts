@@ -6,7 +6,7 @@ import { withDefaults, decodeErrorOf } from '../../../../core/api/ordinal/ordina
 import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import { retentionPolicy } from '../../../../statefulset/controller/plan/retention.ts';
 import type { ClusterFacts } from '../facts.ts';
-import { setWithRunningSpec } from './engine-view.ts';
+import { setWithRunningSpec } from '../../../../core/api/ordinal/running-spec.ts';
 
 const read = withDefaults({ featureGates: new Map(), emulatedVersion: DEFAULT_VERSION });
 

@@ -8,7 +8,6 @@ import type {
 } from '../../../../core/api/generated/types.ts';
 import { controllerOf, isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { classOf, waitsForConsumer } from '../../../../core/api/storage/match-volume.ts';
-import { capacityOf } from '../../../../core/api/storage/volume-usage.ts';
 import { hasDriver, NO_PROVISIONER } from '../../../../core/api/storage/has-driver.ts';
 import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import { defaultClassOf } from '../../../../cluster/controllers/persistentvolume/plan/plan-claim.ts';
@@ -22,6 +21,7 @@ import {
   retainCommand,
   safeNameArgument,
 } from '../command.ts';
+import { explainCorrectedSize, leastRequestOf } from './corrected-size.ts';
 import { pendingResize } from './pending-resize.ts';
 import { makeReason, type Reason } from '../reason.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
@@ -247,6 +247,8 @@ function explainGrowth(claim: PersistentVolumeClaim, facts: ClusterFacts): Reaso
       type,
     ),
   );
+  const corrected = explainCorrectedSize(claim, facts);
+  if (corrected) return corrected;
   if (!condition || condition.status !== 'True') return undefined;
   if (claim.status?.allocatedResourceStatuses?.['storage']?.endsWith('Infeasible')) {
     return explainRefusedGrowth(claim, condition);
@@ -266,23 +268,19 @@ function explainGrowth(claim: PersistentVolumeClaim, facts: ClusterFacts): Reaso
   });
 }
 
-/**
- * Explains a rejected expansion. The suggested size is just above the current capacity, because
- * Kubernetes does not allow lowering the request any further.
- */
+/** Explains a rejected expansion. */
 function explainRefusedGrowth(
   claim: PersistentVolumeClaim,
   { message, lastTransitionTime }: PersistentVolumeClaimCondition,
 ): Reason {
   const wanted = claim.spec?.resources?.requests?.['storage'];
   const size = claim.status?.capacity?.['storage'] ?? '';
-  const storage = `${Math.floor(capacityOf(claim) / 2 ** 20) + 1}Mi`;
   return makeReason('VolumeCannotGrow', {
     message:
       `the volume of PVC ${nameOf(claim)} cannot be expanded ` +
       `from ${size} to ${wanted}: ${message}`,
     since: lastTransitionTime,
     opens: 'request a smaller size, which must be more than the current one:',
-    commands: [resizeCommand(claim, storage)],
+    commands: [resizeCommand(claim, leastRequestOf(claim))],
   });
 }

@@ -24,7 +24,7 @@ import {
 import { applyCommand, kubectl, objectArguments, patchCommand, retainCommand } from '../command.ts';
 import type { ClusterFacts } from '../facts.ts';
 import type { Step } from '../reason.ts';
-import { setWithRunningSpec } from '../sets/engine-view.ts';
+import { setWithRunningSpec } from '../../../../core/api/ordinal/running-spec.ts';
 
 /** Twice the PVC's capacity, as a quantity. */
 export function doubledSize(claim: PersistentVolumeClaim): string {
