@@ -77,11 +77,23 @@ async function unfinishedRollouts({ namespace }: Stage): Promise<TestSet[]> {
   return [paused, stuck];
 }
 
+async function stoppedWithEdit({ namespace }: Stage): Promise<TestSet> {
+  const set = new TestSet(namespace, 'stopped');
+  await set.start(2, { kind: 'OrdinalSet' });
+  await set.apply({ version: '2', spec: { stopped: true } });
+  await set.running([]);
+  return set;
+}
+
 /** The version of each PVC, which every write changes. */
 const claimVersions = ({ namespace }: Stage, names: readonly string[]) =>
   names.map((name) => `${name} ${namespace.claim(name)?.metadata.resourceVersion}`);
 
-const upgradeFrom = (name: string, commit: string, { keepsClaims = false } = {}): Scenario => ({
+const upgradeFrom = (
+  name: string,
+  commit: string,
+  { keepsClaims = false, hasStops = false } = {},
+): Scenario => ({
   name,
   timeoutMs: 1_800_000,
   profiles: ['plain'],
@@ -103,6 +115,7 @@ const upgradeFrom = (name: string, commit: string, { keepsClaims = false } = {})
     const before = db.identities([0, 1, 2]);
     const unfinished = await unfinishedRollouts(stage);
     const halfway = unfinished.map((set) => set.identities([0, 1]));
+    const stopped = hasStops ? await stoppedWithEdit(stage) : undefined;
     const claims = namespace.claimNames();
     const versions = claimVersions(stage, claims);
 
@@ -126,7 +139,14 @@ const upgradeFrom = (name: string, commit: string, { keepsClaims = false } = {})
       await namespace.kubectl('wait', word, '--for=jsonpath={.status.accepted.revision}');
     expect(unfinished.map((set) => set.identities([0, 1]))).toEqual(halfway);
     expect(unfinished.map(({ stops }) => stops.length)).toEqual([1, 1]);
+    expect(namespace.podNames().filter((name) => name.startsWith('stopped-'))).toEqual([]);
+    expect(stopped?.stops.length ?? 2).toBe(2);
     if (keepsClaims) expect(claimVersions(stage, claims)).toEqual(versions);
+    if (!stopped) return;
+    await stopped.apply({ spec: { stopped: false } });
+    await namespace.until('both members have got the edit', () => stopped.stops.length === 4);
+    await stopped.running([0, 1]);
+    await stopped.expectData([0, 1]);
   },
 });
 
@@ -136,4 +156,10 @@ export const controllerUpgradeScenario = upgradeFrom('controller-upgrade', '870d
 /** The last release without `stopped`, and in which no edit of a claim template reached a PVC. */
 export const releaseUpgradeScenario = upgradeFrom('release-upgrade', 'ab5a3c658', {
   keepsClaims: true,
+});
+
+/** The last release that took a pod without a node for broken. */
+export const stoppedUpgradeScenario = upgradeFrom('stopped-upgrade', '549c6470e', {
+  keepsClaims: true,
+  hasStops: true,
 });

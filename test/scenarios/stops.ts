@@ -2,7 +2,8 @@
 import { expect } from 'vitest';
 import { RACKS, Ring } from '../databases/cassandra-ring.ts';
 import { deleteWithClaims, TIMEOUT } from './backups.ts';
-import { releaseUpgradeScenario } from './controller-upgrade.ts';
+import { releaseUpgradeScenario, stoppedUpgradeScenario } from './controller-upgrade.ts';
+import { lateNodesScenario } from './late-nodes.ts';
 import { startMongodb } from './mongodb.ts';
 import { siteOf } from './operator-guides.ts';
 import { moreRows, placedExample, primaryOf, writerPod } from './postgresql.ts';
@@ -213,4 +214,6 @@ export const stopScenarios = [
   stoppedMongodb,
   stoppedCassandra,
   releaseUpgradeScenario,
+  stoppedUpgradeScenario,
+  lateNodesScenario,
 ];
