@@ -155,6 +155,9 @@ test.each([
   expect((await run(scenario)).violation).toBeUndefined();
 });
 
-test('OS-341: the member that tries an edit is scaled away while no node accepts pods', async () => {
-  expect((await run(quorumScenario(71280027))).violation).toBeUndefined();
+test.each([
+  ['the member that tries an edit is scaled away', 71280027],
+  ['a second broken edit follows one that a surge member has', 71280250],
+])('OS-341: while no node accepts pods, %s', async (_title, seed) => {
+  expect((await run(quorumScenario(seed))).violation).toBeUndefined();
 });

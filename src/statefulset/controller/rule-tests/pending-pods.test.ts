@@ -182,7 +182,7 @@ describe.each(['a start', 'the loss of all pods'])('an edit that meets %s', (sto
     await begin({ ...BROKEN, pool: 'new' });
     const world = { hasNode: () => false };
     await runUntil(50, world);
-    await edit({ template: templateOf({ ...BROKEN, pool: 'newer' }) });
+    await edit({ template: templateOf({ ...BROKEN, cpu: '3', pool: 'new' }) });
     await runUntil(100, world);
     expect(images()).toEqual(['v1', 'v1', 'hangs']);
   });

@@ -214,8 +214,11 @@ function staysPending(snapshot: Snapshot, member: Member, members: readonly Memb
       !hasLostVolume(snapshot, one),
   );
   if (departing.length > 0) return !isLeftBehind(snapshot, pod, departing);
-  const hasCurrent = revisionOf(pod) === nameOf(revisions.current);
-  return hasCurrent && waitsForNode(pod) && !mayFitOtherNodes(snapshot, pod);
+  if (!waitsForNode(pod) || mayFitOtherNodes(snapshot, pod)) return false;
+  // If the edit may help another member, the one that has tried the previous edit tries it.
+  const mayHelp = ({ pod: other }: Member) =>
+    other !== undefined && waitsForNode(other) && mayFitOtherNodes(snapshot, other);
+  return revisionOf(pod) === nameOf(revisions.current) || !members.some(mayHelp);
 }
 
 /**
