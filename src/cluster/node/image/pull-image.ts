@@ -25,7 +25,14 @@ export interface PullImageOptions {
 export async function pullImage(options: PullImageOptions): Promise<StoredImage> {
   const { image, store, client, keyring, platform, signal, onProgress, onWarning } = options;
   const reference = parseImageReference(image);
-  const remote = await client.resolve(reference, { platform, signal, keyring });
+  const present = store.find(formatReference(reference));
+  const known = (present?.repoDigests ?? []).map((name) => name.slice(name.indexOf('@') + 1));
+  const resolving = { platform, signal, keyring };
+  const changed = await client.resolveIfChanged(reference, known, resolving);
+  // The image may have been removed during that request.
+  const unchanged = changed ? undefined : present && store.find(present.id);
+  if (unchanged) return unchanged;
+  const remote = changed ?? (await client.resolve(reference, resolving));
   remote.warnings.forEach(onWarning);
   const { diffIds } = parseImageConfig(Buffer.from(remote.config.bytes).toString());
   const done = new Map<string, number>();

@@ -188,23 +188,16 @@ describe('resolving', () => {
     expect((await failure(resolve('redis:7'))).message).toContain('listed as a manifest');
   });
 
-  test('a cached manifest is not downloaded again, and one HEAD request confirms it', async () => {
-    const { manifest, config } = addImage(registry, 'library/redis', { tags: ['7'] });
-    const first = await resolve('redis:7');
-    registry.requests.length = 0;
-    const store = new Map([
-      [manifest.digest, first.manifest.bytes],
-      [config.digest, first.config.bytes],
-    ]);
-    const known = async (digest: string) => store.get(digest);
-    expect((await resolve('redis:7', { known })).manifest).toEqual(first.manifest);
+  test('an image that is present is confirmed with one HEAD request, until its tag moves', async () => {
+    const { manifest } = addImage(registry, 'library/redis', { tags: ['7'] });
+    const options = { platform: machine, signal: new AbortController().signal };
+    const check = (name: string, known: string) =>
+      open().resolveIfChanged(parseImageReference(name), [known], options);
+    expect(await check('redis:7', manifest.digest)).toBeUndefined();
     expect(registry.lines()).toEqual(['HEAD /v2/library/redis/manifests/7']);
-    // A corrupt cached copy is ignored.
-    store.set(config.digest, Buffer.from('{}'));
-    await resolve('redis:7', { known });
-    expect(registry.lines().slice(2)).toEqual([`GET /v2/library/redis/blobs/${config.digest}`]);
+    expect((await check('redis:7', digestOf(Buffer.from('older'))))?.digest).toBe(manifest.digest);
     // GET is used to get the error, because a response to HEAD has no body.
-    const error = await failure(resolve('redis:8', { known }));
+    const error = await failure(check('redis:8', manifest.digest));
     expect(error.message).toBe(`docker.io/library/redis:8: not found (${HUB}: manifest unknown)`);
   });
 });

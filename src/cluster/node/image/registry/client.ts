@@ -11,9 +11,14 @@ import type { Descriptor } from './manifest.ts';
 import type { Environment } from '../../../../core/client/connection/proxy.ts';
 import { pullBlob, type BlobOptions } from './pull-blob.ts';
 import { describePullLimit, isRunningLow, limitAdvice } from './notices.ts';
-import { resolveImage, type ResolvedImage, type ResolveImageOptions } from './resolve-image.ts';
+import {
+  isUnchanged,
+  resolveImage,
+  type ResolvedImage,
+  type ResolveImageOptions,
+} from './resolve-image.ts';
 import { createSession, type Session } from './session.ts';
-import { tryEachEndpoint } from './try-in-turn.ts';
+import { tryEachEndpoint, type SuccessfulAttempt } from './try-in-turn.ts';
 
 export interface RemoteImage extends Omit<ResolvedImage, 'notices'> {
   readonly reference: ImageReference;
@@ -34,6 +39,12 @@ export interface RegistryClient {
    * index, the manifest is chosen by platform. Throws ImagePullError.
    */
   resolve(reference: ImageReference, options: ResolveOptions): Promise<RemoteImage>;
+  /** As `resolve`, but undefined if a HEAD request shows one of the `known` digests. */
+  resolveIfChanged(
+    reference: ImageReference,
+    known: readonly string[],
+    options: ResolveOptions,
+  ): Promise<RemoteImage | undefined>;
   /**
    * Appends the missing rest of the blob to `file`, and verifies it. Throws ImagePullError, or
    * OrdinalError `ORD_IMAGE_FILE` for disk errors. A partial download is kept.
@@ -85,32 +96,42 @@ export function createRegistryClient(options: RegistryClientOptions): RegistryCl
     };
   };
 
+  const ask = <T>(
+    reference: ImageReference,
+    { keyring = options.keyring, signal }: ResolveOptions,
+    attempt: (session: Session) => Promise<T>,
+  ) => {
+    const endpoints = endpointsOf(reference, registries);
+    const open = opener(endpoints);
+    return tryEachEndpoint({ reference, endpoints, keyring, signal, open, attempt });
+  };
+
+  const remoteImageOf = (
+    reference: ImageReference,
+    answer: SuccessfulAttempt<ResolvedImage>,
+    { keyring = options.keyring }: ResolveOptions,
+  ) => {
+    const { value, session } = answer;
+    const { notices: _, ...resolved } = value;
+    const warnings = newWarningsOf(answer, firstTime);
+    const image = { ...resolved, reference, host: session.endpoint.host, warnings };
+    origins.set(image, { session, keyring });
+    return image;
+  };
+
   return {
-    async resolve(reference, { keyring = options.keyring, ...resolving }) {
-      const endpoints = endpointsOf(reference, registries);
-      const { value, session, refused } = await tryEachEndpoint({
-        reference,
-        endpoints,
-        keyring,
-        signal: resolving.signal,
-        open: opener(endpoints),
-        attempt: (candidate) => resolveImage(candidate, reference, resolving),
-      });
-      const { notices, ...resolved } = value;
-      const { host } = session.endpoint;
-      const texts = [
-        ...refused.map((source) => `rejected the credentials of ${source}`),
-        ...notices,
-      ];
-      const warnings = texts.map((text) => `${host}: ${text}`).filter((text) => firstTime(text));
-      const { pullLimit: limit } = resolved;
-      // Warn once per host, although the remaining count changes.
-      if (limit && isRunningLow(limit) && firstTime(`limit of ${host}`)) {
-        warnings.push(`${host}: ${describePullLimit(limit)}. ${limitAdvice(host)}`);
-      }
-      const image = { ...resolved, reference, host, warnings };
-      origins.set(image, { session, keyring });
-      return image;
+    async resolve(reference, resolving) {
+      const attempt = (session: Session) => resolveImage(session, reference, resolving);
+      return remoteImageOf(reference, await ask(reference, resolving, attempt), resolving);
+    },
+
+    async resolveIfChanged(reference, known, resolving) {
+      const { value, ...answer } = await ask(reference, resolving, async (session) =>
+        (await isUnchanged(session, reference, { ...resolving, known }))
+          ? undefined
+          : resolveImage(session, reference, resolving),
+      );
+      return value && remoteImageOf(reference, { ...answer, value }, resolving);
     },
 
     async download(image, blob, blobOptions) {
@@ -133,6 +154,21 @@ export function createRegistryClient(options: RegistryClientOptions): RegistryCl
 
     close: () => connections.close(),
   };
+}
+
+function newWarningsOf(
+  { value, session, refused }: SuccessfulAttempt<ResolvedImage>,
+  firstTime: (text: string) => boolean,
+): string[] {
+  const { host } = session.endpoint;
+  const { notices, pullLimit: limit } = value;
+  const texts = [...refused.map((source) => `rejected the credentials of ${source}`), ...notices];
+  const warnings = texts.map((text) => `${host}: ${text}`).filter((text) => firstTime(text));
+  // Warn once per host, although the remaining count changes.
+  if (limit && isRunningLow(limit) && firstTime(`limit of ${host}`)) {
+    warnings.push(`${host}: ${describePullLimit(limit)}. ${limitAdvice(host)}`);
+  }
+  return warnings;
 }
 
 function isSame(a: Endpoint, b: Endpoint | undefined): boolean {

@@ -7,11 +7,13 @@ import type { LoadedReply, Session } from './session.ts';
 export interface LoadedContent {
   readonly digest: string;
   readonly bytes: Uint8Array;
-  /** The type that the registry declared; undefined for local content. */
+  /** The type that the registry declared. */
   readonly contentType: string | undefined;
 }
 
 export interface ContentLoader {
+  /** Asks with HEAD, which does not count against Docker Hub's limits. Undefined if that fails. */
+  digestOf(name: string): Promise<string | undefined>;
   /**
    * Resolves a tag or digest. It always asks the registry, because access may have been revoked.
    */
@@ -24,11 +26,6 @@ export interface ContentLoader {
 
 export interface ContentLoaderOptions {
   readonly signal: AbortSignal;
-  /**
-   * Looks up local manifests and configurations by digest. Pulling a present image then transfers
-   * nothing, and does not count against Docker Hub's limits.
-   */
-  readonly known?: ((digest: string) => Promise<Uint8Array | undefined>) | undefined;
 }
 
 /** The size limit of a manifest, as in containerd. Real manifests have a few KiB. */
@@ -41,7 +38,7 @@ const UNEXPLAINED = [400, 401, 403, 404, 405, 501];
 /** All methods throw RegistryFailure. */
 export function createContentLoader(
   session: Session,
-  { signal, known }: ContentLoaderOptions,
+  { signal }: ContentLoaderOptions,
 ): ContentLoader {
   const replies: LoadedReply[] = [];
   const { host } = session.endpoint;
@@ -60,36 +57,22 @@ export function createContentLoader(
     return reply;
   };
 
-  /** Local content is verified too, because it may be corrupt. */
-  const fromHere = async (digest: string) => {
-    const bytes = await known?.(digest);
-    return bytes && isContentOf(bytes, digest) ? bytes : undefined;
-  };
-
   const byDigest = async (path: string, digest: string): Promise<LoadedContent> => {
-    const own = await fromHere(digest);
-    if (own) return { digest, bytes: own, contentType: undefined };
     const { bytes, headers } = await load(`${path}/${digest}`);
     if (!isContentOf(bytes, digest))
       throw invalidContentFailure(`${host} sent content that does not match ${digest}`);
     return { digest, bytes, contentType: text(headers['content-type']) };
   };
 
-  /** Resolves a name with HEAD, which does not count against Docker Hub's limits. */
-  const peek = async (name: string): Promise<LoadedContent | undefined> => {
-    const { statusCode, headers } = await load(`manifests/${name}`, 'HEAD');
-    const digest = isPinned(name) ? name : headers['docker-content-digest'];
-    if (statusCode !== 200 || !isDigest(digest)) return undefined;
-    const bytes = await fromHere(digest);
-    return bytes && { digest, bytes, contentType: text(headers['content-type']) };
-  };
-
   return {
     replies,
+    async digestOf(name) {
+      const { statusCode, headers } = await load(`manifests/${name}`, 'HEAD');
+      if (statusCode !== 200) return undefined;
+      return isDigest(name) ? name : text(headers['docker-content-digest']);
+    },
     async named(name) {
-      const own = known ? await peek(name) : undefined;
-      if (own) return own;
-      if (isPinned(name)) return byDigest('manifests', name);
+      if (isDigest(name)) return byDigest('manifests', name);
       const { bytes, headers } = await load(`manifests/${name}`);
       const declared = headers['docker-content-digest'];
       if (isDigest(declared) && !isContentOf(bytes, declared)) {
@@ -100,10 +83,6 @@ export function createContentLoader(
     manifest: (digest) => byDigest('manifests', digest),
     config: (digest) => byDigest('blobs', digest),
   };
-}
-
-function isPinned(name: string): boolean {
-  return isDigest(name);
 }
 
 function text(header: string | string[] | undefined): string | undefined {

@@ -45,6 +45,17 @@ export interface ResolveImageOptions extends ContentLoaderOptions {
   readonly platform: Platform;
 }
 
+/** Whether the name still stands for one of these digests. Throws RegistryFailure. */
+export async function isUnchanged(
+  session: Session,
+  { tag = 'latest', digest }: ImageReference,
+  { known, signal }: ContentLoaderOptions & { readonly known: readonly string[] },
+): Promise<boolean> {
+  if (known.length === 0) return false;
+  const present = await createContentLoader(session, { signal }).digestOf(digest ?? tag);
+  return present !== undefined && known.includes(present);
+}
+
 /** Throws RegistryFailure. */
 export async function resolveImage(
   session: Session,
