@@ -100,7 +100,8 @@ export async function renderRevisions(
     const isLeftOver = sidesOf(pair).every((node) =>
       unused.some((one) => sidesOf(one).some(({ root }) => root === node.root)),
     );
-    if ((isGuess && hasNoRender) || isLeftOver) results.delete(pair);
+    if ((isGuess && hasNoRender) || isLeftOver || isRetiredChart(pair, deployments))
+      results.delete(pair);
   }
   addUnread(results, { deployments, pairOf, ...choice });
   const list = (side: keyof ApplicationTrees) =>
@@ -198,6 +199,14 @@ interface ChangedDeployments {
 }
 
 const isDeclared = ({ application }: ApplicationNode) => application.declaration !== undefined;
+
+/** A chart whose last declaration the change removes. Nothing deploys it any more. */
+function isRetiredChart({ previous, current }: ApplicationNodePair, trees: ApplicationTrees) {
+  if (previous || current?.application.deployer !== 'helm') return false;
+  const { file } = current.root;
+  const readers = trees.previous?.readers.get(file) ?? [];
+  return posix.basename(file) === 'Chart.yaml' && readers.some(isDeclared);
+}
 
 /** Recognizes a leftover kustomization: nothing declares it, and nobody can build it. */
 function isUnused(

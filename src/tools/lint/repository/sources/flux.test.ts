@@ -195,3 +195,16 @@ test('lint detects changes that come from a post-renderer or from the inputs of 
     'upgrade-rejected shop/disks-my-disk',
   ]);
 });
+
+test('a chart whose last HelmRelease is removed is not taken for a new installation', async (context) => {
+  const { edit, lint } = createRepositoryFixture(context, {
+    ...chartAt('chart'),
+    'cluster/apps.yaml': fluxFolder('apps', './apps'),
+    'apps/disk.yaml': pvc('other'),
+    'apps/release.yaml': helmRelease('db'),
+  });
+  edit({ 'apps/release.yaml': null });
+  const { errors, examined } = await lint();
+  expect(errors).toEqual(['pvc-deleted shop/db']);
+  expect(examined).not.toContain('chart');
+});
