@@ -18,7 +18,7 @@ const OWN_VALUE =
   "Put the present value into the chart's values, or into a Secret that the chart does not generate.";
 
 const KEEP_VALUE =
-  'Keep the present value. To change it on purpose, also change it where it is stored, and accept this finding.';
+  'Keep the present value. To rotate it, change it in the database first, and then accept this finding.';
 
 export const secretRegenerated: Rule = (change) => [
   ...changingCredentials(change).flatMap((credentials) => {
