@@ -4,6 +4,20 @@ import { LOCAL_PROVISIONER, LOCAL_PROVISIONER_ALIASES, PROVISIONED_BY } from './
 
 export const NO_PROVISIONER = 'kubernetes.io/no-provisioner';
 
+/** Kubernetes hands the volumes of these former in-tree provisioners to CSI drivers. */
+const MIGRATED = new Map([
+  ['kubernetes.io/aws-ebs', 'ebs.csi.aws.com'],
+  ['kubernetes.io/gce-pd', 'pd.csi.storage.gke.io'],
+  ['kubernetes.io/azure-disk', 'disk.csi.azure.com'],
+  ['kubernetes.io/azure-file', 'file.csi.azure.com'],
+  ['kubernetes.io/cinder', 'cinder.csi.openstack.org'],
+  ['kubernetes.io/vsphere-volume', 'csi.vsphere.vmware.com'],
+  ['kubernetes.io/portworx-volume', 'pxd.portworx.com'],
+]);
+
+/** The program that has to run for the class's volumes. */
+export const driverOf = ({ provisioner }: StorageClass) => MIGRATED.get(provisioner) ?? provisioner;
+
 export interface ProvisioningFacts {
   readonly classes: readonly StorageClass[];
   readonly volumes: readonly PersistentVolume[];
@@ -15,7 +29,8 @@ export interface ProvisioningFacts {
  * True if the class's provisioner seems to be installed. Only CSI drivers register themselves, so
  * any other provisioner is inferred from existing classes and volumes.
  */
-export function hasDriver({ provisioner }: StorageClass, storage: ProvisioningFacts): boolean {
+export function hasDriver(storageClass: StorageClass, storage: ProvisioningFacts): boolean {
+  const provisioner = driverOf(storageClass);
   const { classes, volumes, drivers } = storage;
   if (!drivers || [NO_PROVISIONER, ...drivers].includes(provisioner)) return true;
   if (volumes.some(({ metadata }) => metadata.annotations?.[PROVISIONED_BY] === provisioner))

@@ -146,6 +146,19 @@ describe('claims', () => {
       expect(reason?.reason).toBe('VolumeNotProvisioned');
   });
 
+  it('are not offered a class whose in-tree provisioner lacks its CSI driver', () => {
+    const storageClasses = [
+      classOf('gp2', { provisioner: 'kubernetes.io/aws-ebs' }),
+      classOf('fast'),
+    ];
+    const reasonOf = (spec: object) =>
+      explain({ volumes }, { claims: [claim({ spec })], storageClasses, drivers: ['disks.io'] })[0];
+    expect(reasonOf({})?.opens[0]?.how).toMatch(/make a class the default.*\(there is fast\)/);
+    expect(reasonOf({ storageClassName: 'gp2' })?.message).toContain(
+      'ebs.csi.aws.com is not installed',
+    );
+  });
+
   it('with WaitForFirstConsumer are not blamed for an unscheduled pod', () => {
     const lazy = classOf('fast', { volumeBindingMode: 'WaitForFirstConsumer' });
     expect(reasonFor(claim({ spec: { storageClassName: 'fast' } }), [lazy])).toEqual([

@@ -8,7 +8,7 @@ import type {
 } from '../../../../core/api/generated/types.ts';
 import { controllerOf, isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { classOf, waitsForConsumer } from '../../../../core/api/storage/match-volume.ts';
-import { hasDriver, NO_PROVISIONER } from '../../../../core/api/storage/has-driver.ts';
+import { driverOf, hasDriver, NO_PROVISIONER } from '../../../../core/api/storage/has-driver.ts';
 import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import { defaultClassOf } from '../../../../cluster/controllers/persistentvolume/plan/plan-claim.ts';
 import { SELECTED_NODE } from '../../../../cluster/controllers/scheduler/plan/pod-volumes.ts';
@@ -99,7 +99,7 @@ function explainNoDriver(
   const usual = defaultClassOf(others);
   const known = others.length > 0 ? `another class (there ${namesOf(others)})` : 'another class';
   return makeReason('NoDriver', {
-    message: `PVC ${nameOf(claim)} requests the StorageClass ${nameOf(storageClass)}, whose driver ${storageClass.provisioner} is not installed`,
+    message: `PVC ${nameOf(claim)} requests the StorageClass ${nameOf(storageClass)}, whose driver ${driverOf(storageClass)} is not installed`,
     since: claim.metadata.creationTimestamp,
     ...otherClassStep(
       claim,
@@ -123,14 +123,14 @@ function explainNoProvisioner(claim: PersistentVolumeClaim, className: string): 
 
 function explainNoClass(claim: PersistentVolumeClaim, facts: ClusterFacts): Reason {
   const since = claim.metadata.creationTimestamp;
-  const classes = facts.storageClasses ?? [];
+  const classes = workingClasses(facts);
   if (claim.spec?.storageClassName === '') return explainNoProvisioner(claim, '""');
-  const usual = defaultClassOf(classes);
+  const usual = defaultClassOf(facts.storageClasses ?? []);
   if (usual || classes.length === 0) {
     return makeReason(usual ? 'ClassComing' : 'NoDefaultClass', {
       message: usual
         ? `PVC ${nameOf(claim)} is about to get the default StorageClass ${nameOf(usual)}`
-        : `PVC ${nameOf(claim)} specifies no StorageClass, and the cluster has none`,
+        : `PVC ${nameOf(claim)} specifies no StorageClass, and the cluster has none with a provisioner`,
       since,
       opens: usual
         ? 'wait for the volume controller'
@@ -144,7 +144,7 @@ function explainNoClass(claim: PersistentVolumeClaim, facts: ClusterFacts): Reas
     ...otherClassStep(
       claim,
       facts,
-      `set storageClassName in the manifest (there ${namesOf(classes)})`,
+      `make a class the default, with the annotation storageclass.kubernetes.io/is-default-class=true, or set storageClassName in the manifest (there ${namesOf(classes)})`,
     ),
   });
 }
