@@ -1,4 +1,5 @@
 // Maps the commands of other tools to their Ordinal equivalents, for suggestions.
+import { REPAIR_ADVICE } from '../core/base/pure/repair-advice.ts';
 const WORDS: Readonly<Record<string, readonly string[]>> = {
   '--version': ['version', '-v'],
   up: ['launch', 'serve', 'init', 'new'],
@@ -34,7 +35,7 @@ const WAYS: Readonly<Record<string, string>> = {
     'Choose a cluster with --context, and a namespace with -n; the contexts and the current one are in the file ~/.kube/config, or in that of KUBECONFIG.',
   cp: 'Copy a file out with `ordinal exec POD -- cat PATH >FILE`, and in with `ordinal exec -i POD -- tee PATH <FILE >/dev/null`.',
   create: `To create a Secret, a namespace or any other object, ${FROM_MANIFEST}.`,
-  debug: '`ordinal why` says what is wrong with a pod, and `ordinal exec -it POD -- sh` enters it.',
+  debug: `\`ordinal why\` says what is wrong with a pod, and \`ordinal exec -it POD -- sh\` enters it. If it crashes, ${REPAIR_ADVICE}.`,
   describe:
     '`ordinal why TYPE/NAME` says what an object waits for, `ordinal get TYPE/NAME -o yaml` shows all of it, and `ordinal get events` lists the events.',
   diff: '`ordinal plan -f FILE` shows what an apply would change.',

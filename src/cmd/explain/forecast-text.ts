@@ -67,7 +67,8 @@ function rolloutLines(rollout: Rollout<string>, isAround: boolean): string[] {
     ? `done in ${aboutText(takesMs)}`
     : 'the rollout will not complete';
   const isQuiet = steps.length === 0 && mayRestart.length === 0;
-  const quiet = isAround ? '  after these steps, the set restarts no pod' : '  no pod is affected';
+  const untouched = rollout.reachesEnd ? '  no pod is affected' : '  no pod is affected for now';
+  const quiet = isAround ? '  after these steps, the set restarts no pod' : untouched;
   const lines = isQuiet ? [quiet] : stepLines(steps);
   if (isAround && !isQuiet) lines.unshift('  after these steps:');
   if (newClaims.length > 0) lines.push(`  new PVCs: ${listText(newClaims)}`);

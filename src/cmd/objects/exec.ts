@@ -1,4 +1,6 @@
 // `ordinal exec`: runs a program in a container.
+import { errorMessage } from '../../core/base/errors.ts';
+import { REPAIR_ADVICE } from '../../core/base/pure/repair-advice.ts';
 import type { HttpConnection } from '../../core/client/connection/http-transport.ts';
 import { execInPod } from '../../core/client/exec.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
@@ -25,12 +27,29 @@ export async function exec(
 ): Promise<number> {
   const cluster = await reachCluster(options);
   const container = await chooseContainer(cluster, pod, { ...options, onDefault: printNote });
-  const program = { ...container, command };
+  try {
+    return await run(cluster.connection, { ...container, command }, options);
+  } catch (error) {
+    if (NOT_RUNNING.test(errorMessage(error)))
+      printNote(
+        `The container does not run. If it crashes on the files of its volume, ${REPAIR_ADVICE}.`,
+      );
+    throw error;
+  }
+}
+
+/** The answers of a kubelet and of its runtime for a container that has exited. */
+const NOT_RUNNING =
+  /container not found|container is not running|in a stopped (state|container)|CONTAINER_EXITED/i;
+
+type Program = ContainerName & { command: readonly string[] };
+
+async function run(connection: HttpConnection, program: Program, options: ExecOptions) {
   if (options.tty && options.stdin) {
-    if (process.stdin.isTTY) return await inTerminal(cluster.connection, program);
+    if (process.stdin.isTTY) return await inTerminal(connection, program);
     printNote('-t has no effect, because the input is not a terminal');
   }
-  const { exitCode } = await execInPod(cluster.connection, {
+  const { exitCode } = await execInPod(connection, {
     ...program,
     ...(options.stdin && { stdin: process.stdin }),
     onStdout: write,
@@ -40,10 +59,7 @@ export async function exec(
   return exitCode;
 }
 
-async function inTerminal(
-  connection: HttpConnection,
-  program: ContainerName & { command: readonly string[] },
-) {
+async function inTerminal(connection: HttpConnection, program: Program) {
   const { stdin, stdout } = process;
   const terminal = await openTerminal(connection, { ...program, onOutput: write });
   const resize = () => terminal.resize(stdout);

@@ -92,7 +92,8 @@ function follower({ object: applied, kind, outcome }: AppliedObject, waiting: Ro
     const dueMs = (completeSinceMs ?? Infinity) + settleMs;
     const isNews = phase === 'Failed' || isLate || (askedMs < dueMs && dueMs <= nowMs);
     if (!isNews && nowMs - askedMs < WHY_MS) return undefined;
-    const question = { clock, namespace, writeStep, ...subject };
+    const isOverdue = isLate || phase === 'Failed';
+    const question = { clock, namespace, writeStep, isOverdue, ...subject };
     const explanations = (await why(client, question).catch(ignoring(isForbidden))) ?? [];
     askedMs = monotonicMs(clock);
     const verdict = judgeRolloutProgress(explanations, troubles, askedMs);

@@ -1,4 +1,5 @@
-// Reads the end of the logs of crashed containers, which usually has the cause.
+// Reads the end of the logs of crashed containers, which usually has the cause, and of members
+// that do not become ready.
 import type { ContainerStatus, Pod } from '../../core/api/generated/types.ts';
 import { controllerOf, nameOf, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
 import { redact, redactLabelledSecrets, secretsInContainer } from '../catalog/plan/hide-secrets.ts';
@@ -51,10 +52,16 @@ export async function readCrashLogs(
 
 function crashesOf(pod: Pod): Crash[] {
   const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
-  return [...initContainerStatuses, ...containerStatuses].filter(isCrashed).map((status) => {
-    return { pod, container: status.name, previous: status.state?.terminated === undefined };
+  return [...initContainerStatuses, ...containerStatuses].flatMap((status) => {
+    const container = status.name;
+    if (isCrashed(status)) return { pod, container, previous: !status.state?.terminated };
+    return isUnreadyMember(pod, status) ? { pod, container, previous: false } : [];
   });
 }
+
+/** Its log may show that it cannot resolve the name of another member. */
+const isUnreadyMember = ({ spec }: Pod, { state, ready, lastState }: ContainerStatus) =>
+  Boolean(spec?.subdomain && state?.running && !ready && !lastState?.terminated);
 
 function isCrashed({ state, lastState, restartCount }: ContainerStatus): boolean {
   if (state?.running)

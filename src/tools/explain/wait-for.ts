@@ -57,7 +57,12 @@ async function describe(
   const { name = '', namespace = '' } = object.metadata;
   if (EXPLAINED.has(kind)) {
     const named = { kind, name } as NonNullable<WhyOptions['object']>;
-    const explained = await why(client, { clock: systemClock, namespace, object: named });
+    const explained = await why(client, {
+      clock: systemClock,
+      namespace,
+      object: named,
+      isOverdue: true,
+    });
     return explanationText(explained, systemClock.now()).trimEnd();
   }
   const { status } = object as { status?: { conditions?: Condition[] } };

@@ -43,6 +43,8 @@ export interface WhyOptions {
   readonly namespace?: string;
   /** Without `object`, also explains unhealthy objects other than sets, worst first. */
   readonly withOthers?: boolean;
+  /** Gives the full diagnosis also for containers in their first minutes, as after a timeout. */
+  readonly isOverdue?: boolean;
   /** Formats a suggested step. By default, commands target kubectl's current context. */
   readonly writeStep?: WriteStep;
   /**
@@ -59,7 +61,8 @@ export async function why(client: Client, options: WhyOptions): Promise<Explanat
   const { clock, namespace, object, custom, withOthers = false } = options;
   const kind = object?.kind ?? (withOthers && !custom ? undefined : 'StatefulSet');
   const question = { client, namespace, nowMs: clock.now(), kind, name: (object ?? custom)?.name };
-  const { facts, unread } = await readFactsForKind(question);
+  const { facts: read, unread } = await readFactsForKind(question);
+  const facts = { ...read, isOverdue: options.isOverdue };
   const write = options.writeStep ?? writeStep;
   const owners = kind ? [] : await readOwners(client, facts.sets ?? []);
   const ofOwners = owners.map((one) => explainCustom(one, facts)).filter(hasProblem);

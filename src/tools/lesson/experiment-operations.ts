@@ -192,6 +192,8 @@ export class ExperimentOperations {
       clock,
       namespace,
       object: { kind: 'StatefulSet', name: set },
+      // The lesson does not wait for the first minutes of a pod to pass.
+      isOverdue: true,
     });
     this.#print(explanationText(explained, clock.now()).trimEnd().split('\n'));
   }

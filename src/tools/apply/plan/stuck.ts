@@ -31,6 +31,9 @@ const FAILURES = [
   'NoDriver',
 ];
 
+/** A healthy start. The lines about the pods report it, and it needs no advice. */
+const STARTING = ['ImagePulling', 'ContainerStarting', 'ApplicationStarting'];
+
 /** Anything else may pass: a node is added, a volume is detached, or a Secret is delivered. */
 function isFailure({ reason, message }: Reason<string>): boolean {
   if (reason === 'ImageNotPulled') return isWrongImage(message);
@@ -56,7 +59,8 @@ export function judgeRolloutProgress(answers: readonly Answer[], before: Trouble
     isFailing ||= fails;
     isStuck ||= fails && nowMs - (failsSinceMs ?? nowMs) >= PATIENCE_MS;
     if (failsSinceMs === undefined && nowMs - sinceMs >= QUIET_MS) {
-      causes.push(...own.map(({ reason }) => `${object} ${reason}`));
+      const unusual = own.filter(({ reason }) => !STARTING.includes(reason));
+      causes.push(...unusual.map(({ reason }) => `${object} ${reason}`));
     }
   }
   const isHeld = waiting.length > 0 && waiting.every(({ waits }) => waits.every(isIntendedWait));

@@ -19,7 +19,12 @@ const LOGS_MAX = 2;
 /** What `ordinal why` prints, and what keeps the volumes of pods from being mounted. */
 async function explain(application: Application): Promise<string> {
   const { client, selection } = application;
-  const explanations = await why(client, { ...selection, clock: systemClock, withOthers: true });
+  const explanations = await why(client, {
+    ...selection,
+    clock: systemClock,
+    withOthers: true,
+    isOverdue: true,
+  });
   const state = await application.read();
   // If all members are ready again, their restarts were caused by the scenario and explain nothing.
   const isReady = whatIsNotReady(state).length === 0;

@@ -30,6 +30,8 @@ import type { PodWithDataOutside } from '../../stops/plan/stop-losses.ts';
 /** A list that is undefined was not read: it may be forbidden, or nothing asked for it. */
 export interface ClusterFacts {
   readonly nowMs: number;
+  /** A wait has timed out, so even a container in its first minutes gets the full diagnosis. */
+  readonly isOverdue?: boolean | undefined;
   /** The options of the cluster's StatefulSet controller. */
   readonly options: EngineOptions;
   /** This list and the following ones, up to the autoscalers, cover only the namespace. */
@@ -70,7 +72,7 @@ export interface ClusterFacts {
   readonly fills?: ReadonlyMap<string, ClaimUsageStats> | undefined;
   /** The pods whose databases keep their files outside their PVCs. */
   readonly dataOutside?: readonly PodWithDataOutside[] | undefined;
-  /** The log tails of crashed containers, by `logKey`. */
+  /** The log tails of crashed containers, and of members that are not ready, by `logKey`. */
   readonly logs?: ReadonlyMap<string, string> | undefined;
 }
 

@@ -239,9 +239,8 @@ function rootLevelOf(rootless: boolean, works: (step: string) => boolean): RootF
 const ONE_USER_ONLY =
   'Ordinal runs as a non-root user without subordinate IDs, so a container has a single ' +
   'user and group ID. runAsUser works, but supplementary groups, changing the owner of ' +
-  'files, and images that switch from root to another user do not. To get subordinate ' +
-  'IDs, install newuidmap (package uidmap or shadow-utils) and util-linux 2.38, and run ' +
-  '`usermod --add-subuids 100000-165535 --add-subgids 100000-165535 NAME` as root.';
+  'files, and images that switch from root to another user do not. Subordinate IDs ' +
+  'need newuidmap and util-linux 2.38; `ordinal doctor` prints the commands for this machine.';
 const NO_EGRESS =
   'Pods cannot reach addresses outside the cluster: egress requires vxlan in the kernel, ' +
   'and tc (from iproute2) or nft.';

@@ -81,7 +81,9 @@ export function describeWaits({
       if (reason === 'NodeLost' && object.startsWith('Node/')) continue;
       // The key omits the message's changing counters and its pod name, which is only an example.
       const cause = about === undefined ? message : message.slice(message.indexOf(': ') + 2);
-      const gist = cause.split(/[:,]/, 1)[0]?.replace(/\b[0-9]+\b/g, '');
+      const stable = cause.split(/[:,]/, 1)[0]?.replace(/\b[0-9]+\b/g, '');
+      // Each step of a download is news.
+      const gist = reason === 'ImagePulling' ? cause : stable;
       told.set(`${namespace} ${part.object} ${reason} ${byItself} ${gist}`, {
         object: part.object,
         namespace,

@@ -14,6 +14,7 @@ import { createSchedulingSimulator } from '../pods/explain-placement.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { failingRevisions } from './failing-revisions.ts';
 import { isBrokenByTemplate, lacksVolume, missingConfigOf } from './missing-config.ts';
+import { objectDisplayName } from '../events/cluster-event.ts';
 import { simulateRollout } from './simulate-rollout.ts';
 import type { ForecastStep } from './simulated-pods.ts';
 import { hasNewTemplate } from '../sets/replacement.ts';
@@ -138,6 +139,7 @@ export function rolloutOf(
     reachesEnd: left.length === 0 && seen.blocked.size === 0 && !seen.waits.some(isLeavingWait),
     stuck: [
       ...left.map((pod) => stepForBroken(pod, snapshot)),
+      ...seen.waits.flatMap((wait) => blockedRemoval(snapshot, wait)),
       ...stepsForFailingLeave(snapshot, seen.waits),
       ...[...seen.blocked].map(stepForBlocked),
       ...revertStep(set, reverts),
@@ -196,6 +198,21 @@ function stepForBlocked([podName, { reason, message, opens }]: [string, Reason])
   return { how: `${podName} ${what}: ${message}. To fix this: ${remedies}`, commands };
 }
 
+/** Explains the members that a scale-down cannot remove, because a remaining one is not ready. */
+function blockedRemoval({ set }: Snapshot, { gate, ordinals, object, waitsFor }: Wait): Step[] {
+  if (gate !== 'SlotsFirst') return [];
+  const who = ordinals ? rangeText(set, ordinals) : objectDisplayName(object);
+  return [
+    {
+      how: `${who} will be removed once ${objectDisplayName(waitsFor.object)} is ready`,
+      commands: [],
+    },
+  ];
+}
+
+const rangeText = (set: AnySet, { first, last }: NonNullable<Wait['ordinals']>) =>
+  `${podNameOf(set, first)}${last > first ? `…${last}` : ''}`;
+
 const HOLDS: readonly Wait['gate'][] = ['OnDelete', 'Partition', 'QuorumOfAll', 'HookRefused'];
 
 /**
@@ -203,9 +220,8 @@ const HOLDS: readonly Wait['gate'][] = ['OnDelete', 'Partition', 'QuorumOfAll', 
  */
 function heldBack(snapshot: Snapshot, wait: Wait): Step[] {
   if (!wait.ordinals || !HOLDS.includes(wait.gate)) return [];
-  const { first, last } = wait.ordinals;
   const reason = explainWait(snapshot, wait);
-  const who = `${podNameOf(snapshot.set, first)}${last > first ? `…${last}` : ''}`;
+  const who = rangeText(snapshot.set, wait.ordinals);
   const commands = (reason?.opens ?? []).flatMap((step) => step.commands);
   return [{ how: `${who}: ${reason?.message}`, commands }];
 }

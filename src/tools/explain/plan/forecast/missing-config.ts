@@ -7,6 +7,7 @@ import { parseRanges } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { memberTemplate } from '../../../../core/api/ordinal/overrides.ts';
 import { neededObjectKey, type ClusterFacts, type NeededObject } from '../facts.ts';
 import { missingConfig } from '../pods/explain-containers.ts';
+import { overdue } from '../pods/first-minutes.ts';
 import { explainPod } from '../pods/explain-pod.ts';
 import type { Reason } from '../reason.ts';
 import { membersOf } from '../../../../statefulset/controller/plan/observed-set.ts';
@@ -59,7 +60,7 @@ export function isBrokenByTemplate(pod: Pod, facts: ClusterFacts): boolean {
   const hasAll = neededBy(pod.spec, namespaceOf(pod)).every((one) =>
     facts.exists?.get(neededObjectKey(one)),
   );
-  return explainPod(pod, facts).some(
+  return explainPod(pod, overdue(facts)).some(
     ({ reason, ofTemplate, byItself }) =>
       ofTemplate && !byItself && !(reason === 'ConfigMissing' && hasAll),
   );

@@ -2,26 +2,26 @@
 import type { Pod, Service } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { parseTime } from '../../../../core/base/pure/time.ts';
 import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { applyCommand, kubectl, patchCommand } from '../command.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { probeFailure } from '../pods/failed-probe.ts';
 import type { MemberReport, Reason, Step } from '../reason.ts';
-
-/** An init container that runs longer than this is probably waiting for something. */
-const INIT_MS = 10_000;
+import { failedLookupsOf, notesOnWrongNames } from './failed-lookups.ts';
 
 /**
  * Returns a reason if there is evidence that the members use the DNS names of their peers.
- * Otherwise it returns only a note, because the names may be in a file that we cannot see.
+ * Otherwise it returns only a note, because the names may be in a file that we cannot see. In a
+ * container's first minutes, only a failed look-up counts.
  */
 export function explainPeerDnsWait(
   { set, pods }: Snapshot,
   members: readonly MemberReport[],
   facts: ClusterFacts,
 ): { waits: Reason[]; notes: string[] } {
+  const wrongNames = notesOnWrongNames(pods, facts);
+  if (wrongNames.length > 0) return { waits: [], notes: wrongNames };
   const none = { waits: [], notes: [] };
   const service = facts.services?.find((one) => nameOf(one) === set.spec?.serviceName);
   if (service?.spec?.clusterIP !== 'None' || members.some(({ state }) => state === 'ready')) {
@@ -30,12 +30,13 @@ export function explainPeerDnsWait(
   const obstacles = obstaclesOf(set, service, pods);
   const waits = members.flatMap((member) => member.waits);
   const isWaiting = waits.some(
-    ({ reason, byItself, since }) =>
-      (reason === 'ProbeFails' && !byItself) ||
-      (reason === 'InitContainerRuns' && facts.nowMs - (parseTime(since) ?? Infinity) > INIT_MS),
+    ({ reason, byItself }) =>
+      (reason === 'ProbeFails' && !byItself) || reason === 'InitContainerRuns',
   );
   const names = namePattern(set, service);
-  const isLogged = waits.some(({ lastLines = [] }) => lastLines.some((line) => names.test(line)));
+  const isLogged =
+    waits.some(({ lastLines = [] }) => lastLines.some((line) => names.test(line))) ||
+    pods.flatMap((pod) => failedLookupsOf(pod, facts)).some((line) => names.test(line));
   if (obstacles.length === 0 || !(isWaiting || isLogged)) return none;
 
   const causes = obstacles.map(({ cause }) => cause).join(', and ');

@@ -24,8 +24,9 @@ import {
   probeFailure,
   probeTarget,
 } from './failed-probe.ts';
+import { isInFirstMinutes } from './first-minutes.ts';
 import { makeReason, type Reason } from '../reason.ts';
-import { pullAdvice } from './pull-advice.ts';
+import { isRateLimited, pullAdvice } from './pull-advice.ts';
 import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
 
@@ -65,6 +66,8 @@ function explainInit(pod: Pod, status: ContainerStatus, facts: ClusterFacts): Re
   const hasFailed = ended !== undefined && ended.exitCode !== 0 && !wasLostWithNode(ended);
   if (hasFailed && status.restartCount >= CRASH_LOOP_THRESHOLDS.restartsMin)
     return explainCrash(pod, status, facts);
+  if (isInFirstMinutes(pod, status, facts))
+    return applicationStarts(status, `init container ${status.name} is running`);
   return makeReason('InitContainerRuns', {
     message: `init container ${status.name} has not finished; the other containers start after it`,
     since: status.state.running.startedAt,
@@ -73,6 +76,14 @@ function explainInit(pod: Pod, status: ContainerStatus, facts: ClusterFacts): Re
     commands: [logsCommand(pod, status.name)],
   });
 }
+
+const applicationStarts = ({ state }: ContainerStatus, message: string) =>
+  makeReason('ApplicationStarting', {
+    message,
+    since: state?.running?.startedAt,
+    opens: 'no action is needed',
+    byItself: true,
+  });
 
 function explainContainer(pod: Pod, status: ContainerStatus, facts: ClusterFacts): Reason {
   const { waiting, terminated } = status.state ?? {};
@@ -181,7 +192,7 @@ function explainImage(
       advice ??
       'check the image name, its registry and imagePullSecrets; see the events of the pod:',
     commands: advice ? [] : [kubectl('describe', pod)],
-    ofTemplate: true,
+    ...(!isRateLimited(cause ?? '') && { ofTemplate: true }),
   });
 }
 
@@ -205,9 +216,11 @@ function explainPreparation(pod: Pod, { name }: ContainerStatus, facts: ClusterF
     ({ reason }) => reason === 'Pulling' || reason === 'Pulled',
   );
   const isPulling = pulls?.reason === 'Pulling';
+  // Only Ordinal's kubelet reports the progress.
+  const [progress = ''] = /: \d[^"]*$/.exec(pulls?.message ?? '') ?? [];
   return makeReason(isPulling ? 'ImagePulling' : 'ContainerStarting', {
     message: isPulling
-      ? `the image of container ${name} is being pulled`
+      ? `the image of container ${name} is being pulled${progress}`
       : `container ${name} is starting`,
     since: isPulling ? pulls.lastTimestamp : undefined,
     opens: 'no action is needed',
@@ -261,11 +274,8 @@ const PREPARATION_FAULTS = [
   'FailedCreatePodContainer',
 ];
 
-function explainProbe(
-  pod: Pod,
-  { name, state, started }: ContainerStatus,
-  facts: ClusterFacts,
-): Reason {
+function explainProbe(pod: Pod, status: ContainerStatus, facts: ClusterFacts): Reason {
+  const { name, state, started } = status;
   const isStarting = started === false;
   const probe = isStarting ? 'startup' : 'readiness';
   const said = probeFailure(pod, probe, facts);
@@ -275,8 +285,18 @@ function explainProbe(
   const cause =
     probeCause(shortenErrorMessage(said ?? ''), port) ||
     (command ? `it runs ${shortenErrorMessage(command)}` : '');
+  const answer = `${probeTarget(pod, name, probe)}${cause && `: ${cause}`}`;
+  if (isInFirstMinutes(pod, status, facts)) {
+    const message = `container ${name} is starting`;
+    if (said === undefined)
+      return { ...applicationStarts(status, message), reason: 'ContainerStarting' };
+    return applicationStarts(
+      status,
+      `${message}; its ${probe} probe has not succeeded yet${answer}`,
+    );
+  }
   return makeReason('ProbeFails', {
-    message: `the ${probe} probe of container ${name} has not succeeded${probeTarget(pod, name, probe)}${cause && `: ${cause}`}`,
+    message: `the ${probe} probe of container ${name} has not succeeded${answer}`,
     since: state?.running?.startedAt,
     opens:
       `${port ? `${port.remedy}, or ` : ''}check why the ` +

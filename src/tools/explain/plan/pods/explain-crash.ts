@@ -4,6 +4,8 @@ import type {
   ContainerStatus,
   Pod,
 } from '../../../../core/api/generated/types.ts';
+import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
+import { REPAIR_ADVICE } from '../../../../core/base/pure/repair-advice.ts';
 import { goDurationMs } from '../../../../core/api/meta/go-duration.ts';
 import { formatTime, parseTime } from '../../../../core/base/pure/time.ts';
 import { LOGGED_CAUSES } from '../../../catalog/plan/log-signs.ts';
@@ -15,9 +17,10 @@ import {
   probeCause,
   probeTarget,
 } from './failed-probe.ts';
-import { logKey, type ClusterFacts } from '../facts.ts';
+import { logKey, newestWarning, type ClusterFacts } from '../facts.ts';
 import { kubectl, logsCommand } from '../command.ts';
 import { makeReason, type Reason } from '../reason.ts';
+import { deniedClaimPath, ownerAdvice } from './denied-files.ts';
 import { runsAsPlainProcesses } from './plain-processes.ts';
 
 /**
@@ -36,7 +39,7 @@ export function explainCrash(pod: Pod, status: ContainerStatus, facts: ClusterFa
   const times = restartCount > 0 ? `, restarted ${often}` : '';
   const isNeverRan = NEVER_RAN.includes(ended?.reason ?? '');
   const logs = [logsCommand(pod, name, state?.terminated === undefined)];
-  return makeReason(isNeverRan ? 'ContainerRefused' : 'ContainerCrashes', {
+  const reason = makeReason(isNeverRan ? 'ContainerRefused' : 'ContainerCrashes', {
     message: `container ${name} ${howItEnded(pod, status, facts)}${times}`,
     ...remedyOf(pod, status, facts),
     ...lastLinesOf(pod, status, facts),
@@ -44,7 +47,16 @@ export function explainCrash(pod: Pod, status: ContainerStatus, facts: ClusterFa
     commands: isNeverRan ? [kubectl('describe', pod)] : logs,
     ofTemplate: true,
   });
+  const warning = newestWarning(facts, pod, NODE_LIMITS)?.message;
+  const ofNode = warning ? [{ how: `its node warns: ${warning}`, commands: [] }] : [];
+  const isOfFiles = mayHaveRejectedData(pod, status, facts) && claimNames(pod).length > 0;
+  return { ...reason, opens: [...ofNode, ...reason.opens, ...(isOfFiles ? [REPAIR] : [])] };
 }
+
+/** The events with which Ordinal's kubelet says that a container may not work on its machine. */
+const NODE_LIMITS = ['OneUserOnly', 'FolderNotWritable'];
+
+const REPAIR = { how: `if the files on its volume are damaged, ${REPAIR_ADVICE}`, commands: [] };
 
 /**
  * Whether the container was lost together with its node. It then has an exit code, but did not fail
@@ -177,9 +189,15 @@ export function mayHaveRejectedData(
     return false;
   }
   const said = outputOf(pod, status, facts);
-  const { cause = 'version' } = LOGGED_CAUSES.find(({ sign }) => sign.test(said)) ?? {};
+  const { cause = 'version' } = loggedCause(pod, status, said) ?? {};
   const isOutside = OUTSIDE.some(([pattern]) => pattern.test(said));
   return cause === 'version' && !isOutside && !killingProbe(pod, status, facts);
+}
+
+function loggedCause(pod: Pod, { name }: ContainerStatus, said: string) {
+  const known = LOGGED_CAUSES.find(({ sign }) => sign.test(said));
+  const path = deniedClaimPath(pod, name, said);
+  return known ?? (path === undefined ? undefined : { cause: 'owner', advice: ownerAdvice(path) });
 }
 
 function remedyOf(pod: Pod, status: ContainerStatus, facts: ClusterFacts): { opens: string } {
@@ -206,7 +224,7 @@ function remedyOf(pod: Pod, status: ContainerStatus, facts: ClusterFacts): { ope
     return { opens: 'it needs space on that volume; see the logs:' };
   const outside = OUTSIDE.find(([pattern]) => pattern.test(said));
   if (outside) return { opens: outside[1](() => possiblyFullClaims(pod, said, facts)) };
-  const logged = LOGGED_CAUSES.find(({ sign }) => sign.test(said));
+  const logged = loggedCause(pod, status, said);
   if (logged?.cause === 'owner' && runsAsPlainProcesses(pod)) {
     return {
       opens:

@@ -1,5 +1,7 @@
 // Advice for image pull errors, matched by the messages of containerd, CRI-O and Ordinal's kubelet.
 
+const RATE_LIMIT = /toomanyrequests|too many requests|rate limit/i;
+
 /** The first match counts, because a network error may be wrapped in "failed to authorize". */
 const REMEDIES: readonly (readonly [sign: RegExp, remedy: string, cause?: 'image'])[] = [
   [
@@ -18,7 +20,7 @@ const REMEDIES: readonly (readonly [sign: RegExp, remedy: string, cause?: 'image
     'configure the node to use plain HTTP for this registry, or give the registry TLS',
   ],
   [
-    /toomanyrequests|too many requests|rate limit/i,
+    RATE_LIMIT,
     "wait until the registry's rate limit ends, log in with imagePullSecrets, or use a mirror",
   ],
   [
@@ -48,6 +50,8 @@ const REMEDIES: readonly (readonly [sign: RegExp, remedy: string, cause?: 'image
  */
 export const pullAdvice = (cause: string): string | undefined =>
   REMEDIES.find(([sign]) => sign.test(cause))?.[1];
+
+export const isRateLimited = (cause: string): boolean => RATE_LIMIT.test(cause);
 
 /** Whether the image itself is the cause, so that pulling it again will not help. */
 export const isWrongImage = (cause: string): boolean =>

@@ -116,6 +116,10 @@ function tell(snapshot: Snapshot, wait: Wait, name: string): Explanation {
         opens: `wait for ${name}`,
       };
     case 'SlotsFirst':
+      return {
+        message: `it will be removed once ${name} is ready, because the set scales down only while its remaining members are ready`,
+        opens: `wait for ${name}`,
+      };
     case 'HigherCondemned':
       return {
         message:

@@ -60,7 +60,9 @@ export function explainRollback(
   };
   const onlyLogs = (reason: Reason): Reason => ({
     ...reason,
-    opens: reason.opens.map(({ commands }) => ({ how: 'see the logs:', commands })),
+    opens: reason.opens
+      .filter(({ commands }) => commands.length > 0)
+      .map(({ commands }) => ({ how: 'see the logs:', commands })),
   });
   return [...reasons.map((reason) => (isCrash(reason) ? onlyLogs(reason) : reason)), rollback];
 }

@@ -40,6 +40,7 @@ import { explainOldData, notesOnLeaving } from './explain-leaving.ts';
 import { explainMove } from './explain-move.ts';
 import { explainPeerDnsWait } from '../network/explain-peers.ts';
 import { explainPod, stateOf, stateSince } from '../pods/explain-pod.ts';
+import { overdue } from '../pods/first-minutes.ts';
 import { explainRival } from './explain-rival.ts';
 import { explainRollback } from './explain-rollback.ts';
 import { explainSetService } from '../network/explain-set-service.ts';
@@ -57,7 +58,7 @@ import {
   type MemberReport,
   type Reason,
 } from '../reason.ts';
-import { explainReplacement, isStuck } from './replacement.ts';
+import { explainReplacement, hasNewTemplate, isStuck } from './replacement.ts';
 import { undoStep } from './undo-step.ts';
 import { notesOnData } from './data-notes.ts';
 import { plannedSet } from '../../../../statefulset/controller/plan/observed-set.ts';
@@ -266,7 +267,9 @@ function ordinalsOf(set: AnySet, others: readonly number[]): number[] {
 }
 
 function explainMember(pod: Pod, snapshot: Snapshot, facts: ClusterFacts): Reason[] {
-  const reasons = [...explainOldData(pod, snapshot), ...explainPod(pod, facts)];
+  // The set waits for an outdated pod too, and more time may not help that one.
+  const ofPod = explainPod(pod, hasNewTemplate(pod, snapshot) ? overdue(facts) : facts);
+  const reasons = [...explainOldData(pod, snapshot), ...ofPod];
   return (
     explainRollback(pod, reasons, { snapshot, facts }) ??
     explainReplacement(pod, reasons, { snapshot, facts })
