@@ -1,6 +1,12 @@
 // `ordinal delete`: deletes objects as kubectl does, and says what happens to their data.
 import { matches, parseLabelSelector } from '../../core/api/meta/labels.ts';
-import { nameOf, namespacedName, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
+import {
+  nameOf,
+  namespacedName,
+  namespaceOf,
+  uidOf,
+  type KubernetesObject,
+} from '../../core/api/meta/object.ts';
 import {
   ignoring,
   isNotFound,
@@ -14,6 +20,7 @@ import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import { poll } from '../../core/client/poll.ts';
 import { deleteObject } from '../../core/volume-guard/guard.ts';
 import { kindAndNameOf } from '../../tools/lint/plan/object-names.ts';
+import { readClaimHolders } from '../../tools/objects/claim-holders.ts';
 import { reviewDeletion } from '../../tools/objects/review-deletion.ts';
 import {
   argumentError,
@@ -85,7 +92,7 @@ export async function deleteObjects(
   // After a refusal, the advice could be about the PVCs of a set that still runs.
   // Orphaned pods still use their PVCs, and their set is usually created again.
   if (deleted.length === found.length && !orphans) printKeptClaims(review, options);
-  for (const one of options.wait ? deleted : []) await untilGone(client, one);
+  for (const one of options.wait ? deleted : []) await untilGone(client, one, options);
 }
 
 async function select(
@@ -149,8 +156,26 @@ const HOLDS: Readonly<Record<string, string>> = {
   Pod: 'its containers are stopping',
 };
 
+async function tellOfHolders(
+  client: Client,
+  claim: KubernetesObject,
+  options: DeleteCommandOptions,
+): Promise<void> {
+  for (const holder of await readClaimHolders(client, claim)) {
+    const deletion = commandOf('ordinal', 'delete', holder, '-n', namespaceOf(claim));
+    printNote(
+      `${holder} still uses it. To delete that too, and with it the data of this PVC, press Ctrl-C and run:`,
+    );
+    printNote(`  ${commandWriter(options).command(deletion)}`);
+  }
+}
+
 /** A set recreates a pod under the same name, so this goes by the UID. */
-async function untilGone(client: Client, { resource, object }: SelectedObject): Promise<void> {
+async function untilGone(
+  client: Client,
+  { resource, object }: SelectedObject,
+  options: DeleteCommandOptions,
+): Promise<void> {
   const remainsAfter = async (timeoutMs: number) => {
     const look = () =>
       client.resource(resource).get(namespacedName(object)).catch(ignoring(isNotFound));
@@ -164,6 +189,7 @@ async function untilGone(client: Client, { resource, object }: SelectedObject): 
   const { finalizers = [], deletionGracePeriodSeconds = 0 } = live.metadata;
   const cause = HOLDS[object.kind] ?? `it has the finalizers ${finalizers.join(', ')}`;
   printNote(`waiting until ${kindAndNameOf(object)} is gone: ${cause}`);
+  if (object.kind === 'PersistentVolumeClaim') await tellOfHolders(client, object, options);
   if (!(await remainsAfter(WAIT_MS + deletionGracePeriodSeconds * 1000))) return;
   const namespace = object.kind === 'Namespace' ? nameOf(object) : namespaceOf(object);
   const why = quotedCommand('ordinal', 'why', ...(namespace ? ['-n', namespace] : ['-A']));
