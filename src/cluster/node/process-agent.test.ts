@@ -49,6 +49,7 @@ async function startAgent(): Promise<void> {
       podNetwork: '127.244.0.0/16',
       nodeIndex: 93,
       dnsFile: join(directory, 'dns'),
+      hostsFolder: join(directory, 'hosts'),
     }),
     stateDir: join(directory, 'n'),
     clusterDns: { ip: '10.96.0.10', domain: 'cluster.local' },

@@ -1,4 +1,5 @@
 // `ordinal apply --wait`: prints what happens to the pods, and then where the members are found.
+import { findNssWrapper } from '../../cluster/node/runtime/process/nss-wrapper.ts';
 import type { DaemonSet, Deployment } from '../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, uidOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { systemClock } from '../../core/base/clock.ts';
@@ -114,18 +115,21 @@ async function printOutcome({ client }: OpenCluster, { object, is, explanations 
 
 const WITHOUT_RESOLVER =
   'note: the pods run as plain processes, where programs cannot resolve their DNS names. Only ' +
-  '`getent hosts POD.SERVICE` can, in a pod or under `ordinal run`.\n';
+  '`getent hosts POD.SERVICE` can, in a pod or under `ordinal run`. To change that, install the ' +
+  'package libnss-wrapper, and restart the pods.\n';
 
 function membersText(members: readonly Member[]): string {
   if (members.length === 0) return '';
   const arePlain = members.some(({ loopbackAddress }) => loopbackAddress !== undefined);
+  // Only their own machine reaches such pods, so its library counts.
+  const lackNames = arePlain && findNssWrapper() === undefined;
   const rows = members.map(({ name, loopbackAddress, dnsName, claims }) => [
     name,
     loopbackAddress ?? dnsName ?? 'none (serviceName must name a headless Service)',
     claims.join(', ') || 'none',
   ]);
   const table = textTable([['POD', arePlain ? 'ADDRESS' : 'DNS NAME', 'PVC'], ...rows]);
-  return arePlain ? table + WITHOUT_RESOLVER : table;
+  return lackNames ? table + WITHOUT_RESOLVER : table;
 }
 
 function assertFinished(outcomes: readonly RolloutOutcome[], timeoutMs: number): void {

@@ -3,6 +3,8 @@ import { cpSync, rmSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { skipWithout } from '../../../src/cluster/node/runtime/needs-tools.fixture.ts';
+import { findNssWrapper } from '../../../src/cluster/node/runtime/process/nss-wrapper.ts';
 import { pod, shell, WAIT_FOR_TERM } from '../support/manifests.ts';
 import { describeWithKubectl, ordinal, TestServer } from '../support/server.ts';
 import { until } from '../support/until.ts';
@@ -59,6 +61,47 @@ describeWithKubectl('pods as plain processes', () => {
     expect(logs.output()).toBe('started\nstopping\n');
   });
 
+  test('with libnss-wrapper, a real Redis follows its primary by name to a new address', async (context) => {
+    skipWithout(context, ['redis-server']);
+    context.skip(!findNssWrapper() && process.env['NOTHING_MISSING'] !== 'true');
+    const script = `[ $HOSTNAME = kv-0 ] || set -- --replicaof kv-0.kv 6379
+      exec redis-server --bind $POD_IP --protected-mode no --repl-diskless-sync-delay 0 "$@"`;
+    const env = [{ name: 'POD_IP', valueFrom: { fieldRef: { fieldPath: 'status.podIP' } } }];
+    const containers = [{ name: 'redis', image: 'host', command: ['sh', '-c', script], env }];
+    const labels = { app: 'kv' };
+    const metadata = { name: 'kv' };
+    const template = { metadata: { labels }, spec: { containers } };
+    const spec = { replicas: 2, serviceName: 'kv', selector: { matchLabels: labels }, template };
+    await server.apply({
+      apiVersion: 'v1',
+      kind: 'Service',
+      metadata,
+      spec: { clusterIP: 'None', selector: labels },
+    });
+    await server.apply({ apiVersion: 'apps/v1', kind: 'StatefulSet', metadata, spec });
+    for (const round of ['first', 'second']) {
+      const write = [
+        'run',
+        '--data-dir',
+        server.dataDir,
+        '--',
+        'redis-cli',
+        '-h',
+        'kv-0.kv',
+        'set',
+        'round',
+        round,
+      ];
+      const read = ['exec', 'kv-1', '--', 'redis-cli', '-h', 'kv-1.kv', 'get', 'round'];
+      const answers = (words: string[], text: string) => async () =>
+        (await ordinal(words, { env: server.environment })).stdout === `${text}\n`;
+      await until('the primary takes a write', answers(write, 'OK'), { seconds: 60 });
+      await until('the replica has it', answers(read, round), { seconds: 60 });
+      await server.kubectl('delete', 'pod', 'kv-0');
+    }
+    await server.kubectl('delete', 'sts,svc', 'kv');
+  });
+
   test('a container works in its only PVC, or else in its own root, but in / in an earlier cluster', async () => {
     const run = async (words: string[], stdin = '') =>
       (await ordinal(words, { env: server.environment, stdin })).stdout;
@@ -93,6 +136,20 @@ spec:
     await server.start();
     expect(await apply(/set (workingDir: \S+)/.exec(said)![1])).not.toContain('may not find');
     expect([await folderOf('main'), await folderOf('side')]).toEqual([volume, '/\n']);
+  });
+
+  test('delete names the workload that holds a PVC, with a command that ends the wait', async () => {
+    const env = server.environment;
+    const waiting = ordinal(['delete', 'pvc', 'data-db-0', '--allow-data-loss'], {
+      env,
+      timeoutMs: 20_000,
+    });
+    const { stderr } = await waiting;
+    expect(stderr).toContain('statefulset/db still uses it');
+    const [, words = ''] = /^ +.*ordinal\S* (delete .*)$/m.exec(stderr) ?? [];
+    const deletion = await ordinal(words.split(' '), { env });
+    expect(deletion.code, stderr + deletion.stderr).toBe(0);
+    await server.kubectl('wait', '--for=delete', 'pvc/data-db-0', '--timeout=90s');
   });
 });
 

@@ -8,6 +8,7 @@ import { readDirectoryOrEmpty } from '../../../core/base/read-or-empty.ts';
 import type { EmbeddedNode, PodNetworkLink } from '../../embedded/machines.ts';
 import { addressPlan, type AddressPlan } from '../../node/runtime/cluster-network.ts';
 import { commandRunner } from '../../node/runtime/command-runner.ts';
+import { hostsFolder } from '../../node/runtime/process/nss-wrapper.ts';
 import { dnsFile } from '../../node/runtime/process/pod-programs.ts';
 import type { ContainerRuntime } from '../../node/runtime/runtime.ts';
 import { clusterAddressPlan } from '../../node/runtime/sandbox/cluster-namespace.ts';
@@ -100,6 +101,7 @@ async function createRuntime(
         ...base,
         podNetwork: plan.podNetwork,
         dnsFile: dnsFile(directory.runtime),
+        hostsFolder: hostsFolder(directory.runtime),
         worksInMachineRoot: worksInMachineRoot(directory),
       });
     }

@@ -24,6 +24,7 @@ import {
   KUBERNETES_SERVICE_ADDRESS,
 } from '../../node/runtime/cluster-network.ts';
 import { connectTo } from '../../node/runtime/connect-to.ts';
+import { hostsFolder } from '../../node/runtime/process/nss-wrapper.ts';
 import { dnsFile } from '../../node/runtime/process/pod-programs.ts';
 import { endClusterNamespace } from '../../node/runtime/sandbox/cluster-namespace.ts';
 import { createMachineHttp, type MachineHttp } from '../network/http-settings.ts';
@@ -37,6 +38,7 @@ import { stopPodsOfAbsentNodes } from './absent-nodes.ts';
 import { createAuditFile, readAuditPolicyFile, type AuditFile } from './audit-file.ts';
 import { enabledBundledOperators } from '../bundled-operators.ts';
 import { dataDirectory, type DataDirectory } from '../directory/data-directory.ts';
+import { createHostsMirror } from '../network/hosts-mirror.ts';
 import { hostResolvers } from '../network/host-resolvers.ts';
 import { keepOwnership, type OwnershipMonitor } from '../directory/keep-ownership.ts';
 import { exitAfterLostOwnership } from '../directory/lost-ownership.ts';
@@ -124,7 +126,7 @@ export async function serve(
     nodes,
     dialOutside: outside?.dial,
     moreAuthorities: extraCaSource(options.moreAuthorities),
-    dns: { ...(await dnsSettings(options, outside)), ...network?.dns },
+    dns: { ...(await dnsSettings(options, { outside, directory, logger })), ...network?.dns },
     traffic: inNamespace || nodes.length === 0 ? network?.traffic : createProcessNodePorts(),
     policies: inNamespace || nodes.length === 0 ? network?.policies : NO_POLICY_ENFORCER,
     images: outside && nodeImages(options, { directory, outside, logger }),
@@ -357,11 +359,21 @@ function nodeImages(
   });
 }
 
-async function dnsSettings(options: ServeOptions, outside: HostNetworkAccess | undefined) {
+async function dnsSettings(
+  options: ServeOptions,
+  {
+    outside,
+    directory,
+    logger,
+  }: { outside: HostNetworkAccess | undefined; directory: DataDirectory; logger: Logger },
+) {
   const inNamespace = options.runtime.name === 'sandbox';
   const podDns = inNamespace ? [{ address: DNS_SERVICE_ADDRESS, port: 53 }] : [];
   return {
     listeners: [options.dnsListen, ...podDns],
+    ...(options.runtime.name === 'process' && {
+      follower: createHostsMirror(hostsFolder(directory.runtime), logger),
+    }),
     forwarder: await openForwarder(options, outside),
     podAddress: inNamespace ? DNS_SERVICE_ADDRESS : '127.0.0.1',
   };

@@ -27,6 +27,7 @@ const fine: MachineFacts = {
   packageManager: 'apt',
   hasUnifiedCgroups: true,
   hasNft: true,
+  hasNssWrapper: true,
   missingIdTools: [],
   hasIdRange: true,
   freeId: 165_536,
@@ -69,6 +70,13 @@ test('doctor advises capabilities for an unprivileged container', () => {
 test('doctor advises nftables if nft is missing and sandboxes work', () => {
   expect(remediesOf({ hasNft: false })).toEqual(['sudo apt install nftables']);
   expect(remediesOf({ hasNft: false, sandbox: refused })).toEqual([]);
+});
+
+test('libnss-wrapper is suggested only where pods run as plain processes', () => {
+  expect(remediesOf({ hasNssWrapper: false })).toEqual([]);
+  expect(remediesOf({ hasNssWrapper: false, sandbox: refused })).toEqual([
+    'sudo apt install libnss-wrapper',
+  ]);
 });
 
 test('doctor advises more inotify instances if the limit is low or used up', () => {

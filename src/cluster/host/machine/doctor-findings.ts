@@ -69,10 +69,10 @@ const PACKAGES: Readonly<Record<string, string>> = {
   tar: 'tar',
 };
 const OTHER_NAMES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-  apk: { uidmap: 'shadow-uidmap' },
-  dnf: { iproute2: 'iproute', uidmap: 'shadow-utils' },
-  pacman: { uidmap: 'shadow', hostname: 'inetutils' },
-  zypper: { uidmap: 'shadow' },
+  apk: { uidmap: 'shadow-uidmap', 'libnss-wrapper': 'nss_wrapper' },
+  dnf: { iproute2: 'iproute', uidmap: 'shadow-utils', 'libnss-wrapper': 'nss_wrapper' },
+  pacman: { uidmap: 'shadow', hostname: 'inetutils', 'libnss-wrapper': 'nss_wrapper' },
+  zypper: { uidmap: 'shadow', 'libnss-wrapper': 'nss_wrapper' },
 };
 const INSTALL = {
   apt: 'apt install',
@@ -139,6 +139,14 @@ const missingNft: Look = ({ sandbox, hasNft, ...facts }) => {
   };
 };
 
+const missingNssWrapper: Look = ({ sandbox, hasNssWrapper, ...facts }) => {
+  if (hasNssWrapper || sandbox.refusal === undefined) return undefined;
+  return {
+    problem: 'pods that run as plain processes cannot resolve the DNS names of other pods',
+    remedies: [install(facts, ['libnss-wrapper'])],
+  };
+};
+
 /**
  * Linux's default limit of inotify instances: enough for a desktop, but not for a cluster's pods as
  * well.
@@ -162,7 +170,13 @@ const fewWatches: Look = ({ watches: { instancesMax, areUsedUp }, isContainer })
 
 /** Checks for why pods cannot be sandboxed. The first one that matches gives the explanation. */
 const REFUSALS: readonly Look[] = [refusedByAppArmor, refusedNamespaces, refusedInContainer];
-const OTHERS: readonly Look[] = [missingControlGroups, singleUserId, missingNft, fewWatches];
+const OTHERS: readonly Look[] = [
+  missingControlGroups,
+  singleUserId,
+  missingNft,
+  missingNssWrapper,
+  fewWatches,
+];
 
 const isFinding = (finding: Finding | undefined) => finding !== undefined;
 

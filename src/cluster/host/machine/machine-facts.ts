@@ -4,6 +4,7 @@ import { existsSync, watch } from 'node:fs';
 import { userInfo } from 'node:os';
 import { systemErrorCode } from '../../../core/base/errors.ts';
 import { readTextOrEmpty } from '../../../core/base/read-or-empty.ts';
+import { findNssWrapper } from '../../node/runtime/process/nss-wrapper.ts';
 import { missingTools } from '../../node/runtime/command-runner.ts';
 import { sandboxSettings } from './sandbox-settings.ts';
 import type { SandboxAbilities } from '../../node/runtime/sandbox/probe-sandbox.ts';
@@ -31,6 +32,7 @@ export interface MachineFacts {
   readonly hasUnifiedCgroups: boolean;
   /** Whether `nft` is installed, which routes Service traffic in the kernel. */
   readonly hasNft: boolean;
+  readonly hasNssWrapper: boolean;
   /** The missing tools among those that give a non-root user subordinate IDs. */
   readonly missingIdTools: readonly string[];
   /** Whether the user has a range of subordinate IDs. */
@@ -57,6 +59,7 @@ export function readMachineFacts(sandbox: SandboxAbilities): MachineFacts {
     packageManager: PACKAGE_MANAGERS.find((name) => missingTools([name]).length === 0),
     hasUnifiedCgroups: existsSync('/sys/fs/cgroup/cgroup.controllers'),
     hasNft: missingTools(['nft']).length === 0,
+    hasNssWrapper: findNssWrapper() !== undefined,
     missingIdTools: missingTools(['newuidmap', 'newgidmap']),
     ...readIdRanges(username, uid),
   };

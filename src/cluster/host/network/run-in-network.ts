@@ -3,11 +3,12 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { constants, hostname, tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { hostDns } from '../../node/host-files.ts';
 import { DNS_SERVICE_ADDRESS } from '../../node/runtime/cluster-network.ts';
 import { TOOL_PATH } from '../../node/runtime/command-runner.ts';
+import { hostsFolder, resolverVariables } from '../../node/runtime/process/nss-wrapper.ts';
 import { dnsFile, writePodPrograms } from '../../node/runtime/process/pod-programs.ts';
 import { enterClusterNetwork } from '../../node/runtime/sandbox/cluster-namespace.ts';
 import { dataDirectory } from '../directory/data-directory.ts';
@@ -92,7 +93,12 @@ async function runBesideProcesses({
   const names = { hostname: name, fullyQualifiedName: undefined, ip };
   writePodPrograms(dir, { ...names, searches: clusterDomains(namespace) }, dnsFile(runtime));
   const [command = '', ...args] = argv;
-  const env = { ...process.env, PATH: `${dir}:${process.env['PATH'] ?? TOOL_PATH}` };
+  const hostsFile = join(hostsFolder(runtime), basename(namespace));
+  const env = {
+    ...process.env,
+    ...resolverVariables(process.env, { hostsFile }),
+    PATH: `${dir}:${process.env['PATH'] ?? TOOL_PATH}`,
+  };
   return await endAs(spawn(command, args, { stdio: 'inherit', env }), dir);
 }
 

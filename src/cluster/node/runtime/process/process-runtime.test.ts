@@ -20,6 +20,7 @@ describe('process runtime', () => {
           podNetwork: '127.244.0.0/16',
           nodeIndex: 0,
           dnsFile,
+          hostsFolder: join(dir, 'hosts'),
         });
       },
       close: async () => rmSync(dir, { recursive: true }),

@@ -4,7 +4,8 @@
 // - Volumes cannot be mounted, and the host's file system is never touched. A volume for /data is a
 //   symbolic link $ORDINAL_ROOT/data, and programs are told to look there (volume-paths.ts).
 // - A pod has no host name, hosts file or resolv.conf of its own. Replacements for `hostname` and
-//   `getent` give scripts the pod's name and the cluster's DNS instead (pod-programs.ts).
+//   `getent` give scripts the pod's name and the cluster's DNS instead (pod-programs.ts), and a
+//   preloaded library gives other programs the names of pods (nss-wrapper.ts).
 // - Processes are not isolated, and the runtime enforces no resource limits.
 import { chmodSync, mkdirSync, statSync, symlinkSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
@@ -21,6 +22,7 @@ import { environmentOf, searchPath } from '../environment.ts';
 import { findExecutable } from '../find-executable.ts';
 import { RootView } from '../root-view.ts';
 import { pidsWithVariable } from './marked-processes.ts';
+import { resolverVariables } from './nss-wrapper.ts';
 import { writePodPrograms } from './pod-programs.ts';
 import { withVolumePaths } from './volume-paths.ts';
 import { PodRuntime, type PodRuntimeOptions } from '../pod-runtime.ts';
@@ -42,6 +44,8 @@ export interface ProcessRuntimeOptions extends PodRuntimeOptions {
    * server is running.
    */
   readonly dnsFile: string;
+  /** The folder with a hosts file for each namespace. */
+  readonly hostsFolder: string;
   /** A container without a `workingDir` works in the machine's `/`, as in earlier releases. */
   readonly worksInMachineRoot?: boolean;
 }
@@ -75,8 +79,9 @@ export function processAbilities(): RuntimeAbilities {
     notes: [
       'Pods run as plain processes: their IP addresses are loopback addresses of this ' +
         'machine, and a program that binds to 0.0.0.0 occupies the port for all pods.',
-      'Pods use the hostname and DNS of this machine; only the commands `hostname` and ' +
-        '`getent hosts` behave as in a pod.',
+      'Pods use the hostname and DNS of this machine; the commands `hostname` and ' +
+        '`getent hosts` behave as in a pod. With libnss-wrapper, most programs also resolve the ' +
+        'names of pods.',
       'Volumes are located under $ORDINAL_ROOT instead of at their mount paths, and their ' +
         'size is not enforced. Paths in commands, arguments and environment variables are ' +
         'rewritten, but paths in files are not.',
@@ -171,12 +176,15 @@ const PROGRAMS = 'programs';
 function programConfig(
   { pod, container, dir }: Pick<ExecRequest, 'pod' | 'container' | 'dir'>,
   argv: readonly string[],
-  { worksInMachineRoot }: ProcessRuntimeOptions,
+  { worksInMachineRoot, hostsFolder }: ProcessRuntimeOptions,
 ): ContainerConfig {
   const { id, config } = container;
   const root = join(dir, 'rootfs');
   const told = withVolumePaths({ ...config, argv }, root);
+  const given = Object.fromEntries(told.env.map(({ name, value }) => [name, value]));
+  const resolver = resolverVariables(given, { hostsFile: join(hostsFolder, pod.config.namespace) });
   const own = [
+    ...Object.entries(resolver).map(([name, value]) => ({ name, value })),
     { name: 'PATH', value: `${join(dir, PROGRAMS)}:${searchPath(told)}` },
     { name: 'ORDINAL_ROOT', value: root },
     { name: MARKER, value: id },
