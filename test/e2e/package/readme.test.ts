@@ -38,51 +38,68 @@ function commandsIn(path: string, from: string, to: string): string {
   return blocks.join('\n');
 }
 
-test('the README runs a manifest with Node.js alone, without root, kubectl or a registry', async () => {
-  const home = mkdtempSync(join(tmpdir(), 'ordinal-alone-'));
-  const [bin, clone] = [join(home, 'bin'), join(home, 'clone')];
-  for (const name of ['package.json', 'bin', 'examples', 'dist']) {
-    cpSync(at(name), join(clone, name), { recursive: true });
-  }
-  for (const name of ['node-sqlite3-wasm', 'undici']) {
-    const path = join('node_modules', name);
-    cpSync(at(path), join(clone, path), { recursive: true, dereference: true });
-  }
-  mkdirSync(bin);
-  cpSync(process.execPath, join(bin, 'node'), { mode: constants.COPYFILE_FICLONE });
-  writeFileSync(join(bin, 'kubectl'), '#!/bin/sh\necho kubectl was run >&2; exit 1', {
-    mode: 0o755,
-  });
-  chmodSync(home, 0o777);
-  const env = {
-    HOME: home,
-    PATH: `${bin}:/usr/bin:/bin`,
-    HTTPS_PROXY: 'http://127.0.0.1:1',
-    no_proxy: '127.0.0.1',
-  };
-  const user = process.getuid?.() === 0 ? { uid: NOBODY, gid: NOBODY } : {};
-  const run = (script: string) =>
-    promisify(execFile)('sh', ['-ec', script], { env, cwd: clone, ...user });
-  // The dashboard runs until Ctrl-C, and has its own tests.
-  const lines = commandsIn('README.md', '## Run your own', '## What a set').replace(
-    /^.* ui .*$/m,
-    '',
-  );
-  try {
-    const { stdout } = await run(lines);
-    expect(stdout).toMatch(
-      /web-0 is ready[^]*web-1 was created[^]*web-1 is ready[^]*web-2 was created/,
+/** The commands of the README's table. `check` starts a cluster of its own, and has its own tests. */
+function commandsOfTable(): string[] {
+  const cells = readFileSync(at('README.md'), 'utf8').match(/(?<=^\|.*\| `)ordinal [^`]*/gm) ?? [];
+  expect(cells).toContainEqual(expect.stringContaining(' adopt '));
+  return cells
+    .filter((line) => !line.startsWith('ordinal check'))
+    .map((line) => line.replace('ordinal', 'node bin/ordinal.js'))
+    .map((line) => (line.includes(' audit ') ? `${line} || echo "audit exits with $?"` : line));
+}
+
+test.for(['auto', 'process'])(
+  'the README works in its order with the runtime %s, without root, kubectl or a registry',
+  { timeout: 300_000 },
+  async (runtime) => {
+    const home = mkdtempSync(join(tmpdir(), 'ordinal-alone-'));
+    const [bin, clone] = [join(home, 'bin'), join(home, 'clone')];
+    for (const name of ['package.json', 'bin', 'examples', 'dist']) {
+      cpSync(at(name), join(clone, name), { recursive: true });
+    }
+    for (const name of ['node-sqlite3-wasm', 'undici']) {
+      const path = join('node_modules', name);
+      cpSync(at(path), join(clone, path), { recursive: true, dereference: true });
+    }
+    mkdirSync(bin);
+    cpSync(process.execPath, join(bin, 'node'), { mode: constants.COPYFILE_FICLONE });
+    writeFileSync(join(bin, 'kubectl'), '#!/bin/sh\necho kubectl was run >&2; exit 1', {
+      mode: 0o755,
+    });
+    chmodSync(home, 0o777);
+    const env = {
+      HOME: home,
+      ORDINAL_RUNTIME: runtime,
+      PATH: `${bin}:/usr/bin:/bin`,
+      HTTPS_PROXY: 'http://127.0.0.1:1',
+      no_proxy: '127.0.0.1',
+    };
+    const user = process.getuid?.() === 0 ? { uid: NOBODY, gid: NOBODY } : {};
+    const run = (script: string) =>
+      promisify(execFile)('sh', ['-ec', script], { env, cwd: clone, ...user });
+    // The dashboard runs until Ctrl-C, and has its own tests.
+    const lines = commandsIn('README.md', '## Run your own', '## What a set').replace(
+      /^.* ui .*$/m,
+      '',
     );
-    expect(stdout).toMatch(
-      /^web-2 +(web-2.nginx.default.svc.cluster.local|127[.\d]+) +www-web-2$/m,
-    );
-    expect(stdout).toMatch(/^started on web-0$[^]*"www-web-2" deleted/m);
-    expect(stdout).toContain('ordinal stopped');
-  } finally {
-    await run('node bin/ordinal.js down --now --wipe');
-    rmSync(home, { recursive: true, force: true });
-  }
-});
+    const cleanUp = commandsIn('README.md', '## Where Stateful', '## Limits');
+    try {
+      const { stdout } = await run([lines, ...commandsOfTable(), cleanUp].join('\n'));
+      expect(stdout).toMatch(/^audit exits with 1$[^]*ordinalset\S* "web" deleted/m);
+      expect(stdout).toMatch(
+        /web-0 is ready[^]*web-1 was created[^]*web-1 is ready[^]*web-2 was created/,
+      );
+      expect(stdout).toMatch(
+        /^web-2 +(web-2.nginx.default.svc.cluster.local|127[.\d]+) +www-web-2$/m,
+      );
+      expect(stdout).toMatch(/^started on web-0$[^]*"www-web-2" deleted/m);
+      expect(stdout).toContain('ordinal stopped');
+    } finally {
+      await run('node bin/ordinal.js down --now --wipe');
+      rmSync(home, { recursive: true, force: true });
+    }
+  },
+);
 
 describeWithKubectl('the first steps of the documents', () => {
   const home = mkdtempSync(join(tmpdir(), 'ordinal-first-'));
