@@ -2,6 +2,7 @@
 import { Command } from 'commander';
 import { OrdinalError, errorMessage } from '../core/base/errors.ts';
 import { addExamples } from './examples-in-help.ts';
+import { policyNote } from './policy-note.ts';
 import { answerTo, isMeantForKubectl } from './other-words.ts';
 import { withLocalInvocation } from '../core/shell/printed-commands.ts';
 import { tolerateUnreadOutput } from '../cluster/host/unread-output.ts';
@@ -71,7 +72,7 @@ export function errorText(error: unknown): string {
       ? ''
       : ` (${withLocalInvocation(forChosenCluster(action).replace(/\.$/, ''))})`;
   const code = error instanceof OrdinalError ? ` [${error.code}]` : '';
-  const text = `ordinal: ${forChosenCluster(errorMessage(error))}${hint}${code}\n`;
+  const text = `ordinal: ${forChosenCluster(errorMessage(error))}${hint}${code}\n${policyNote(errorMessage(error))}`;
   // The message may quote a name from a manifest, which must not control the terminal.
   return text.split(/\r?\n/).map(terminalLine).join('\n');
 }

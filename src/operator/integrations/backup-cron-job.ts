@@ -4,6 +4,7 @@ import {
   AZURE_IDENTITY_LABELS,
   NO_MESH_ANNOTATIONS,
   NO_MESH_LABELS,
+  SCHEDULE_LABELS,
 } from '../../core/api/ordinal/addon-marks.ts';
 
 /** The controller's image has no restic, so each pod copies it from restic's own image. */
@@ -29,7 +30,11 @@ const NATIVE_SIDECARS = {
 const DEADLINE_SHARE = 0.85;
 
 const podMetadataOf = ({ target }: SchedulePlan) => ({
-  labels: { ...NO_MESH_LABELS, ...(target.startsWith('restic:azure:') && AZURE_IDENTITY_LABELS) },
+  labels: {
+    ...SCHEDULE_LABELS,
+    ...NO_MESH_LABELS,
+    ...(target.startsWith('restic:azure:') && AZURE_IDENTITY_LABELS),
+  },
   annotations: { ...NO_MESH_ANNOTATIONS, ...NATIVE_SIDECARS },
 });
 

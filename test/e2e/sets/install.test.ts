@@ -8,6 +8,8 @@ import { objectsOf } from '../../../src/core/client/manifest-objects.ts';
 import type { KubernetesObject } from '../../../src/core/api/meta/object.ts';
 import type { Deployment } from '../../../src/core/api/generated/types.ts';
 import { VERSION } from '../../../src/core/base/version.ts';
+import { skipWithout } from '../../../src/cluster/node/runtime/needs-tools.fixture.ts';
+import { manifestOfPage } from '../support/shown-output.ts';
 import { runCommand } from '../support/kubectl.ts';
 import { shell, WAIT_FOR_TERM } from '../support/manifests.ts';
 import { describeUnless, describeWithPods, ordinal, TestServer } from '../support/server.ts';
@@ -16,6 +18,15 @@ const BYTES_MAX = 80e6;
 const IDENTITIES = '{range .items[*]}{.metadata.uid}{.metadata.deletionTimestamp} {end}';
 const hasHelm = (await runCommand(['helm', 'version'], {})).code === 0;
 const engine = ['deployment/ordinal-controller', '-n', 'ordinal-system'];
+
+const REFERENCE = 'docs/reference/controller.md';
+
+const denyAll = (namespace: string) => ({
+  apiVersion: 'networking.k8s.io/v1',
+  kind: 'NetworkPolicy',
+  metadata: { name: 'deny-all', namespace },
+  spec: { podSelector: {}, policyTypes: ['Ingress', 'Egress'] },
+});
 
 describeWithPods('ordinal install', () => {
   const server = new TestServer('--controllers', '*,-ordinalset,-cassandra,-mongodb');
@@ -63,6 +74,9 @@ describeWithPods('ordinal install', () => {
   test('serves OrdinalSets as a non-root user, from a small image', async () => {
     expect(statSync(archive).size).toBeLessThan(BYTES_MAX);
     await server.apply(manifests);
+    // The controller and the operators of all these tests run under the reference's policy.
+    await server.apply(denyAll('ordinal-system'));
+    await server.apply(manifestOfPage(REFERENCE, 'name: ordinal-controller,'));
     await server.kubectl('rollout', 'status', ...engine, '--timeout=60s');
     await createSet('served');
     await server.untilField('ordinalset served', '{.status.readyReplicas}', { is: '2' });
@@ -101,6 +115,35 @@ describeWithPods('ordinal install', () => {
     await server.apply({ ...shop, kind: 'MongoDB', spec: { members: 1, storage: '1Gi' } });
     await server.untilField('ordinalset shop', '{.spec.replicas}', { is: '1', seconds: 90 });
   });
+
+  test(
+    "a schedule in a namespace that denies all traffic fails with a hint, and works with the reference's policy",
+    { timeout: 400_000 },
+    async (context) => {
+      skipWithout(context, ['nft']);
+      await server.kubectl('create', 'namespace', 'closed');
+      await server.apply(denyAll('closed'));
+      await createSet('db', 'closed');
+      const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '50Mi' } } };
+      const metadata = { name: 'backups', namespace: 'closed' };
+      await server.apply({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec });
+      const schedule = ['backup', 'pvc/backups', 'oset/db', '-n', 'closed', '--no-verify'];
+      await server.apply((await ordinal(['integration', ...schedule, '--image', image])).stdout);
+      const run = async (job: string, outcome: string) => {
+        await server.kubectl('create', 'job', job, '--from=cronjob/db-backup', '-n', 'closed');
+        await server.untilField(`job ${job} -n closed`, `{.status.${outcome}}`, {
+          is: '1',
+          seconds: 180,
+        });
+        return await server.kubectl('logs', `job/${job}`, '--all-containers', '-n', 'closed');
+      };
+      expect(await run('denied', 'failed')).toContain('allow it with a NetworkPolicy');
+      const policy = manifestOfPage(REFERENCE, 'name: ordinal-backup-schedule }');
+      await server.apply(policy.replace('metadata: {', 'metadata: { namespace: closed,'));
+      await run('allowed', 'succeeded');
+      await server.kubectl('delete', 'namespace', 'closed');
+    },
+  );
 
   test('gives the built-in roles the same access as to StatefulSets', async () => {
     const canI = async (role: string, ...words: string[]) =>

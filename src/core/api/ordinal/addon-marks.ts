@@ -14,5 +14,8 @@ export const NO_MESH_ANNOTATIONS = {
   'consul.hashicorp.com/connect-inject': 'false',
 };
 
+/** On the pods of every backup schedule, so that a NetworkPolicy can select them. */
+export const SCHEDULE_LABELS = { 'app.kubernetes.io/name': 'ordinal-backup-schedule' };
+
 /** Azure gives the identity of a ServiceAccount only to pods that have this label. */
 export const AZURE_IDENTITY_LABELS = { 'azure.workload.identity/use': 'true' };
