@@ -27,6 +27,7 @@ import {
 import { isInFirstMinutes } from './first-minutes.ts';
 import { makeReason, type Reason } from '../reason.ts';
 import { isRateLimited, pullAdvice } from './pull-advice.ts';
+import { platformAdvice, WRONG_PLATFORM } from './wrong-platform.ts';
 import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
 
@@ -185,7 +186,9 @@ function explainImage(
   const said = state?.waiting?.message ?? '';
   const told = /^Back-off pulling image "[^"]*"$/.test(said) || said === '';
   const cause = told ? newestEvent(facts, pod, isTold)?.message : said;
-  const advice = pullAdvice(`${state?.waiting?.reason} ${cause}`);
+  const advice = WRONG_PLATFORM.test(cause ?? '')
+    ? platformAdvice(pod)
+    : pullAdvice(`${state?.waiting?.reason} ${cause}`);
   return makeReason('ImageNotPulled', {
     message: `image ${wanted} cannot be pulled${cause ? `: ${shortenErrorMessage(cause)}` : ''}`,
     opens:

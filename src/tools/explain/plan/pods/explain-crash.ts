@@ -22,6 +22,7 @@ import { kubectl, logsCommand } from '../command.ts';
 import { makeReason, type Reason } from '../reason.ts';
 import { deniedClaimPath, ownerAdvice } from './denied-files.ts';
 import { runsAsPlainProcesses } from './plain-processes.ts';
+import { platformAdvice } from './wrong-platform.ts';
 
 /**
  * The length at which a line is cut. A kubelet keeps this much of a probe's output, so only log
@@ -163,6 +164,8 @@ const OUTSIDE: readonly [RegExp, (suspects: () => string[]) => string][] = [
   ],
 ];
 
+const NOT_EXECUTABLE = /exec format error/i;
+
 /** The exit code after SIGKILL. */
 const KILLED = 137;
 
@@ -190,7 +193,7 @@ export function mayHaveRejectedData(
   }
   const said = outputOf(pod, status, facts);
   const { cause = 'version' } = loggedCause(pod, status, said) ?? {};
-  const isOutside = OUTSIDE.some(([pattern]) => pattern.test(said));
+  const isOutside = NOT_EXECUTABLE.test(said) || OUTSIDE.some(([pattern]) => pattern.test(said));
   return cause === 'version' && !isOutside && !killingProbe(pod, status, facts);
 }
 
@@ -202,6 +205,10 @@ function loggedCause(pod: Pod, { name }: ContainerStatus, said: string) {
 
 function remedyOf(pod: Pod, status: ContainerStatus, facts: ClusterFacts): { opens: string } {
   const ended = status.state?.terminated ?? status.lastState?.terminated;
+  if (NOT_EXECUTABLE.test(outputOf(pod, status, facts)))
+    return {
+      opens: `${platformAdvice(pod)}; a script without a #! line fails alike. For details:`,
+    };
   if (NEVER_RAN.includes(ended?.reason ?? '')) {
     const lacksCommand = /exec.*(not found|no such file)/i.test(ended?.message ?? '');
     const how = lacksCommand

@@ -1,4 +1,5 @@
 // Advice for image pull errors, matched by the messages of containerd, CRI-O and Ordinal's kubelet.
+import { WRONG_PLATFORM } from './wrong-platform.ts';
 
 const RATE_LIMIT = /toomanyrequests|too many requests|rate limit/i;
 
@@ -27,11 +28,7 @@ const REMEDIES: readonly (readonly [sign: RegExp, remedy: string, cause?: 'image
     /cannot reach|dial tcp|no such host|proxyconnect|(i\/o|handshake) timeout|deadline exceeded|connection re(fused|set)|HTTPS_PROXY/i,
     "the node cannot reach the registry: check its host name, and the node's network, DNS and proxy (HTTPS_PROXY), or use a mirror",
   ],
-  [
-    /for platform|no matching manifest|for (architecture|linux\/)/i,
-    "use an image that is built for the node's platform",
-    'image',
-  ],
+  [WRONG_PLATFORM, "use an image that is built for the node's platform", 'image'],
   [
     /denied|unauthorized|forbidden|authoriz|credentials|imagePullSecret/i,
     'correct the image name, or add imagePullSecrets for its registry',
