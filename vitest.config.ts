@@ -32,7 +32,7 @@ const NIGHTLY = [
   'test/e2e/network/{egress,ingress,link}.test.ts',
   'test/e2e/nodes/{breakage,image-command,images,monitoring,nodes,pods,process-runtime}.test.ts',
   'test/e2e/package/operator-new.test.ts',
-  'test/e2e/sets/{cassandra,controller-image,fencing,install,postgresql,several-clusters}.test.ts',
+  'test/e2e/sets/{cassandra,controller-image,controller-push,fencing,install,postgresql,several-clusters}.test.ts',
   'test/e2e/tools/{check,learn,ui,ui-access}.test.ts',
   'test/e2e/volumes/{cloud-disks,volume-crashes,volumes}.test.ts',
   'test/third-party/{helm/predictions,integrations/cluster,integrations/stopped-alerts}.test.ts',

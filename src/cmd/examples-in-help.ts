@@ -53,7 +53,9 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   'image load': ['ordinal image load app:dev', 'docker save app:dev | ordinal image load -'],
   'image rm': ['ordinal image rm app:dev'],
   'image prune': ['ordinal image prune --all'],
-  'image controller': [`ordinal image controller --tag registry.example.com/ordinal:${VERSION}`],
+  'image controller': [
+    `ordinal image controller --tag registry.example.com/ordinal:${VERSION} --push`,
+  ],
   container: ['ordinal container build'],
   'container build': ['ordinal container build --in podman --tag ordinal-cluster:dev'],
   'container serve': ['ordinal container serve --hand-out nobody'],

@@ -36,12 +36,17 @@ async function buildPrevious(directory: string, commit: string): Promise<string>
 async function followGuide({ cluster, directory }: Stage, checkout: string, heading: string) {
   const guide = readFileSync(join(checkout, 'docs/guides/production.md'), 'utf8');
   const block = /```console\n(.*?)```/s.exec(guide.slice(guide.indexOf(`## ${heading}\n`)))?.[1];
-  const [build = '', push = '', ...rest] = (block ?? '').trim().split(/\s*\n\s*/);
-  const [, archive = '', image] =
-    /^skopeo copy oci-archive:(\S+) docker:\/\/(\S+)$/.exec(push) ?? [];
+  const [build = '', ...others] = (block ?? '').trim().split(/\s*\n\s*/);
+  // Earlier guides push with skopeo.
+  const rest = others.filter((line) => !line.startsWith('skopeo'));
+  const [, image] = /--image (\S+)/.exec(rest.join(' ')) ?? [];
+  const archive = 'ordinal.tar';
   const env = { KUBECONFIG: cluster.api.kubeconfig, DIRECTORY: directory, CHECKOUT: checkout };
   const prelude = 'cd "$DIRECTORY"; ordinal() { node "$CHECKOUT/bin/ordinal.js" "$@"; }';
-  await shell(`${prelude}; ${build} --tag ${image}`, env);
+  await shell(
+    `${prelude}; ${build.replace(' --push', '')} --output ${archive} --tag ${image}`,
+    env,
+  );
   await cluster.loadArchive?.(join(directory, archive));
   await shell([prelude, ...rest].join('\n'), env);
 }

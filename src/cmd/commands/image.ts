@@ -1,6 +1,7 @@
 // Declares the arguments and options of `ordinal image …`.
-import { Command, Option } from 'commander';
+import { Command, InvalidArgumentError, Option } from 'commander';
 import { formatBytes } from '../../core/api/meta/byte-size.ts';
+import { terminalLine } from '../../core/base/terminal-text.ts';
 import { VERSION } from '../../core/base/version.ts';
 import type { ControllerImageOptions } from '../../cluster/host/image/controller-image.ts';
 import {
@@ -107,24 +108,52 @@ function prune(): Command {
     });
 }
 
+const PLATFORMS = ['linux/amd64', 'linux/arm64'];
+
+/** In a fixed order, so that the same platforms give the same index. */
+function platformList(text: string): string[] {
+  const given = text.split(',').map((one) => one.trim());
+  if (given.some((one) => !PLATFORMS.includes(one)))
+    throw new InvalidArgumentError(`Allowed choices are ${PLATFORMS.join(', ')}.`);
+  return PLATFORMS.filter((one) => given.includes(one));
+}
+
+type ControllerOptions = Omit<ControllerImageOptions, 'dataDir' | 'report'>;
+
 function controller(): Command {
-  const platform = new Option(
-    '--platform <platform>',
-    "platform of the cluster's nodes (default: Linux with this machine's architecture)",
-  ).choices(['linux/amd64', 'linux/arm64']);
   return new Command('controller')
-    .description('build the image that `ordinal install` needs, and write it to an archive')
-    .option('-o, --output <file>', 'the archive to write', nonEmpty, 'ordinal-image.tar')
-    .option('--tag <name>', 'name of the image', nonEmpty, `ordinal:${VERSION}`)
-    .addOption(platform)
-    .addOption(baseImageOption())
-    .addOption(
-      engineOption('container engine that fetches the base image (default: any that runs)'),
+    .description(
+      'build the image that `ordinal install` needs, and push it or write it to an archive',
     )
-    .action(async (options: ControllerImageOptions) => {
-      const { writeControllerImage } = await import('../../cluster/host/image/controller-image.ts');
-      const { bytes, platform: built } = await writeControllerImage(PACKAGE_ROOT, options);
-      const line = `${options.output}: ${options.tag}, ${built}, ${formatBytes(bytes)}\n`;
-      process.stdout.write(line, () => process.exit());
+    .option('--tag <name>', 'name of the image', nonEmpty, `ordinal:${VERSION}`)
+    .option('--push', 'push the image to the registry in --tag')
+    .option(
+      '-o, --output <file>',
+      'the archive to write (default without --push: ordinal-image.tar)',
+      nonEmpty,
+    )
+    .option(
+      '--platform <platforms>',
+      "linux/amd64, linux/arm64, or both with a comma (default: this machine's architecture)",
+      platformList,
+    )
+    .addOption(baseImageOption())
+    .addOption(engineOption('let this container engine fetch the base image'))
+    .action(async (options: ControllerOptions) => {
+      const { buildControllerImage } = await import('../../cluster/host/image/controller-image.ts');
+      const { tag, push, output = push ? undefined : 'ordinal-image.tar' } = options;
+      const { bytes, platforms, digest } = await buildControllerImage(PACKAGE_ROOT, {
+        ...options,
+        output,
+        dataDir: resolveClusterLocation({}).dataDir,
+        report: (line) => process.stderr.write(`${terminalLine(line)}\n`),
+      });
+      const lines = [
+        bytes === undefined
+          ? ''
+          : `${output}: ${tag}, ${platforms.join()}, ${formatBytes(bytes)}\n`,
+        push ? `pushed ${tag}@${digest} for ${platforms.join(', ')}\n` : '',
+      ];
+      process.stdout.write(lines.join(''), () => process.exit());
     });
 }

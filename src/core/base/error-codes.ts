@@ -623,7 +623,7 @@ export const ERRORS_BY_TOPIC = {
     },
     ORD_IMAGE_BUILD: {
       cause:
-        'The container engine could not fetch the base image or build on it, or the base image has no Node.js for the platform.',
+        'A container engine could not fetch the base image or build on it, the base image cannot be read, or the base image has no Node.js for the platform.',
       remedy: 'Check access to the registry, or choose another `--base-image`.',
     },
     ORD_IMAGE_DIGEST: {
@@ -664,6 +664,11 @@ export const ERRORS_BY_TOPIC = {
     ORD_IMAGE_PLATFORM: {
       cause: 'The archive contains no image for the platform of this machine.',
       remedy: 'Build or save the image for the platform that the message names.',
+    },
+    ORD_IMAGE_PUSH: {
+      cause:
+        'The registry refused the login, lacks the repository or dropped the connection, or the tag already has another image.',
+      remedy: 'Do what the message says, and repeat the command. A failed push leaves no tag.',
     },
     ORD_IMAGE_STORE: {
       cause: 'The local image store lacks a layer or record, or an operation on its files failed.',

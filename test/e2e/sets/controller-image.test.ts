@@ -13,16 +13,18 @@ const ON_MACOS = {
 };
 
 test.each([
-  [
-    ['--platform', `linux/${OTHER}`],
-    /is needed to fetch .*node.* docker or podman was not found.*ORD_NO_ENGINE/,
-  ],
+  [['--platform', `linux/${OTHER}`], /library\/node.*cannot reach.*ORD_REGISTRY_UNREACHABLE/],
+  [['--in', 'docker'], /is needed to fetch .*node.* docker was not found.*ORD_NO_ENGINE/],
+  [['--push'], /names no registry/],
+  [['--platform', 'linux/amd64,linux/arm64'], /one platform.*--push/],
   [['--platform', 'windows/amd64'], /linux\/amd64, linux\/arm64/],
   [['--tag', 'Upper:1'], /ORD_IMAGE_NAME/],
   [['--tag', `a@sha256:${'0'.repeat(64)}`], /contains a digest/],
 ])('`ordinal image controller` refuses the arguments %j with a message', async (args, message) => {
   const command = [...ordinalWords, 'image', 'controller', ...args];
-  const { code, stderr } = await runCommand(command, { env: { PATH: '' } });
+  // Nobody's registry is asked.
+  const env = { PATH: '', HTTPS_PROXY: 'http://127.0.0.1:1', https_proxy: 'http://127.0.0.1:1' };
+  const { code, stderr } = await runCommand(command, { env });
   expect(stderr).toMatch(message);
   expect(code).toBe(1);
 });

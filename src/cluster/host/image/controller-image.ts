@@ -5,53 +5,120 @@ import { dirname, join } from 'node:path';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { VERSION } from '../../../core/base/version.ts';
 import { parseImageReference } from '../../node/image/reference.ts';
+import { openRegistryClient } from '../../node/image/machine-images.ts';
+import type { RegistryClient } from '../../node/image/registry/client.ts';
+import { ImagePullError } from '../../node/image/registry/pull-error.ts';
 import { findEngine, type EngineCommand } from '../container/engine.ts';
+import { dataDirectory } from '../directory/data-directory.ts';
 import { exportNodeLayer } from './export-node-layer.ts';
-import { OWN_ARCHITECTURE, writeProgramImage, type NodeLayer } from './program-image.ts';
+import { fetchNodeBase } from './fetch-node-base.ts';
+import type { BaseImage, NodeBase } from './node-base.ts';
+import { machineUser, registrySettings } from './place-images.ts';
+import {
+  buildProgramImage,
+  OWN_ARCHITECTURE,
+  registryContentOf,
+  writeImageArchive,
+  type BuiltImage,
+} from './program-image.ts';
+import { pushProgress } from './push-progress.ts';
 
 export interface ControllerImageOptions {
-  readonly output: string;
+  /** The archive to write, if any. */
+  readonly output: string | undefined;
   readonly tag: string;
-  /** `linux/amd64` or `linux/arm64`; default: this machine's architecture. */
-  readonly platform?: string;
+  readonly push?: boolean;
+  /** `linux/amd64`, `linux/arm64` or both; default: this machine's architecture. */
+  readonly platform?: readonly string[];
   readonly baseImage?: string;
   readonly in?: EngineCommand;
+  /** The data directory whose registries.yaml applies. */
+  readonly dataDir: string;
+  /** Gets the lines about the progress. */
+  readonly report: (line: string) => void;
 }
 
 const HOME = '/usr/lib/ordinal';
 const DEFAULT_BASE_IMAGE = 'docker.io/library/node:24-bookworm-slim';
 
-/** `root` is the folder of the package. */
-export async function writeControllerImage(root: string, options: ControllerImageOptions) {
-  const { output, tag, platform = `linux/${OWN_ARCHITECTURE}` } = options;
-  if (parseImageReference(tag).digest !== undefined) {
+/** `root` is the folder of the package. `bytes` is the size of the archive. */
+export async function buildControllerImage(root: string, options: ControllerImageOptions) {
+  const {
+    output,
+    tag,
+    push,
+    report,
+    platform: platforms = [`linux/${OWN_ARCHITECTURE}`],
+  } = options;
+  const reference = checkedTag(options);
+  const onWarning = (text: string) => report(`warning: ${text}`);
+  const settings = registrySettings(dataDirectory(options.dataDir));
+  const { client } = await openRegistryClient(settings, machineUser(), { secrets: [], onWarning });
+  try {
+    const program = { files: programFiles(root), main: `${HOME}/bin/ordinal.js`, version: VERSION };
+    const images: BuiltImage[] = [];
+    for (const platform of platforms)
+      images.push(buildProgramImage(program, await baseOf(client, platform, options)));
+    const bytes = output === undefined ? undefined : writeImageArchive(images[0]!, { output, tag });
+    const content = registryContentOf(images);
+    const { signal } = new AbortController();
+    if (push) await client.push(reference, content, { signal, onProgress: pushProgress(report) });
+    return { platforms, bytes, digest: content.tagged.digest };
+  } finally {
+    await client.close();
+  }
+}
+
+/** Throws OrdinalError `ORD_IMAGE_NAME` and `ORD_IMAGE`. */
+function checkedTag({ tag, push, output, platform = [] }: ControllerImageOptions) {
+  const reference = parseImageReference(tag);
+  if (reference.digest !== undefined) {
     const action = 'use NAME:TAG; a digest is known only after the build';
     throw new OrdinalError('ORD_IMAGE_NAME', `--tag ${tag} contains a digest`, { action });
   }
-  const base = await baseLayer(options, platform);
-  const program = { files: programFiles(root), main: `${HOME}/bin/ordinal.js`, version: VERSION };
-  return { platform, bytes: writeProgramImage({ ...program, output, tag }, base) };
+  if (push && !tag.includes('/')) {
+    const action = `name yours, as in --tag registry.example.com/ordinal:${VERSION}`;
+    throw new OrdinalError('ORD_IMAGE_NAME', `the tag ${tag} names no registry to push to`, {
+      action,
+    });
+  }
+  if (output !== undefined && platform.length > 1) {
+    const action = 'use --push without --output, or build an archive for each platform';
+    throw new OrdinalError('ORD_IMAGE', 'an archive holds the image of one platform', { action });
+  }
+  return reference;
 }
 
-/**
- * Fetches a base layer with Node.js. Returns undefined if this machine's Node.js can be used, which
- * needs no container engine.
- */
-async function baseLayer(
-  options: ControllerImageOptions,
+/** Returns undefined if this machine's Node.js is used. */
+async function baseOf(
+  client: RegistryClient,
   platform: string,
-): Promise<NodeLayer | undefined> {
+  options: ControllerImageOptions,
+): Promise<NodeBase | undefined> {
   // A distribution's Node.js cannot be copied into an image: it is a shared library that loads more
   // files from the machine.
   const isSelfContained = Reflect.get(process.config.variables, 'node_shared') !== true;
-  const fits = platform === `${process.platform}/${OWN_ARCHITECTURE}` && isSelfContained;
+  const isAlone = (options.platform?.length ?? 1) === 1;
+  const fits = platform === `${process.platform}/${OWN_ARCHITECTURE}` && isSelfContained && isAlone;
   if (fits && options.baseImage === undefined && options.in === undefined) return undefined;
-  const image = options.baseImage ?? DEFAULT_BASE_IMAGE;
-  const engine = await findEngine(options.in && [options.in], {
-    reason: `a container engine is needed to fetch ${image} for ${platform}`,
-    action: 'install Docker or Podman',
+  const base = { image: options.baseImage ?? DEFAULT_BASE_IMAGE, platform };
+  // Podman gives this prefix to the images that it has built.
+  if (options.in || base.image.startsWith('localhost/')) return await fromEngine(base, options.in);
+  try {
+    return await fetchNodeBase(client, base, options.report);
+  } catch (error) {
+    if (!(error instanceof ImagePullError)) throw error;
+    // An engine may have the image, or a mirror of its own.
+    return await fromEngine(base).catch(() => Promise.reject(error));
+  }
+}
+
+async function fromEngine(base: BaseImage, command?: EngineCommand): Promise<NodeBase> {
+  const engine = await findEngine(command && [command], {
+    reason: `a container engine is needed to fetch ${base.image} for ${base.platform}`,
+    action: 'install Docker or Podman, or name a base image in a registry',
   });
-  return await exportNodeLayer(engine, { image, platform });
+  return await exportNodeLayer(engine, base);
 }
 
 function programFiles(root: string): Record<string, string> {

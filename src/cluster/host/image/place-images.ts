@@ -31,10 +31,14 @@ export function imageStoreOptions(
     directory: join(directory.images, ids),
     ids,
     prefix: rootless && !keepsUsers ? enterUsers(directory, ids) : [],
-    registriesFile: join(directory.root, 'registries.yaml'),
-    userAgent: `ordinal/${VERSION}`,
+    ...registrySettings(directory),
   };
 }
+
+export const registrySettings = ({ root }: DataDirectory) => ({
+  registriesFile: join(root, 'registries.yaml'),
+  userAgent: `ordinal/${VERSION}`,
+});
 
 /** The current user, whose registry logins and proxy settings apply. */
 export function machineUser(): RegistryUser {

@@ -55,27 +55,34 @@ export interface RegistryUser {
   readonly uid: number;
 }
 
+/** A client with the user's logins, proxies and certificates. The caller closes it. */
+export async function openRegistryClient(
+  { registriesFile, userAgent }: Pick<MachineImagesOptions, 'registriesFile' | 'userAgent'>,
+  user: RegistryUser,
+  { secrets, onWarning }: Pick<MachinePull, 'secrets' | 'onWarning'>,
+) {
+  const registries = await loadRegistries(registriesFile);
+  for (const note of registries.notes) onWarning(`registries.yaml: ${note}`);
+  const own = [registriesKeyring(registries), userKeyring({ ...user, clock: systemClock })];
+  const keyring = joinKeyrings([secretKeyring(secrets), ...own]);
+  const settings = { clock: systemClock, env: user.env, userAgent, keyring, registries };
+  return { client: createRegistryClient(settings), keyring };
+}
+
 export async function openMachineImages(
   options: MachineImagesOptions,
   user: RegistryUser,
 ): Promise<MachineImages> {
-  const { directory, ids, prefix, registriesFile, userAgent } = options;
+  const { directory, ids, prefix } = options;
   const store = await openImageStore({ directory, ids, prefix });
   return {
     store,
     async pull({ secrets, ...request }) {
       try {
-        // Reread each time, because users correct the file while a pull is failing.
-        const registries = await loadRegistries(registriesFile);
-        for (const note of registries.notes) request.onWarning(`registries.yaml: ${note}`);
-        const own = [registriesKeyring(registries), userKeyring({ ...user, clock: systemClock })];
-        const keyring = joinKeyrings([secretKeyring(secrets), ...own]);
-        const client = createRegistryClient({
-          clock: systemClock,
-          env: user.env,
-          userAgent,
-          keyring,
-          registries,
+        // Opened each time, because users correct registries.yaml while a pull is failing.
+        const { client, keyring } = await openRegistryClient(options, user, {
+          ...request,
+          secrets,
         });
         try {
           const platform = linuxPlatform(process.arch);

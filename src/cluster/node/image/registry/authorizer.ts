@@ -31,6 +31,7 @@ export interface AuthorizerOptions {
   readonly credential: Credential | undefined;
   /** The repository name at this endpoint. */
   readonly repository: string;
+  readonly isPush?: boolean;
 }
 
 interface Grant {
@@ -60,8 +61,19 @@ export function createAuthorizer(options: AuthorizerOptions): Authorizer {
     { challenge, from }: NonNullable<typeof asked>,
     signal: AbortSignal,
   ) => {
-    const scope = `repository:${options.repository}:pull`;
-    const request = { challenge, from, login, identityToken, scope, signal };
+    const scope = `repository:${options.repository}:${options.isPush ? 'pull,push' : 'pull'}`;
+    // Some registries deny a token for reading alone if the repository does not exist yet.
+    const parameters = options.isPush
+      ? new Map([...challenge.parameters, ['scope', scope]])
+      : challenge.parameters;
+    const request = {
+      challenge: { ...challenge, parameters },
+      from,
+      login,
+      identityToken,
+      scope,
+      signal,
+    };
     const { value, lifetimeMs } = await requestToken(request, { ...options, redact });
     secrets.add(value);
     grant = { header: `Bearer ${value}`, expiresMs: clock.now() + lifetimeMs - MARGIN_MS };

@@ -1,5 +1,5 @@
-// The registry client: resolves images and downloads their layers. endpoints.ts chooses the hosts,
-// and credentials.ts the logins.
+// The registry client: resolves images, downloads their layers and pushes images. endpoints.ts
+// chooses the hosts, and credentials.ts the logins.
 import type { Clock } from '../../../../core/base/clock.ts';
 import type { ImageReference } from '../reference.ts';
 import { createConnections, type Connections } from './connections.ts';
@@ -10,6 +10,9 @@ import { createHttp } from './http.ts';
 import type { Descriptor } from './manifest.ts';
 import type { Environment } from '../../../../core/client/connection/proxy.ts';
 import { pullBlob, type BlobOptions } from './pull-blob.ts';
+import { ImagePullError } from './pull-error.ts';
+import { pushError } from './push-error.ts';
+import { pushImage, type ImageContent, type PushOptions } from './push-image.ts';
 import { describePullLimit, isRunningLow, limitAdvice } from './notices.ts';
 import {
   isUnchanged,
@@ -17,7 +20,7 @@ import {
   type ResolvedImage,
   type ResolveImageOptions,
 } from './resolve-image.ts';
-import { createSession, type Session } from './session.ts';
+import { createSession, type Session, type SessionOptions } from './session.ts';
 import { tryEachEndpoint, type SuccessfulAttempt } from './try-in-turn.ts';
 
 export interface RemoteImage extends Omit<ResolvedImage, 'notices'> {
@@ -50,6 +53,8 @@ export interface RegistryClient {
    * OrdinalError `ORD_IMAGE_FILE` for disk errors. A partial download is kept.
    */
   download(image: RemoteImage, blob: Descriptor, options: BlobOptions): Promise<void>;
+  /** Writes to the registry itself, never to a mirror. Throws OrdinalError `ORD_IMAGE_PUSH`. */
+  push(reference: ImageReference, content: ImageContent, options: PushOptions): Promise<void>;
   /** Ends all connections. */
   close(): Promise<void>;
 }
@@ -152,8 +157,35 @@ export function createRegistryClient(options: RegistryClientOptions): RegistryCl
       await pullBlob(blob, context, blobOptions);
     },
 
+    push: (...request) => pushToRegistry({ ...options, http, plainHosts, registries }, ...request),
     close: () => connections.close(),
   };
+}
+
+type PushContext = Pick<SessionOptions, 'http' | 'clock' | 'plainHosts'> & {
+  readonly keyring: Keyring;
+  readonly registries: Registries;
+};
+
+async function pushToRegistry(
+  { registries, keyring, ...context }: PushContext,
+  reference: ImageReference,
+  content: ImageContent,
+  options: PushOptions,
+): Promise<void> {
+  const push = { ...options, ...context, tries: TRIES };
+  await tryEachEndpoint({
+    reference,
+    endpoints: endpointsOf(reference, registries)
+      .filter(({ mirrorOf }) => !mirrorOf)
+      .slice(-1),
+    keyring,
+    signal: options.signal,
+    open: (endpoint, credential) => createSession({ ...push, endpoint, credential, isPush: true }),
+    attempt: (session) => pushImage(content, reference.tag ?? 'latest', { ...push, session }),
+  }).catch((error: unknown) => {
+    throw error instanceof ImagePullError ? pushError(reference, error) : error;
+  });
 }
 
 function newWarningsOf(

@@ -1,5 +1,6 @@
 // Sends one request to a registry, and follows its redirects. Authorization is one layer above, and
 // retries are in retrying.ts.
+import type { Readable } from 'node:stream';
 import type { Dispatcher } from 'undici';
 import { connectionFailure, isUnknownCaError } from './connection-failure.ts';
 import type { Connections } from './connections.ts';
@@ -8,11 +9,12 @@ import { RegistryFailure } from './registry-failure.ts';
 export interface HttpRequest {
   readonly url: URL;
   /** Default: GET */
-  readonly method?: 'GET' | 'HEAD' | 'POST';
+  readonly method?: 'GET' | 'HEAD' | 'POST' | 'PUT';
   readonly headers?: Readonly<Record<string, string>>;
   /** Sent to the host of `url` only, never to where it redirects. */
   readonly authorization?: string | undefined;
-  readonly body?: string;
+  /** A stream is opened anew for each attempt. */
+  readonly body?: string | Uint8Array | (() => Readable) | undefined;
   readonly signal: AbortSignal;
 }
 
@@ -59,7 +61,7 @@ export function createHttp({ connections, userAgent, stallMs, plainHosts }: Http
         ...headers,
         ...(authorization === undefined ? {} : { authorization }),
       },
-      body,
+      body: typeof body === 'function' ? body() : body,
       signal,
       headersTimeout: stallMs,
       bodyTimeout: stallMs,

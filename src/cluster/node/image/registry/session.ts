@@ -3,7 +3,13 @@ import type { Clock } from '../../../../core/base/clock.ts';
 import { createAuthorizer, type Authorizer } from './authorizer.ts';
 import type { Credential } from './credentials.ts';
 import type { Endpoint } from './endpoints.ts';
-import { discardResponseBody, type Http, type HttpReply, type HttpRequest } from './http.ts';
+import {
+  assertNoDowngrade,
+  discardResponseBody,
+  type Http,
+  type HttpReply,
+  type HttpRequest,
+} from './http.ts';
 import { failureOf, readBody } from './reply.ts';
 import { withRetries } from './retrying.ts';
 
@@ -18,10 +24,12 @@ export interface Session {
   load(request: SessionRequest & { readonly bytesMax: number }): Promise<LoadedReply>;
 }
 
-export interface SessionRequest extends Pick<HttpRequest, 'headers' | 'signal'> {
-  /** Relative to the repository. */
-  readonly path: string;
-  readonly method?: 'GET' | 'HEAD';
+export interface SessionRequest extends Pick<
+  HttpRequest,
+  'method' | 'headers' | 'body' | 'signal'
+> {
+  /** Relative to the repository, or the URL that the registry has named for an upload. */
+  readonly path: string | URL;
   readonly accepts?: readonly number[];
 }
 
@@ -37,6 +45,8 @@ export interface SessionOptions {
   readonly plainHosts: ReadonlySet<string>;
   readonly endpoint: Endpoint;
   readonly credential: Credential | undefined;
+  /** Asks for tokens that allow writing. */
+  readonly isPush?: boolean;
   /** The maximum number of attempts. */
   readonly tries: number;
 }
@@ -52,9 +62,13 @@ export function createSession(options: SessionOptions): Session {
   const query = mirrorOf === undefined ? '' : `?ns=${encodeURIComponent(mirrorOf)}`;
 
   const open = async (request: SessionRequest): Promise<HttpReply> => {
-    const { path, headers = {}, method = 'GET', accepts = [], signal } = request;
-    const url = new URL(`${base}/${repository}/${path}${query}`);
-    const reply = await send({ url, headers, method, signal });
+    const { path, headers = {}, method = 'GET', body, accepts = [], signal } = request;
+    const url = path instanceof URL ? path : new URL(`${base}/${repository}/${path}${query}`);
+    const from = new URL(base);
+    assertNoDowngrade(url, { from, plainHosts: options.plainHosts });
+    const sent = { url, headers, method, body, signal };
+    // An upload may go to a storage service, which gets no credentials.
+    const reply = await (url.origin === from.origin ? send(sent) : http.send(sent));
     if (reply.statusCode === 200 || accepts.includes(reply.statusCode)) return reply;
     const redact = (text: string) => authorizer.redact(text);
     throw await failureOf(reply, { host, signal, redact, nowMs: clock.now() });

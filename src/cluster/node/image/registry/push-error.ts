@@ -1,0 +1,26 @@
+// Words the failure of a push. The failures of a registry are worded for a pull.
+import { OrdinalError } from '../../../../core/base/errors.ts';
+import { formatReference, type ImageReference } from '../reference.ts';
+import type { ImagePullError } from './pull-error.ts';
+import type { RegistryFailure } from './registry-failure.ts';
+
+export function pushError(reference: ImageReference, error: ImagePullError): OrdinalError {
+  const { denied, notFound, advice } = error.cause as RegistryFailure;
+  const name = formatReference(reference);
+  const said = error.message.slice(`${name}: `.length);
+  const fail = (reason: string, action: string) =>
+    new OrdinalError('ORD_IMAGE_PUSH', `cannot push ${name}: ${reason}`, { action, cause: error });
+  if (denied) {
+    return fail(
+      said.replace(/^[^(]*/, 'the registry refused the login '),
+      `log in as a user who may write to ${reference.repository}, and check that this repository exists; see "Registry logins" in docs/reference/controller.md`,
+    );
+  }
+  if (notFound) {
+    return fail(
+      said.replace(/^not found/, 'the repository does not exist'),
+      `create the repository ${reference.repository} in the registry, or correct --tag`,
+    );
+  }
+  return fail(said, advice ?? 'run the command again; it skips the layers that have arrived');
+}
