@@ -230,6 +230,22 @@ describe('a stopped OrdinalSet', () => {
     expect(owners()[2]).toBe('Pod');
   });
 
+  it('OS-210: keeps the PVC of a member that had left, if no member leads after the start', async () => {
+    const leader = { selector: { matchLabels: { role: 'primary' } } };
+    await running({ leader, hooks: { leave: { command: ['leave'] } } });
+    await kit.patchPod('web-0', { metadata: { labels: { role: 'primary' } } });
+    kit.refuse(/^DELETE pods/, () => statusError('Forbidden', 'not now'));
+    await edit({ replicas: 2 });
+    expect(kit.pod('web-2').metadata.annotations?.[HOOK_DONE]).toBe('leave');
+    await edit({ stopped: true });
+    kit.refuse(/./, undefined);
+    await kit.pass(10_000);
+    await edit({ stopped: false });
+    await kit.ready('web-0', 'web-1');
+    await kit.pass(700_000);
+    expect([kit.set().status?.stop, owners()[2]]).toEqual([undefined, 'OrdinalSet']);
+  });
+
   it('OS-210: a member that had begun to leave continues after the start', async () => {
     await running({ hooks: { leave: { command: ['fails'] } } });
     await edit({ replicas: 2 });

@@ -203,3 +203,24 @@ it('OS-404: the volume that a migration leaves gets neither the new size nor the
   // It does not migrate while it is broken, and may need the space to recover.
   expect([sizeOf(0), sizeOf(1)]).toEqual(['2Gi', '1Gi']);
 });
+
+it('OS-416: an edit keeps the labels and annotations that others have put on a PVC', async () => {
+  await start();
+  const others = { labels: { tier: 'gold' }, annotations: { 'backup.example.com/plan': 'hourly' } };
+  await byHand(0, { metadata: others });
+  await edit({ labels: { team: 'shop' }, annotations: { owner: 'shop' } });
+  expect(claim(0).metadata).toMatchObject({
+    labels: { ...others.labels, team: 'shop' },
+    annotations: { ...others.annotations, owner: 'shop' },
+  });
+});
+
+it('OS-416: the PVCs of a stopped set stay as they are until it has started', async () => {
+  await start();
+  await edit({}, { stopped: true });
+  await edit({ labels: { team: 'shop' } });
+  expect(claim(0).metadata.labels).not.toHaveProperty('team');
+  await edit({ labels: { team: 'shop' } }, { stopped: false });
+  await kit.ready('web-0', 'web-1');
+  expect(claim(0).metadata.labels).toHaveProperty('team');
+});
