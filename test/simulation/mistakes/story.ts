@@ -24,6 +24,8 @@ import {
 type Workload = (cluster: Cluster, step: Step) => Promise<unknown>;
 
 const releases = new WeakMap<Cluster, Release>();
+/** The stories whose user has applied a mistake. */
+const withMistakes = new WeakSet<Cluster>();
 
 /** What the user's manifest says now, apart from its mistakes. */
 export const releaseOf = (cluster: Cluster) => releases.get(cluster) ?? FIRST_RELEASE;
@@ -44,6 +46,7 @@ function applyMistake(
   { pick, ...change }: Pick<Step, 'pick'> & Partial<Release>,
 ) {
   const manifest = manifestOf({ ...releaseOf(cluster), ...change });
+  withMistakes.add(cluster);
   mistakes[pick % mistakes.length]!(manifest);
   return changeSpec(cluster, manifest);
 }
@@ -124,8 +127,9 @@ export const adopt: Workload = async (cluster, step) => {
   try {
     await adoptSet({ client, clock, namespace: NAMESPACE, name, from: 'StatefulSet' });
   } catch (error) {
-    if (!/no controller for OrdinalSets|would not be a valid OrdinalSet/.test(String(error)))
-      throw error;
+    const isOfMistake =
+      withMistakes.has(cluster) && /would not be a valid OrdinalSet/.test(String(error));
+    if (!isOfMistake && !/no controller for OrdinalSets/.test(String(error))) throw error;
     await users.pause(5_000);
     await adopt(cluster, step);
   }
