@@ -128,13 +128,13 @@ test.for(RULES)(
   },
 );
 
-test('each row in docs/reference/deletions.md gives one of the four allowed reasons for a deletion', () => {
+test('each occasion in docs/reference/deletions.md gives one of the four allowed reasons for a deletion', () => {
   const page = readFileSync(new URL('../../docs/reference/deletions.md', import.meta.url), 'utf8');
-  const [table = ''] = page.slice(page.indexOf('| Occasion')).split('\n\n');
-  const reasons = table
-    .split('\n')
-    .slice(2)
-    .map((row) => row.split('|')[3]?.trim());
+  const [section = ''] = page.slice(page.indexOf('## Occasions')).split('\n## ');
+  const [, ...occasions] = section.split('\n- ');
+  const reasons = occasions.map(
+    (text) => /\*\*\s+\(([^)]*)\):/.exec(text.replaceAll(/\s+/g, ' '))?.[1],
+  );
   expect(new Set(reasons.flatMap((cell) => cell?.split(', ')))).toEqual(
     new Set(['empty', 'own copy', 'stored', 'asked']),
   );
