@@ -1,4 +1,4 @@
-// In a pod, such as that of a backup schedule, a connection that fails may have met a NetworkPolicy.
+// In a pod, such as that of a backup schedule, a failed connection may have met a NetworkPolicy.
 
 /** Most network plugins drop such packets, also those for DNS. Some reject them. */
 const BLOCKED =

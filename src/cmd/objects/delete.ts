@@ -164,7 +164,7 @@ async function tellOfHolders(
   for (const holder of await readClaimHolders(client, claim)) {
     const deletion = commandOf('ordinal', 'delete', holder, '-n', namespaceOf(claim));
     printNote(
-      `${holder} still uses it. To delete that too, and with it the data of this PVC, press Ctrl-C and run:`,
+      `${holder} still uses it. To delete that too, and with it the data of this PVC, press Ctrl-C, and run and confirm this:`,
     );
     printNote(`  ${commandWriter(options).command(deletion)}`);
   }

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { parse } from 'yaml';
+import type { Pod } from '../../../src/core/api/generated/types.ts';
 import { skipWithout } from '../../../src/cluster/node/runtime/needs-tools.fixture.ts';
 import { at } from '../../support/source-files.ts';
 import { runCommand } from '../support/kubectl.ts';
@@ -91,8 +92,8 @@ describeUnless(noPods, 'the repair of a member', () => {
       const read = async (what: string) =>
         JSON.parse(await run(`ordinal get ${what} -o json`)).items;
       const others = async () => [
-        (await read('pvc')).map(({ metadata }: any) => metadata.uid),
-        (await read('pod db-1 db-2')).map(({ status }: any) => status.containerStatuses),
+        (await read('pvc')).map(({ metadata }: Pod) => metadata.uid),
+        (await read('pod db-1 db-2')).map(({ status }: Pod) => status?.containerStatuses),
       ];
       const before = await others();
       await attempt(

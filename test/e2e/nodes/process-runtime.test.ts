@@ -147,7 +147,8 @@ spec:
     const { stderr } = await waiting;
     expect(stderr).toContain('statefulset/db still uses it');
     const [, words = ''] = /^ +.*ordinal\S* (delete .*)$/m.exec(stderr) ?? [];
-    const deletion = await ordinal(words.split(' '), { env });
+    // In a terminal, the user confirms the loss instead.
+    const deletion = await ordinal([...words.split(' '), '--allow-data-loss'], { env });
     expect(deletion.code, stderr + deletion.stderr).toBe(0);
     await server.kubectl('wait', '--for=delete', 'pvc/data-db-0', '--timeout=90s');
   });

@@ -38,7 +38,7 @@ function commandsIn(path: string, from: string, to: string): string {
   return blocks.join('\n');
 }
 
-/** The commands of the README's table. `check` starts a cluster of its own, and has its own tests. */
+/** The commands of the README's table. `check` starts another cluster, and has its own tests. */
 function commandsOfTable(): string[] {
   const cells = readFileSync(at('README.md'), 'utf8').match(/(?<=^\|.*\| `)ordinal [^`]*/gm) ?? [];
   expect(cells).toContainEqual(expect.stringContaining(' adopt '));

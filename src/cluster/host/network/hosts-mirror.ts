@@ -37,7 +37,7 @@ export function createHostsMirror(folder: string, logger: Logger): ZoneMirror & 
 
 export function writeHostsFiles(folder: string, zone: ZoneContent): void {
   const records = zone.flatMap(([, own]) => own);
-  // Only pods have loopback addresses. Cluster IPs lead nowhere here, and the names of ports are only for SRV records.
+  // Only pods have loopback addresses. The names of ports are only for SRV records.
   const entries = records.flatMap((record) =>
     record.type === 'A' &&
     record.name.endsWith(SERVICES) &&

@@ -61,19 +61,7 @@ export function createAuthorizer(options: AuthorizerOptions): Authorizer {
     { challenge, from }: NonNullable<typeof asked>,
     signal: AbortSignal,
   ) => {
-    const scope = `repository:${options.repository}:${options.isPush ? 'pull,push' : 'pull'}`;
-    // Some registries deny a token for reading alone if the repository does not exist yet.
-    const parameters = options.isPush
-      ? new Map([...challenge.parameters, ['scope', scope]])
-      : challenge.parameters;
-    const request = {
-      challenge: { ...challenge, parameters },
-      from,
-      login,
-      identityToken,
-      scope,
-      signal,
-    };
+    const request = { ...withScope(challenge, options), from, login, identityToken, signal };
     const { value, lifetimeMs } = await requestToken(request, { ...options, redact });
     secrets.add(value);
     grant = { header: `Bearer ${value}`, expiresMs: clock.now() + lifetimeMs - MARGIN_MS };
@@ -119,6 +107,14 @@ export function createAuthorizer(options: AuthorizerOptions): Authorizer {
       return true;
     },
   };
+}
+
+/** A push asks for both actions, because some registries deny reading a repository that is new. */
+function withScope(challenge: Challenge, { repository, isPush }: AuthorizerOptions) {
+  if (!isPush) return { challenge, scope: `repository:${repository}:pull` };
+  const scope = `repository:${repository}:pull,push`;
+  const parameters = new Map([...challenge.parameters, ['scope', scope]]);
+  return { challenge: { ...challenge, parameters }, scope };
 }
 
 function withoutAll(text: string, secrets: ReadonlySet<string | undefined>): string {

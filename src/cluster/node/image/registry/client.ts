@@ -111,19 +111,11 @@ export function createRegistryClient(options: RegistryClientOptions): RegistryCl
     return tryEachEndpoint({ reference, endpoints, keyring, signal, open, attempt });
   };
 
-  const remoteImageOf = (
-    reference: ImageReference,
-    answer: SuccessfulAttempt<ResolvedImage>,
-    { keyring = options.keyring }: ResolveOptions,
-  ) => {
-    const { value, session } = answer;
-    const { notices: _, ...resolved } = value;
-    const warnings = newWarningsOf(answer, firstTime);
-    const image = { ...resolved, reference, host: session.endpoint.host, warnings };
-    origins.set(image, { session, keyring });
+  const remoteImageOf = (reference: ImageReference, answer: Answer, resolving: ResolveOptions) => {
+    const image = imageIn(answer, reference, firstTime);
+    origins.set(image, { session: answer.session, keyring: resolving.keyring ?? options.keyring });
     return image;
   };
-
   return {
     async resolve(reference, resolving) {
       const attempt = (session: Session) => resolveImage(session, reference, resolving);
@@ -188,19 +180,23 @@ async function pushToRegistry(
   });
 }
 
-function newWarningsOf(
-  { value, session, refused }: SuccessfulAttempt<ResolvedImage>,
+type Answer = SuccessfulAttempt<ResolvedImage>;
+
+function imageIn(
+  { value, session, refused }: Answer,
+  reference: ImageReference,
   firstTime: (text: string) => boolean,
-): string[] {
+): RemoteImage {
   const { host } = session.endpoint;
-  const { notices, pullLimit: limit } = value;
+  const { notices, ...resolved } = value;
+  const { pullLimit: limit } = resolved;
   const texts = [...refused.map((source) => `rejected the credentials of ${source}`), ...notices];
   const warnings = texts.map((text) => `${host}: ${text}`).filter((text) => firstTime(text));
   // Warn once per host, although the remaining count changes.
   if (limit && isRunningLow(limit) && firstTime(`limit of ${host}`)) {
     warnings.push(`${host}: ${describePullLimit(limit)}. ${limitAdvice(host)}`);
   }
-  return warnings;
+  return { ...resolved, reference, host, warnings };
 }
 
 function isSame(a: Endpoint, b: Endpoint | undefined): boolean {

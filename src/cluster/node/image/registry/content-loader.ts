@@ -72,8 +72,9 @@ export function createContentLoader(
       return isDigest(name) ? name : text(headers['docker-content-digest']);
     },
     async named(name) {
+      const path = `manifests/${name}`;
       if (isDigest(name)) return byDigest('manifests', name);
-      const { bytes, headers } = await load(`manifests/${name}`);
+      const { bytes, headers } = await load(path);
       const declared = headers['docker-content-digest'];
       if (isDigest(declared) && !isContentOf(bytes, declared)) {
         throw invalidContentFailure(`the manifest from ${host} was modified in transit`);

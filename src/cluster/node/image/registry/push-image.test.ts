@@ -73,7 +73,7 @@ async function push(name: string, password = 'secret') {
   const options = { signal: new AbortController().signal, onProgress };
   await client
     .push(parseImageReference(`${registry.host}/team/app:1`), imageOf(name), options)
-    .finally(() => client.close());
+    .finally(() => void client.close());
   return sent;
 }
 

@@ -1,5 +1,5 @@
-// Lets plain processes resolve the names of pods, where the machine has libnss_wrapper. That library
-// is preloaded, and answers from a hosts file before the machine's resolver is asked.
+// Lets plain processes resolve the names of pods, where the machine has libnss_wrapper. That
+// library is preloaded, and answers from a hosts file before the machine's resolver is asked.
 import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { machine } from 'node:os';
 import { dirname, join } from 'node:path';

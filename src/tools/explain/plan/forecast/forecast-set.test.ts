@@ -17,7 +17,6 @@ import {
 import { buildNode } from '../../../../cluster/controllers/scheduler/plan/cluster.fixture.ts';
 import { writeForecast, writeStep } from '../../written.ts';
 import { explainRefusal } from '../sets/explain-creation.ts';
-import { explainSet } from '../sets/explain-set.ts';
 import { buildFacts, memberOf, withObservedStatus } from '../facts.fixture.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { kubectl } from '../command.ts';
@@ -60,25 +59,6 @@ const NEXT = {
   spec: { containers: [{ name: 'c', image: 'b' }] },
 };
 const web = withObservedStatus(buildSet());
-
-it('a scale-down is said to wait until a remaining member is ready', () => {
-  const waiting = { waiting: { reason: 'ErrImagePull' } };
-  const status = {
-    name: 'c',
-    image: 'x',
-    imageID: '',
-    ready: false,
-    restartCount: 0,
-    state: waiting,
-  };
-  const broken = memberOf(web, 0, { state: 'unready', status: { containerStatuses: [status] } });
-  const pods = [broken, ...readyPods(web).slice(1)];
-  const said = forecast(web, { replicas: 1 }, { pods }).rollout.stuck.map(({ how }) => how);
-  expect(said).toContain('web-1…2 will be removed once web-0 is ready');
-  const smaller = { ...web, spec: { ...web.spec, replicas: 1 } } as StatefulSet;
-  const [, others] = explainSet(smaller, buildFacts({ pods })).members;
-  expect(others?.waits[0]?.message).toContain('removed once web-0 is ready');
-});
 
 describe('forecast steps', () => {
   it('of an update start at the highest ordinal, and each takes as long as earlier pod starts', () => {

@@ -17,7 +17,7 @@ const NO_ANSWER = ['Unhealthy', 'Readiness probe failed: no response'];
 /** What `why` says about a set of which only web-0 exists. */
 function explain(
   status: object,
-  { event = NO_ANSWER, log = '', unreadyFor = 600, revision = 'web-new', ...facts }: any = {},
+  { event = NO_ANSWER, log = '', unreadyFor = 600, revision = 'web-new', ...facts } = {},
 ) {
   const base = withObservedStatus(buildSet());
   const set = { ...base, spec: { ...base.spec!, serviceName: 'peers' } };

@@ -1,0 +1,27 @@
+import { expect, it } from 'vitest';
+import type { StatefulSet } from '../../../../core/api/generated/types.ts';
+import { revisionData } from '../../../../statefulset/controller/plan/revisions.ts';
+import {
+  buildSet,
+  NEW_REVISION,
+} from '../../../../statefulset/controller/plan/testing/set-builder.ts';
+import { buildFacts, memberOf, withObservedStatus } from '../facts.fixture.ts';
+import { explainSet } from '../sets/explain-set.ts';
+import { forecastSet } from './forecast-set.ts';
+
+it('plan and why say that a scale-down waits until a remaining member is ready', () => {
+  const live = withObservedStatus(buildSet());
+  const wanted = { ...live, spec: { ...live.spec, replicas: 1 } } as StatefulSet;
+  const state = { waiting: { reason: 'ErrImagePull' } };
+  const status = { name: 'c', image: 'x', imageID: '', ready: false, restartCount: 0, state };
+  const broken = memberOf(live, 0, { state: 'unready', status: { containerStatuses: [status] } });
+  const metadata = { name: 'web-new', labels: { app: 'web' } };
+  const facts = buildFacts({
+    pods: [broken, memberOf(live, 1), memberOf(live, 2)],
+    revisions: [{ ...NEW_REVISION, metadata, data: revisionData(live) }],
+  });
+  const planned = forecastSet({ live, wanted }, facts).rollout.stuck.map(({ how }) => how);
+  expect(planned).toContain('web-1…2 will be removed once web-0 is ready');
+  const [, others] = explainSet(wanted, facts).members;
+  expect(others?.waits[0]?.message).toContain('removed once web-0 is ready');
+});
