@@ -17,7 +17,7 @@ const NO_ANSWER = ['Unhealthy', 'Readiness probe failed: no response'];
 /** What `why` says about a set of which only web-0 exists. */
 function explain(
   status: object,
-  { event = NO_ANSWER, log = '', unreadyFor = 600, revision = 'web-new', ...facts } = {},
+  { event = NO_ANSWER, log = '', unreadyFor = 600, revision = 'web-new', isOverdue = false } = {},
 ) {
   const base = withObservedStatus(buildSet());
   const set = { ...base, spec: { ...base.spec!, serviceName: 'peers' } };
@@ -43,8 +43,8 @@ function explain(
   const metadata = { name: 'peers', namespace: pod.metadata.namespace };
   const services = [{ apiVersion: 'v1', kind: 'Service', metadata, spec: { clusterIP: 'None' } }];
   const logs = new Map([[logKey(pod, 'c'), log]]);
-  const events = [warningAbout(pod, event[0], event[1])];
-  const derived = explainSet(set, buildFacts({ pods: [pod], services, events, logs, ...facts }));
+  const events = [warningAbout(pod, event[0]!, event[1]!)];
+  const derived = explainSet(set, buildFacts({ pods: [pod], services, events, logs, isOverdue }));
   const written = writeExplanation({ ...derived, unread: [] }, writeStep);
   return { derived, written, text: explanationText([written], NOW_MS) };
 }
