@@ -7,8 +7,9 @@ import { parseArgs } from 'node:util';
 
 const USAGE = `Usage: npm run test:real -- [options]
   --cluster real|embedded   where the scenarios run (default: real)
-  --scenario NAME,...       run only these scenarios; advice, sequence and operators name groups
-                            (default: all but the group operators)
+  --scenario NAME,...       run only these scenarios; advice, sequence, operators and rows name
+                            groups (default: all but the groups operators and rows)
+  --column NAME,...         run only these columns of the scenarios rows-...
   --profile NAME,...        run only in these profiles: plain, hardened, placed, meshed, production,
                             addons
   --slice NUMBER            run each scenario in one profile, and one of those that run alone
@@ -21,6 +22,7 @@ const { values } = parseArgs({
   options: {
     cluster: { ...text, default: 'real' },
     scenario: text,
+    column: text,
     profile: text,
     slice: text,
     'one-profile': { type: 'boolean' },
@@ -71,7 +73,10 @@ if (ownsCluster && run('test/real/cluster.sh', ['up', directory, '--nodes', '4']
   process.exit(1);
 }
 const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--config', 'test/real/vitest.config.ts'];
-const tested = run(process.execPath, vitest, { SCENARIO_OPTIONS: JSON.stringify(options) });
+const tested = run(process.execPath, vitest, {
+  SCENARIO_OPTIONS: JSON.stringify(options),
+  ROWS_COLUMNS: values.column,
+});
 // An interrupted scenario has not stopped its second cluster.
 if (existsSync(`${directory}-second`)) run('test/real/cluster.sh', ['down', `${directory}-second`]);
 const stopped = ownsCluster ? run('test/real/cluster.sh', ['down', directory]) : 0;

@@ -1,4 +1,5 @@
 // All scenarios, and the ways to choose among them.
+import { rowScenarios } from '../rows/table.ts';
 import { adviceScenarios } from './advice/table.ts';
 import { argoCdScenario } from './argo-cd.ts';
 import { auditScenario } from './audit.ts';
@@ -131,6 +132,7 @@ export const scenarios: readonly Scenario[] = [
       needsRealCluster: true,
       usesRestic: true,
     })),
+  ...rowScenarios,
 ];
 
 export interface Selection {
@@ -156,6 +158,7 @@ export function selectRuns(selection: Selection): Run[] {
     'advice',
     'sequence',
     'operators',
+    'rows',
     ...PROFILES,
     ...NAMED_PROFILES,
   ];

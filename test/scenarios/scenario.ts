@@ -12,8 +12,8 @@ export interface Scenario {
   readonly profiles?: readonly Profile[];
   /** It disturbs nodes or needs much CPU, so no other scenario runs at the same time. */
   readonly runsAlone?: boolean;
-  /** It runs only if it or this group is named, because the group takes hours. */
-  readonly group?: 'operators';
+  /** It runs only if it or this group is named, because the group takes long. */
+  readonly group?: 'operators' | 'rows';
   /** Default: 15 minutes. */
   readonly timeoutMs?: number;
   readonly needsRealCluster?: boolean;

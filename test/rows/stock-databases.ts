@@ -1,0 +1,132 @@
+// The databases of the table, as their official images run them, and how each is asked for rows.
+import { connectToPod } from 'ordinalset';
+import { commandRunnerFor, type RunCommand } from '../../operators/mongodb/session.ts';
+import type { TestNamespace } from '../scenarios/test-namespace.ts';
+
+export interface StockDatabase {
+  readonly name: string;
+  /** Its name in test/real/images.sh. */
+  readonly testImage: string;
+  readonly image: string;
+  readonly port: number;
+  readonly env: Readonly<Record<string, string>>;
+  /** Where it keeps its files by default. */
+  readonly directory: string;
+  /** What it needs in addition to start on a PVC there. */
+  readonly envOnPvc?: Readonly<Record<string, string>>;
+  /** Where users mount its PVC by mistake. */
+  readonly wrongPath: string;
+  /** By default it writes its rows to disk only now and then, and when it stops. */
+  readonly savesLate?: true;
+  /** Writes `ROWS` rows with this mark, and resolves when they are acknowledged. */
+  write(namespace: TestNamespace, mark: string): Promise<unknown>;
+  /** Rejects if the server does not answer. A missing table has no rows. */
+  count(namespace: TestNamespace, mark: string): Promise<number>;
+  /** A shell command that prints that count, if the image has a client. */
+  readonly countCommand?: (mark: string) => string;
+}
+
+/** With a hundred changes, Redis would save by itself after five minutes. */
+export const ROWS = 20;
+export const MEMBER = 'db-0';
+
+const IDS = Array.from({ length: ROWS }, (_, id) => id);
+const PASSWORD = 'for-tests';
+
+function withClient(writeCommand: (mark: string) => string, countCommand: typeof writeCommand) {
+  return {
+    countCommand,
+    write: (namespace, mark) => namespace.shell(MEMBER, writeCommand(mark)),
+    async count(namespace, mark) {
+      const answer = await namespace.shell(MEMBER, countCommand(mark));
+      if (!/^\d+$/.test(answer)) throw new Error(`the answer is not a count: ${answer}`);
+      return Number(answer);
+    },
+  } satisfies Partial<StockDatabase>;
+}
+
+function withSql(client: string, ...setup: string[]) {
+  const table = 'create table if not exists ledger (mark text, id int)';
+  const run = (query: string) => `${client} "${[...setup, table, query].join('; ')}"`;
+  return withClient(
+    (mark) => run(`insert into ledger values ${IDS.map((id) => `('${mark}', ${id})`).join()}`),
+    (mark) => run(`select count(*) from ledger where mark = '${mark}'`),
+  );
+}
+
+const postgres: StockDatabase = {
+  name: 'postgres',
+  testImage: 'postgres',
+  image: 'postgres:17',
+  port: 5432,
+  env: { POSTGRES_PASSWORD: PASSWORD },
+  directory: '/var/lib/postgresql/data',
+  // initdb refuses a directory with lost+found.
+  envOnPvc: { PGDATA: '/var/lib/postgresql/data/pgdata' },
+  wrongPath: '/data',
+  ...withSql('psql -h 127.0.0.1 -U postgres -qAt -c'),
+};
+
+const mariadb: StockDatabase = {
+  name: 'mariadb',
+  testImage: 'stock-mariadb',
+  image: 'mariadb:10.11',
+  port: 3306,
+  env: { MARIADB_ROOT_PASSWORD: PASSWORD },
+  directory: '/var/lib/mysql',
+  wrongPath: '/var/lib/mariadb',
+  ...withSql(`mariadb -uroot -p${PASSWORD} -Nse`, 'create database if not exists shop', 'use shop'),
+};
+
+const redis: StockDatabase = {
+  name: 'redis',
+  testImage: 'stock-redis',
+  image: 'redis:7',
+  port: 6379,
+  env: {},
+  directory: '/data',
+  wrongPath: '/var/lib/redis',
+  savesLate: true,
+  ...withClient(
+    (mark) => `redis-cli -e sadd ${mark} ${IDS.join(' ')}`,
+    (mark) => `redis-cli -e scard ${mark}`,
+  ),
+};
+
+const MONGODB_PORT = 27_017;
+const ANSWER_MS = 30_000;
+
+async function atMongodb<T>(
+  { cluster, name }: TestNamespace,
+  act: (run: RunCommand) => Promise<T>,
+): Promise<T> {
+  const signal = AbortSignal.timeout(ANSWER_MS);
+  const target = { namespace: name, pod: MEMBER, port: MONGODB_PORT, signal };
+  const stream = await connectToPod(cluster.api.connection, target);
+  try {
+    return await act(commandRunnerFor(stream));
+  } finally {
+    stream.destroy();
+  }
+}
+
+const mongo: StockDatabase = {
+  name: 'mongo',
+  testImage: 'mongodb',
+  image: 'mongo:8.0',
+  port: MONGODB_PORT,
+  env: {},
+  directory: '/data/db',
+  wrongPath: '/var/lib/mongodb',
+  write(namespace, mark) {
+    const documents = IDS.map((id) => ({ mark, id }));
+    const insert = { insert: 'ledger', documents, writeConcern: { j: true } };
+    return atMongodb(namespace, (run) => run(insert, 'shop'));
+  },
+  async count(namespace, mark) {
+    const count = { count: 'ledger', query: { mark } };
+    return (await atMongodb(namespace, (run) => run<{ n: number }>(count, 'shop'))).n;
+  },
+};
+
+export const STOCK_DATABASES = { postgres, mariadb, redis, mongo };
