@@ -109,7 +109,13 @@ async function baseOf(
   } catch (error) {
     if (!(error instanceof ImagePullError)) throw error;
     // An engine may have the image, or a mirror of its own.
-    return await fromEngine(base).catch(() => Promise.reject(error));
+    return await fromEngine(base).catch(() => {
+      // The advice of a pull would be about this machine's platform.
+      const action = 'choose another --base-image or --platform';
+      throw error.kind === 'invalid'
+        ? new OrdinalError(error.code, error.message, { action })
+        : error;
+    });
   }
 }
 
