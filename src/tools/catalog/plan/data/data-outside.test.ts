@@ -105,3 +105,18 @@ test.for([
 test('a plain process has no container whose files could be lost for certain', () => {
   expect(answer('postgres:17', running('postgres'), 'process://0.2.0')).toBe(`guess ${PGDATA}`);
 });
+
+test.for(['"$PGDATA"', '$PGDATA', PGDATA])(
+  'a script that only names %s before another path moves nothing',
+  (word) => {
+    const containerFor = (path: string) => ({
+      command: ['sh', '-c', `chown postgres ${word} ${path}; exec docker-entrypoint.sh postgres`],
+    });
+    expect(
+      answer('postgres:17', { mountPath: PGDATA, container: containerFor('/var/run/postgresql') }),
+    ).toBe('sound');
+    expect(answer('postgres:17', { ...WRONG, container: containerFor('/mnt/archive') })).toContain(
+      PGDATA,
+    );
+  },
+);

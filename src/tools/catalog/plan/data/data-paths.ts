@@ -21,8 +21,13 @@ const ABOUT_DATA = /data|storage|store|db/i;
 const ABOUT_FILES = /dir|path|home|root|folder/i;
 const ABOUT_OTHER_FILES =
   /log(?!in)|te?mp|cache|conf|cert|tls|ssl|plugin|sock|pid|backup|script|provision|init|_file$|^path$/i;
+/** In `chown "$PGDATA" /run` and `chown /var/data /run`, the word before the path sets nothing. */
+const SETTING_START = String.raw`(?<![\w.$-])(?!(?<=/)[\w.-]+["']?[ \t]+["']?/)`;
 /** `--dir=/data`, `--dir /data`, `dir: "/data"` and `dir = /data`. */
-const SETTING = /(?<![\w.-])-{0,2}([a-z][\w.-]{0,80})["']?[ \t]*[=: \t][ \t]*["']?(\/[\w./-]+)/gi;
+const SETTING = new RegExp(
+  String.raw`${SETTING_START}-{0,2}([a-z][\w.-]{0,80})["']?[ \t]*[=: \t][ \t]*["']?(/[\w./-]+)`,
+  'gi',
+);
 
 export const isDataSetting = (setting: string) => ABOUT_DATA.test(setting) || setting === 'dir';
 
@@ -102,7 +107,7 @@ export function comparablePathsOf(
  */
 export function valueOfOption(option: RegExp, texts: readonly string[]): string | undefined {
   const pattern = new RegExp(
-    String.raw`(?<![\w.-])(?:--)?(?:${option.source})["']?[ \t]*[=: \t][ \t]*["']?(/[\w./-]*)(?![\w./$-])`,
+    String.raw`${SETTING_START}(?:--)?(?:${option.source})["']?[ \t]*[=: \t][ \t]*["']?(/[\w./-]*)(?![\w./$-])`,
     'g',
   );
   const valuesIn = (text: string) => Array.from(text.matchAll(pattern), ([, path]) => path);
