@@ -10,7 +10,7 @@ import {
   type KubernetesObject,
 } from '../../core/api/meta/object.ts';
 import { reportedStall, type Stall } from '../../core/api/ordinal/accepted-spec.ts';
-import { isDividedSet, type AnySet } from '../../core/api/ordinal/any-set.ts';
+import { isDividedSet, isStoppedOrStarting, type AnySet } from '../../core/api/ordinal/any-set.ts';
 import { groupVersion } from '../../core/api/resource-definition.ts';
 import type { Client } from '../../core/client/client.ts';
 import { refusalOf } from '../../statefulset/controller/acceptance/accept-spec.ts';
@@ -94,7 +94,18 @@ export async function forecastSetChange(
   for (const one of needed) if (comesWith(one, pruned)) exists.set(neededObjectKey(one), false);
   for (const one of needed) if (comesWith(one, manifests)) exists.set(neededObjectKey(one), true);
   const forecast = forecastSet({ ...change, live: before, wanted, stall }, { ...facts, exists });
-  return { ...writeForecast(forecast, write), ...refusal };
+  const notes = [...forecast.notes, ...notesOnWaitingEdit(live, before)];
+  return { ...writeForecast({ ...forecast, notes }, write), ...refusal };
+}
+
+export function notesOnWaitingEdit(live: AnySet | undefined, running: AnySet | undefined) {
+  const isWaiting =
+    live && isStoppedOrStarting(live) && !jsonEqual(live.spec?.template, running?.spec?.template);
+  return isWaiting
+    ? [
+        'the fields are compared with the spec from before the stop; this manifest takes the place of the edit that waits',
+      ]
+    : [];
 }
 
 const comesWith = ({ kind, namespace, name }: NeededObject, all: readonly KubernetesObject[]) =>
