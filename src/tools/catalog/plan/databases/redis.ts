@@ -63,7 +63,7 @@ export const REDIS = {
       },
     ],
     advice:
-      'Set `appendonly yes`. Run `CONFIG SET appendonly yes` first, or the restart loses the data.',
+      'Run `CONFIG SET appendonly yes` first, or a restart loses the data. Then set `appendonly yes`.',
   },
 } satisfies Database;
 
