@@ -150,7 +150,8 @@ test('a write that a crash has torn at any byte is absent after reopening', asyn
   const after = written();
   const copy = `${directory}-copy`;
   for (let size = before; size <= after; size += Math.ceil((after - before) / 40)) {
-    cpSync(directory, copy, { recursive: true });
+    // The store may rename its next spare file during the copy.
+    cpSync(directory, copy, { recursive: true, filter: (path) => !path.endsWith('.new') });
     for (const name of readdirSync(copy)) if (name.startsWith('lock.')) rmSync(join(copy, name));
     truncateSync(join(copy, 'log.1'), size);
     const reopened = createDiskStore({ directory: copy, segmentBytes });
