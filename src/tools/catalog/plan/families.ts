@@ -25,7 +25,8 @@ export function imageFamilyOf(
   const { owner, name, tag } = parseImage(image);
   const [family] = FAMILIES.find(([, pattern]) => pattern.test(`${owner}/${name}:${tag}`)) ?? [];
   const isOfficial = ['library', name].includes(owner) || official?.test(`${owner}/${name}`);
-  return family ?? (isOfficial ? 'official' : undefined);
+  // An image that somebody has built has no owner either. Patroni chooses its own directory.
+  return family ?? (isOfficial && !name.includes('patroni') ? 'official' : undefined);
 }
 
 /** Where the files are unless a setting moves them. */
