@@ -128,7 +128,8 @@ describeWithPods('ordinal install', () => {
       const metadata = { name: 'backups', namespace: 'closed' };
       await server.apply({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec });
       const schedule = ['backup', 'pvc/backups', 'oset/db', '-n', 'closed', '--no-verify'];
-      await server.apply((await ordinal(['integration', ...schedule, '--image', image])).stdout);
+      const objects = (await ordinal(['integration', ...schedule, '--image', image])).stdout;
+      await server.apply(objects);
       const run = async (job: string, outcome: string) => {
         await server.kubectl('create', 'job', job, '--from=cronjob/db-backup', '-n', 'closed');
         await server.untilField(`job ${job} -n closed`, `{.status.${outcome}}`, {
@@ -141,6 +142,7 @@ describeWithPods('ordinal install', () => {
       const policy = manifestOfPage(REFERENCE, 'name: ordinal-backup-schedule }');
       await server.apply(policy.replace('metadata: {', 'metadata: { namespace: closed,'));
       await run('allowed', 'succeeded');
+      await server.run(['delete', '-f', '-'], { stdin: objects });
       await server.kubectl('delete', 'namespace', 'closed');
     },
   );
