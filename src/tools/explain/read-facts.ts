@@ -74,7 +74,10 @@ export async function readFacts(
     unplaced || claims?.some(isTerminating) ? read(persistentVolumes) : undefined,
     unplaced || unbound ? read(storageClasses) : undefined,
     unbound ? readDriverNames(client) : undefined,
-    readCrashLogs(client, podList.items, context.isWanted),
+    readCrashLogs(client, podList.items, {
+      isWanted: context.isWanted,
+      withUnready: !forPodsToCome,
+    }),
   ]);
   // The way out of a full volume depends on whether its class allows an expansion.
   const isOutOfSpace = !classes && [...logs.values()].some(reportsNoSpace);

@@ -26,6 +26,12 @@ interface Crash {
   readonly previous: boolean;
 }
 
+interface LogChoice {
+  readonly isWanted?: ((pod: Pod) => boolean) | undefined;
+  /** Also reads the logs of members that run, but are not ready. */
+  readonly withUnready?: boolean;
+}
+
 /**
  * Returns the logs by `logKey`. A log that is forbidden or gone is empty. If there are too many,
  * those of `isWanted` pods are read first, and then one for each owner.
@@ -33,16 +39,19 @@ interface Crash {
 export async function readCrashLogs(
   client: Client,
   pods: readonly Pod[],
-  isWanted: (pod: Pod) => boolean = () => false,
+  { isWanted = () => false, withUnready = false }: LogChoice = {},
 ): Promise<ReadonlyMap<string, string>> {
   const seen = new Map<string, number>();
-  const ranked = pods.flatMap(crashesOf).map((crash) => {
-    const owner = controllerOf(crash.pod)?.uid ?? uidOf(crash.pod);
-    const earlier = seen.get(owner) ?? 0;
-    seen.set(owner, earlier + 1);
-    const rank = earlier + (isWanted(crash.pod) ? 0 : LOGS_MAX) + Number(isRunningReady(crash.pod));
-    return { ...crash, rank };
-  });
+  const ranked = pods
+    .flatMap((pod) => crashesOf(pod, withUnready))
+    .map((crash) => {
+      const owner = controllerOf(crash.pod)?.uid ?? uidOf(crash.pod);
+      const earlier = seen.get(owner) ?? 0;
+      seen.set(owner, earlier + 1);
+      const rank =
+        earlier + (isWanted(crash.pod) ? 0 : LOGS_MAX) + Number(isRunningReady(crash.pod));
+      return { ...crash, rank };
+    });
   const crashes = ranked.toSorted((left, right) => left.rank - right.rank).slice(0, LOGS_MAX);
   const texts = await Promise.all(crashes.map((crash) => readLog(client, crash)));
   return new Map(
@@ -50,12 +59,12 @@ export async function readCrashLogs(
   );
 }
 
-function crashesOf(pod: Pod): Crash[] {
+function crashesOf(pod: Pod, withUnready: boolean): Crash[] {
   const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
   return [...initContainerStatuses, ...containerStatuses].flatMap((status) => {
     const container = status.name;
     if (isCrashed(status)) return { pod, container, previous: !status.state?.terminated };
-    return isUnreadyMember(pod, status) ? { pod, container, previous: false } : [];
+    return withUnready && isUnreadyMember(pod, status) ? { pod, container, previous: false } : [];
   });
 }
 
