@@ -80,6 +80,8 @@ function lifeTests(context: RuntimeTestContext): void {
       { name: 'QUOTES', value: `it's "so" $HOME \`x\` \\` },
       { name: 'LINES', value: 'one\ntwo' },
       { name: 'my.dotted-name', value: '1' },
+      // Without this, a plain process also gets the variables of libnss_wrapper.
+      { name: 'NSS_WRAPPER_HOSTS', value: '' },
     ];
     const config = { ...shellContainer(harness.dir, ''), argv: ['env', '-0'], env };
     const { stdout } = await runToEnd(runtime, pod, config);
