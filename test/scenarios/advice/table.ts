@@ -10,6 +10,7 @@ import { serviceProblems } from './service-problems.ts';
 import { setProblems } from './set-problems.ts';
 import type { Problem } from './situation.ts';
 import { volumeProblems } from './volume-problems.ts';
+import { abandonedMigration } from './migration-problems.ts';
 import { otherCommands } from './other-commands.ts';
 import { otherKinds } from './other-kinds.ts';
 import { expectAdviceToEnd } from './advice-ends.ts';
@@ -18,6 +19,7 @@ import { restoreRefusals } from './restore-refusals.ts';
 export const problems: readonly Problem[] = [
   ...databaseProblems,
   ...volumeProblems,
+  abandonedMigration,
   ...setProblems,
   ...leaveProblems,
   ...serviceProblems,

@@ -65,7 +65,7 @@ function explainAbandonedMigration(snapshot: Snapshot): Reason[] {
     makeReason('MigrationAbandoned', {
       message: `${abandonedMessage(abandoned)}; the members run on their old volumes`,
       opens:
-        'one node must be able to mount the old volume and one of the new class. The set tries again when you change the class, volumeMigration or the placement of its pods, or else when you remove the mark, which stops the member again:',
+        'one node must be able to mount the old volume and one of the new class. The set tries again when you change the class, volumeMigration or the placement of its pods, or else when you remove the mark. The member then is down until its copy has finished:',
       commands: [kubectl('annotate', abandoned.claim, `${ABANDONED_ANNOTATION}-`)],
     }),
   ];
