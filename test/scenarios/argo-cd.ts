@@ -206,11 +206,8 @@ export const argoCdScenario: Scenario = {
     // Somebody deletes rows and files.
     await write('delete from ledger where id > 100');
     await inWeb(namespace, 'rm -r /data/pages');
-    await restoreTwice(
-      { namespace, location: backups, word, api: tenant },
-      ['--in-place'],
-      isWriting('files'),
-    );
+    const fromNewest = { namespace, location: backups, word, api: tenant };
+    await restoreTwice(fromNewest, ['--in-place'], isWriting('files'));
     await expectBackedUp();
 
     // Argo CD recreates the deleted namespace, empty, and the schedule backs that up.

@@ -57,8 +57,7 @@ export function createQueueController(options: ControllerOptions): QueueControll
       count('error');
       if (error instanceof TerminalError) {
         queue.forget(key);
-        log.gaveUp(key, error);
-        return;
+        return log.gaveUp(key, error);
       }
       if (error instanceof TransientError) queue.addBackedOff(key);
       else queue.addRateLimited(key);

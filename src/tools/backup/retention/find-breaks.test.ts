@@ -12,6 +12,7 @@ import { staleBackups, smallerVolumeWarnings } from './backup-age.ts';
 import { findHistoryBreaks, unrecordedBackups } from './find-breaks.ts';
 import { checkHistoryBreaks, heldBackups, restoreAdvice } from './holds.ts';
 import { expiredBackups } from './retention.ts';
+import { deploymentOf, setOf } from './workloads.fixture.ts';
 
 const FULL = 1e6;
 const HOUR_MS = 3600_000;
@@ -57,26 +58,6 @@ function restoreInPlace(backup: string, bytes = FULL) {
   }
 }
 
-const setOf = (name: string) =>
-  ({
-    apiVersion: 'apps/v1',
-    kind: 'StatefulSet',
-    metadata: { namespace: 'shop', name },
-    spec: { replicas, template: {}, volumeClaimTemplates: [{ metadata: { name: 'data' } }] },
-  }) as KubernetesObject;
-
-const deploymentOf = (claimName: string) =>
-  ({
-    apiVersion: 'apps/v1',
-    kind: 'Deployment',
-    metadata: { namespace: 'shop', name: 'wiki' },
-    spec: {
-      template: {
-        spec: { containers: [], volumes: [{ name: 'a', persistentVolumeClaim: { claimName } }] },
-      },
-    },
-  }) as KubernetesObject;
-
 interface Options {
   scope?: string;
   workloads?: KubernetesObject[];
@@ -106,7 +87,7 @@ function backUp({ scope = 'shop.db', workloads, unread, byReleasedVersion }: Opt
     backups.push({ name, info });
     return name;
   }
-  const objects = [...(workloads ?? [setOf('db')]), ...all.map(({ claim }) => claim)];
+  const objects = [...(workloads ?? [setOf('db', replicas)]), ...all.map(({ claim }) => claim)];
   info = { ...info, volumes: volumeRecords({ objects, measures, mayExist: () => !!unread }) };
   const history = { name, info, earlier: backups };
   const breaks = findHistoryBreaks({
