@@ -12,7 +12,9 @@ import { median, row } from './support/measures.mjs';
 import { withServer } from './support/played-cluster.mjs';
 import { setOf } from './support/stateful-set.mjs';
 
-const [SETS, REPLICAS, ROUNDS] = [1000, 5, 3];
+const SETS = 1000;
+const REPLICAS = 5;
+const ROUNDS = 3;
 const KINDS = 'pvc,pv,sc,pods,cm,pdb,sts,deploy,ds,cronjobs';
 const command = fileURLToPath(new URL('../bin/ordinal.js', import.meta.url));
 const namespace = 'default';
@@ -21,7 +23,8 @@ const containers = [
 ];
 
 async function createMember(client, pod) {
-  const [name, size] = [`data-${pod}`, { storage: '1Gi' }];
+  const name = `data-${pod}`;
+  const size = { storage: '1Gi' };
   const common = { accessModes: ['ReadWriteOnce'], storageClassName: 'by-hand' };
   const create = (resource, metadata, spec) =>
     client.resource(resource).create({ apiVersion: 'v1', kind: resource.kind, metadata, spec });

@@ -165,7 +165,8 @@ function timed(program, ...args) {
 /** As databases have them: a third is left when they are compressed. */
 function writeRows(folder) {
   mkdirSync(folder);
-  let [seed, text] = [7, ''];
+  let seed = 7;
+  let text = '';
   while (text.length < PATTERN_MEBIBYTES * 2 ** 20) {
     seed = (seed * 48_271) % 2_147_483_647;
     text += `${text.length >> 20}-${text.length % 2 ** 20} customer ${seed} ${(seed % 1_000_003).toString(36)} order ok\n`;

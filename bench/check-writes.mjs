@@ -47,7 +47,8 @@ const clientPids = () =>
 
 /** Writes for some time, kills the member, and compares the data. */
 async function write({ chart }, ms) {
-  const [schedule, saved] = [join(scratch, 'schedule.json'), join(scratch, 'history.json')];
+  const schedule = join(scratch, 'schedule.json');
+  const saved = join(scratch, 'history.json');
   const steps = [{ do: 'wait', ms }, { do: 'inject', fault: 'crash' }, { do: 'recover' }];
   writeFileSync(schedule, JSON.stringify({ format: 1, steps }));
   const words = ['check', '--chart', pathOf(`test/check/bugs/${chart}`), '--replay', schedule];

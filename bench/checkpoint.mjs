@@ -11,7 +11,10 @@ import { median, row } from './support/measures.mjs';
 import { setOf } from './support/stateful-set.mjs';
 
 const ROUNDS = 5;
-const [DEFINITIONS, FIELDS, MEMBERS, MEMBER_MB] = [50, 100, 2, 100];
+const DEFINITIONS = 50;
+const FIELDS = 100;
+const MEMBERS = 2;
+const MEMBER_MB = 100;
 const command = fileURLToPath(new URL('../bin/ordinal.js', import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), 'ordinal-bench-'));
 const file = join(folder, 'checkpoint');
@@ -95,7 +98,8 @@ async function prepare(client) {
 setInterval(() => {}, 2 ** 30);
 try {
   await withCluster([], prepare);
-  const [plain, copies] = [[], []];
+  const plain = [];
+  const copies = [];
   for (let round = 0; round < ROUNDS; round++) {
     plain.push(await withCluster([]));
     copies.push(await withCluster(['--from', file], untilReady));

@@ -101,7 +101,8 @@ function print({ direct, pod }) {
     return values[Math.floor(values.length / 2)];
   };
   const compare = (name, key, show) => {
-    const [theirs, ours] = [median(pod, key), median(direct, key)];
+    const theirs = median(pod, key);
+    const ours = median(direct, key);
     row(name, `${show(theirs)}, direct ${show(ours)}`);
   };
   const megabytes = (value) => `${(value / 1e6).toFixed(0)} MB/s`;

@@ -25,7 +25,8 @@ const folder = mkdtempSync(join(tmpdir(), 'ordinal-bench-'));
 
 /** One self-signed P-256 certificate serves as the server's, the client's and the token signer. */
 function createCertificate() {
-  const [cert, key] = [join(folder, 'apiserver.crt'), join(folder, 'apiserver.key')];
+  const cert = join(folder, 'apiserver.crt');
+  const key = join(folder, 'apiserver.key');
   const words =
     'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 1 ' +
     '-subj /O=system:masters/CN=admin -addext subjectAltName=IP:127.0.0.1';
@@ -67,8 +68,11 @@ function apiServerFlags({ etcdUrl, port }) {
 }
 
 async function measureStart(assets, tls) {
-  const [etcdPort, peerPort, port] = [await freePort(), await freePort(), await freePort()];
-  const [etcdUrl, server] = [`http://127.0.0.1:${etcdPort}`, `https://127.0.0.1:${port}`];
+  const etcdPort = await freePort();
+  const peerPort = await freePort();
+  const port = await freePort();
+  const etcdUrl = `http://127.0.0.1:${etcdPort}`;
+  const server = `https://127.0.0.1:${port}`;
   const children = [];
   const start = (name, flags) => {
     const words = Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`);
@@ -110,7 +114,8 @@ async function compare() {
   const ownAssets = execFileSync(process.execPath, [command, 'envtest']).toString().trim();
   const commandMs = performance.now() - startMs;
   const tls = createCertificate();
-  const [own, real] = [[], []];
+  const own = [];
+  const real = [];
   for (let round = 0; round < Number(options.rounds); round++) {
     real.push(await measureStart(realAssets, tls));
     own.push(await measureStart(ownAssets, tls));

@@ -162,7 +162,8 @@ async function starts() {
     times.image.push(await startMs(client, `image-${round}`, name));
     times.host.push(await startMs(client, `host-${round}`, 'host'));
   }
-  const [own, host] = [median(times.image), median(times.host)];
+  const own = median(times.image);
+  const host = median(times.host);
   const text = `${own.toFixed(0)} ms = ${(own / host).toFixed(2)} × one of the machine's files`;
   row('a pod of an image that is here, from creation to Running', text);
 }

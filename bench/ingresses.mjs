@@ -38,6 +38,7 @@ async function cpuSecondsFor(count) {
   }
 }
 
-const [few, many] = [await cpuSecondsFor(200), await cpuSecondsFor(2000)];
+const few = await cpuSecondsFor(200);
+const many = await cpuSecondsFor(2000);
 row('2,000 Ingresses', `${many.toFixed(1)} s of CPU = ${(many / few).toFixed(1)} × that of 200`);
 process.exit();

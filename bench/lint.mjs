@@ -40,7 +40,8 @@ function msOf(program, ...args) {
 }
 
 function measure(size) {
-  const [old, next] = [writeChart(1, size), writeChart(2, size)];
+  const old = writeChart(1, size);
+  const next = writeChart(2, size);
   const rounds = Array.from({ length: ROUNDS }, () => ({
     helm:
       msOf('helm', 'template', old) +

@@ -37,7 +37,8 @@ function kubectl(kubeconfig) {
     const runs = [1, 2, 3, 4, 5].map(() => timed('kubectl', '--kubeconfig', kubeconfig, ...words));
     return runs.every(({ isDone }) => isDone) ? median(runs.map((run) => run.ms)) : undefined;
   };
-  const [pods, nothing] = [ms('get', 'pods'), ms('get', 'pods', '-n', 'kube-public')];
+  const pods = ms('get', 'pods');
+  const nothing = ms('get', 'pods', '-n', 'kube-public');
   if (pods === undefined) return;
   const text = `${pods.toFixed(0)} ms = ${(pods / nothing).toFixed(1)} × that of an empty namespace`;
   row('kubectl get pods', text);
@@ -66,7 +67,8 @@ try {
     timed(...NODE, command, 'up', '--detach', ...options).stdout,
   );
   const sets = openCluster({ kubeconfig }).client.resource(statefulSets);
-  const [startMs, startSeconds] = [performance.now(), cpuSeconds(pid)];
+  const startMs = performance.now();
+  const startSeconds = cpuSeconds(pid);
   const { metadata } = await sets.create(smallSet(count));
   while ((await sets.get(metadata)).status?.readyReplicas !== count) await sleep(250);
   const seconds = (performance.now() - startMs) / 1000;

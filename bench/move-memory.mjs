@@ -24,7 +24,8 @@ const peakMb = ({ pid }) =>
   Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))[1]) * 0.001024;
 
 function frameOf(message) {
-  const [head, text] = [Buffer.alloc(HEAD_BYTES), Buffer.from(JSON.stringify(message))];
+  const head = Buffer.alloc(HEAD_BYTES);
+  const text = Buffer.from(JSON.stringify(message));
   head.writeUInt32BE(text.length);
   return Buffer.concat([head, text]);
 }
@@ -42,7 +43,8 @@ async function* messagesOf(stream) {
   }
 }
 
-const [sender, receiver] = [start('send'), start('receive')];
+const sender = start('send');
+const receiver = start('receive');
 try {
   for (let file = 0; file < FILES; file++) {
     writeFileSync(join(directory, 'send/0', `segment-${file}.log`), `record ${file}\n`);

@@ -66,12 +66,14 @@ async function until(api, name, look) {
 
 function print(by, { direct, service }) {
   const times = (one, other) => `(${(one / other).toFixed(2)} times)`;
-  const [us, direct_us] = [service.latency, direct.latency];
+  const us = service.latency;
+  const direct_us = direct.latency;
   row(
     `a connection through a Service, ${by}`,
     `${us.toFixed(0)} µs, direct ${direct_us.toFixed(0)} µs ${times(us, direct_us)}`,
   );
-  const [speed, directSpeed] = [service.throughput, direct.throughput];
+  const speed = service.throughput;
+  const directSpeed = direct.throughput;
   row(
     `throughput through a Service, ${by}`,
     `${speed.toFixed(0)} MB/s, direct ${directSpeed.toFixed(0)} MB/s ${times(speed, directSpeed)}`,

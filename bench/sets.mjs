@@ -27,7 +27,8 @@ async function run({ target, nodes }, pid, one) {
   const sets = await watchSets(target, one.sets);
   const names = Array.from({ length: one.sets }, (_, index) => `set-${index}`);
   const phase = async (generation, request) => {
-    const [startMs, startSeconds] = [performance.now(), cpuSeconds(pid)];
+    const startMs = performance.now();
+    const startSeconds = cpuSeconds(pid);
     const sent = names.map((name) => nodes.run(request(name)));
     await Promise.all([...sent, sets.settled(generation)]);
     const seconds = (performance.now() - startMs) / 1000;
@@ -85,7 +86,8 @@ async function measure(builds, { title, one, how }) {
   const pods = one.sets * one.replicas;
   for (const phase of Object.keys(results[0][0])) {
     const of = (field) => results.map((rounds) => median(rounds.map((each) => each[phase][field])));
-    const [[seconds], [cpu]] = [of('seconds'), of('cpu')];
+    const [seconds] = of('seconds');
+    const [cpu] = of('cpu');
     const cost = `${((cpu * 1000) / pods).toFixed(1)} ms of CPU a pod`;
     const compared = comparison(builds, of('seconds'));
     const lessCpu = comparison(builds, of('cpu')).replace('as fast as', 'less CPU than');

@@ -244,7 +244,8 @@ async function compareMemory({ ordinal, peerWithWorkers }) {
   const bytes = JSON.stringify(await api.call('GET', `${path}/app-0`)).length;
   const beside = await peaks();
   for (const [index, name] of ['Ordinal', 'Kubernetes'].entries()) {
-    const [few, many] = [empty[index], beside[index]];
+    const few = empty[index];
+    const many = beside[index];
     row(
       `peak memory beside ${created} pods of ${(bytes / 1000).toFixed(1)} KB: ${name}`,
       `${many.toFixed(0)} MiB, ${(many / few).toFixed(2)} × the ${few.toFixed(0)} MiB without them`,

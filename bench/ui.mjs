@@ -63,7 +63,8 @@ async function updateMs(page, nodes, round) {
 
 /** In turns; the first round compiles. */
 async function besideKubectl({ kubeconfig }) {
-  const [ours, theirs] = [[], []];
+  const ours = [];
+  const theirs = [];
   for (let round = 0; round <= 2 * ROUNDS; round++) {
     const startMs = performance.now();
     const ui = await startPage(['ui', '--kubeconfig', kubeconfig]);
@@ -87,7 +88,9 @@ async function measure(page, { kubeconfig, nodes }) {
       `${sets} sets of ${members}: start to the whole first view`,
       ms(performance.now() - startMs),
     );
-    const [paints, views, updates] = [[], [], []];
+    const paints = [];
+    const views = [];
+    const updates = [];
     for (let round = 1; round <= ROUNDS; round++) {
       await page.reload();
       await counts(page, sets * members);

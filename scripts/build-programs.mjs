@@ -37,7 +37,9 @@ export async function buildPrograms(options, folder) {
   const numbers = new Map(names.map((name, number) => [`./${name}`, number]));
   const places = [];
   const sections = [];
-  let [code, offset, line] = ['', 0, 0];
+  let code = '';
+  let offset = 0;
+  let line = 0;
   for (const name of names) {
     const text = HEAD + asFunctionBody(texts.get(name), numbers) + TAIL;
     // Throws for a form of import or export that was not rewritten.
@@ -67,7 +69,8 @@ export async function buildPrograms(options, folder) {
 function asFunctionBody(source, numbers) {
   // esbuild assigns the variables of such a module later, when it is first required.
   if (/\b__esm\(/.test(source)) throw new Error('an ES module must not be loaded with require()');
-  let [body, end] = ['', 0];
+  let body = '';
+  let end = 0;
   for (const { n: path, ss: start, se: next, d: dynamic } of parse(source)[0]) {
     if (path === undefined) throw new Error(`cannot bundle ${source.slice(start, next)}`);
     const statement = source.slice(start, next);

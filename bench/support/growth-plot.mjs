@@ -1,7 +1,11 @@
 // Draws how the cost of a pod grows: a small diagram for each kind of work, as one SVG that is
 // legible on light and on dark pages.
-const [WIDTH, HEIGHT] = [240, 170];
-const [LEFT, RIGHT, TOP, BOTTOM] = [34, 12, 30, 34];
+const WIDTH = 240;
+const HEIGHT = 170;
+const LEFT = 34;
+const RIGHT = 12;
+const TOP = 30;
+const BOTTOM = 34;
 const COLUMNS = 2;
 /** Of Okabe and Ito: told apart by everybody. */
 const COLOURS = { create: '#0072b2', update: '#d55e00', delete: '#009e73' };
@@ -16,7 +20,8 @@ const short = (count) => (count < 1000 ? String(count) : `${count / 1000}k`);
 
 function diagram({ title, label, points }, top) {
   const counts = points.map(({ pods }) => pods);
-  const [first, last] = [Math.log(Math.min(...counts)), Math.log(Math.max(...counts))];
+  const first = Math.log(Math.min(...counts));
+  const last = Math.log(Math.max(...counts));
   const x = (pods) => LEFT + ((Math.log(pods) - first) / (last - first)) * (WIDTH - LEFT - RIGHT);
   const y = (cost) => HEIGHT - BOTTOM - (cost / top) * (HEIGHT - TOP - BOTTOM);
   const text = (words, [left, down], more = '') =>
@@ -60,7 +65,8 @@ export function drawGrowth(diagrams) {
   const width = WIDTH * Math.min(diagrams.length, COLUMNS);
   const height = HEIGHT * rows + 20;
   const groups = diagrams.map((each, index) => {
-    const [left, down] = [(index % COLUMNS) * WIDTH, Math.floor(index / COLUMNS) * HEIGHT];
+    const left = (index % COLUMNS) * WIDTH;
+    const down = Math.floor(index / COLUMNS) * HEIGHT;
     return `<g transform="translate(${left} ${down})">\n${diagram(each, top)}\n</g>`;
   });
   const legend = Object.entries(COLOURS).map(([name, colour], index) => {

@@ -12,7 +12,9 @@ const MERGE = 'application/merge-patch+json';
 /** Events of all objects of a resource, from its first one on; resolves when it is open. */
 export async function watch({ server, ...target }, path, onEvent) {
   const options = { ...tlsOf(target), headers: headersOf(target), agent: false };
-  let [response, version, isStopped] = [undefined, '0', false];
+  let response = undefined;
+  let version = '0';
+  let isStopped = false;
   const open = async () => {
     const url = `${server}${path}?watch=true&resourceVersion=${version}`;
     response = await new Promise((resolve, reject) =>

@@ -106,7 +106,9 @@ async function measureBackups(namespace, data, app) {
     first.map((one) => one.seconds),
     seconds,
   );
-  const [ours, plain, restarts] = [[], [], []];
+  const ours = [];
+  const plain = [];
+  const restarts = [];
   for (let round = 1; round <= 5; round++) {
     await app.inPod(data.change(round));
     ours.push(await app.ours());
@@ -132,7 +134,8 @@ async function measureBackups(namespace, data, app) {
 }
 
 async function measureReading(namespace, data, mebibytes) {
-  const [location, prefix] = [`restic:${locationOf(namespace)}`, `${namespace}-plain`];
+  const location = `restic:${locationOf(namespace)}`;
+  const prefix = `${namespace}-plain`;
   const extract = [
     'backup',
     'extract',
@@ -170,7 +173,8 @@ async function measureReading(namespace, data, mebibytes) {
 }
 
 async function measureRepetition(namespace, app, whole) {
-  const [prefix, before] = [`${namespace}-killed`, bucketTraffic().uploaded];
+  const prefix = `${namespace}-killed`;
+  const before = bucketTraffic().uploaded;
   await ordinal(app.words(prefix), {
     isOver: () => bucketTraffic().uploaded - before > whole * 0.75,
   });
@@ -183,7 +187,8 @@ async function measureRepetition(namespace, app, whole) {
 }
 
 async function measureCase(kind, mebibytes) {
-  const [namespace, data] = [`${kind}-${mebibytes}`, DATA[kind]];
+  const namespace = `${kind}-${mebibytes}`;
+  const data = DATA[kind];
   console.log(`${kind}, ${mebibytes} MiB: Ordinal against plain restic`);
   const app = await startApplication(namespace, data, mebibytes);
   const backups = await measureBackups(namespace, data, app);

@@ -6,7 +6,8 @@ import { median, row } from './measures.mjs';
 import { apply, home, kubectl, locationOf, measured, ordinal } from './restic-stage.mjs';
 import { SECURE, SECURE_POD, startMinio } from './restic-stage.mjs';
 
-const [FEW, MANY] = [3, 30];
+const FEW = 3;
+const MANY = 30;
 const location = `restic:${locationOf('cluster')}`;
 
 /** A restricted namespace with a StatefulSet that has 1 MiB of data. */
@@ -58,7 +59,8 @@ async function nightWith(count) {
 }
 
 async function compareNights() {
-  const [few, many] = [await nightWith(FEW), await nightWith(MANY)];
+  const few = await nightWith(FEW);
+  const many = await nightWith(MANY);
   row(`${MANY} against ${FEW} namespaces`, `${(many / few).toFixed(1)} times`);
 }
 

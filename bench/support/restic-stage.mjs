@@ -89,9 +89,12 @@ writeFileSync(counted, readFileSync(kubeconfig, 'utf8').replace(/https:\/\/[\d.]
 
 /** The seconds and the traffic of a step, beside what it returns. */
 export async function measured(step) {
-  const [before, api, startMs] = [bucketTraffic(), apiBytes, performance.now()];
+  const before = bucketTraffic();
+  const api = apiBytes;
+  const startMs = performance.now();
   const result = await step();
-  const [seconds, after] = [(performance.now() - startMs) / 1000, bucketTraffic()];
+  const seconds = (performance.now() - startMs) / 1000;
+  const after = bucketTraffic();
   const [uploaded, downloaded] = ['uploaded', 'downloaded'].map((key) => after[key] - before[key]);
   return { ...result, seconds, uploaded, downloaded, apiBytes: apiBytes - api };
 }
@@ -111,7 +114,8 @@ function treeMiB(pid) {
 export async function withPeak([program, ...words], { isOver, variables } = {}) {
   const own = { ...env, KUBECONFIG: counted, RESTIC_CACHE_DIR: mkdtempSync(join(home, 'cache-')) };
   const running = run(program, words, { env: { ...own, ...variables }, maxBuffer: 2 ** 30 });
-  let [peakMiB, isKilled] = [0, false];
+  let peakMiB = 0;
+  let isKilled = false;
   const timer = setInterval(() => {
     peakMiB = Math.max(peakMiB, treeMiB(running.child.pid));
     if (isOver?.()) isKilled = running.child.kill('SIGKILL');

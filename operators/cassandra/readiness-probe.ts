@@ -12,7 +12,10 @@ const sized = (lengthBytes: number, hex: string) =>
 
 /** A valid ClientHello of TLS 1.2, because Cassandra logs a warning for anything else. */
 function clientHello(): string {
-  const [version, random, noSession, noCompression] = ['0303', '00'.repeat(32), '00', '0100'];
+  const version = '0303';
+  const random = '00'.repeat(32);
+  const noSession = '00';
+  const noCompression = '0100';
   const ecdheWithAesGcm = sized(2, 'c02bc02f');
   const curves = `000a${sized(2, sized(2, '001700180019'))}`;
   const signatures = `000d${sized(2, sized(2, '04030503060308040401'))}`;

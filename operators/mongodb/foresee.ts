@@ -30,7 +30,8 @@ export function forecastObjects(wanted: MongoDB, live: MongoDB | undefined) {
     ...versionNotes(wanted, live),
   ];
   const variant = variantAfter(wanted, live);
-  const [stage, fcvs] = [stageAfter(wanted, live), fcvsOfSpec(wanted, wanted.spec.version)];
+  const stage = stageAfter(wanted, live);
+  const fcvs = fcvsOfSpec(wanted, wanted.spec.version);
   const set = buildSet(wanted, { ordinals, variant, snapshot, stage, fcvs });
   if (!wanted.spec.stopped && !live?.spec.stopped) return { sets: [set], notes };
   // The operator patches this field, so an apply without it would leave the set stopped.
@@ -42,7 +43,8 @@ const stageAfter = (wanted: MongoDB, live: MongoDB | undefined) =>
   finalStage({ ...(live ?? wanted), spec: wanted.spec });
 
 function tlsNotes(wanted: MongoDB, live: MongoDB | undefined): string[] {
-  const [before, after] = [finalStage(live ?? wanted).tlsMode, finalStage(wanted).tlsMode];
+  const before = finalStage(live ?? wanted).tlsMode;
+  const after = finalStage(wanted).tlsMode;
   if (before === after) return [];
   const refused = { disabled: 'with', requireTLS: 'without' }[after as string];
   const clients = refused ? `; clients ${refused} TLS are then refused` : '';

@@ -78,7 +78,8 @@ export function planTls(
   if (typeof state === 'object' && (served?.expiresMs ?? 0) <= nowMs) {
     return { tlsMode: stageOf(facts.set?.spec?.template).tlsMode, wait: state };
   }
-  const [tlsMode, wanted] = [nextTlsMode(facts), finalStage(facts.mongodb).tlsMode];
+  const tlsMode = nextTlsMode(facts);
+  const wanted = finalStage(facts.mongodb).tlsMode;
   if (tlsMode === wanted) return { tlsMode };
   return { tlsMode, wait: { reason: 'Updating', message: `Changing the TLS mode to ${wanted}` } };
 }

@@ -15,7 +15,8 @@ const FIRST_MAJOR_TO_CONFIRM = 7;
  */
 function supportedFcvs(version: string): string[] {
   const [, majorText, minorText] = /^(\d+)(?:\.(\d+))?/.exec(version) ?? [];
-  const [major, minor] = [Number(majorText), Number(minorText)];
+  const major = Number(majorText);
+  const minor = Number(minorText);
   // A tag without a minor version, such as `8`, may be any minor release.
   if (minorText === undefined)
     return [...new Set(MINORS.flatMap((one) => supportedFcvs(`${major}.${one}`)))];

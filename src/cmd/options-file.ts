@@ -118,7 +118,8 @@ export function applyOptionsFile(command: Command, reading: Reading = {}): Optio
  */
 function isForOthers([key, value]: Entry, command: Command, partner: Command | undefined): boolean {
   if (!partner || key === 'http') return true;
-  const [own, other] = [optionNamed(key, command), optionNamed(key, partner)];
+  const own = optionNamed(key, command);
+  const other = optionNamed(key, partner);
   const offers = ({ argChoices = [] }: Option) => argChoices.some((one) => one === value);
   return other !== undefined && (!own || (offers(other) && !offers(own)));
 }

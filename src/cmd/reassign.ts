@@ -17,7 +17,8 @@ export interface ReassignFlags extends ClusterOptions {
 
 export async function reassign(source: string, flags: ReassignFlags): Promise<void> {
   const [, named] = /^(?:pv|persistentvolumes?)\/([a-z0-9][a-z0-9.-]*)$/i.exec(source) ?? [];
-  const [given, to] = [named ?? claimName(source), claimName(flags.to)];
+  const given = named ?? claimName(source);
+  const to = claimName(flags.to);
   const cluster = openCluster(flags);
   const { client, namespace } = cluster;
   announceChange(

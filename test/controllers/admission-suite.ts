@@ -100,7 +100,8 @@ const HARMLESS: [string, Edit, Edit][] = [
 
 async function startSet(server: Server, first: Edit) {
   const namespace = await server.namespace('admission');
-  const [api, name] = [server.client.resource(ordinalSets), { namespace, name: 'db' }];
+  const api = server.client.resource(ordinalSets);
+  const name = { namespace, name: 'db' };
   const read = () => api.get(name);
   const hasClaim = () =>
     server.client.resource(persistentVolumeClaims).get({ namespace, name: 'data-db-0' });

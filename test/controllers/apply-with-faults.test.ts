@@ -91,10 +91,8 @@ test.each([
 
 test('a container that somebody adds between the read and the patch is kept', async () => {
   await apply(clusterWith(), set('raced', 'one'));
-  const [api, name] = [
-    plane.client.resource(statefulSets),
-    { namespace: 'default', name: 'raced' },
-  ];
+  const api = plane.client.resource(statefulSets);
+  const name = { namespace: 'default', name: 'raced' };
   const body = {
     spec: { template: { spec: { containers: [{ name: 'proxy', image: 'proxy' }] } } },
   };

@@ -22,7 +22,9 @@ const take = async (folder: string, set = 'ns/default') =>
 
 test('prune keeps an intact backup of each application, and a dry run deletes nothing', async () => {
   const other = await take('b', 'ns/kube-public');
-  const [old, good, damaged] = [await take('b'), await take('b'), await take('b')];
+  const old = await take('b');
+  const good = await take('b');
+  const damaged = await take('b');
   const objects = readdirSync(join(cwd, 'b', damaged)).find((name) => name.startsWith('objects'))!;
   appendFileSync(join(cwd, 'b', damaged, objects), 'x');
   const result = { deleted: [old], kept: [other, good, damaged] };

@@ -153,7 +153,8 @@ test("the backup age check counts neither another cluster's backups nor those da
   expect(await check()).toMatch(/^1 .*time in the future.*has no good backup/s);
 
   const fileOf = (file: string) => [...own].find(([key]) => key.endsWith(file))![1];
-  const [info, sums] = [fileOf('backup.yaml'), fileOf('SHA256SUMS')];
+  const info = fileOf('backup.yaml');
+  const sums = fileOf('SHA256SUMS');
   const digest = sha256(info.content);
   info.content = Buffer.from(
     `${info.content.toString().replace(/^identity:\n( .*\n)+/m, '')}identity: {system: other}\n`,

@@ -145,10 +145,8 @@ async function failingSnapshot(message: string) {
 
 /** The backup reads the status again and again, so an error soon seems to have lasted. */
 function speedUpTime(factor: number): void {
-  const [steadyNow, startMs] = [
-    () => performance.timeOrigin + performance.now(),
-    performance.now(),
-  ];
+  const steadyNow = () => performance.timeOrigin + performance.now();
+  const startMs = performance.now();
   const spy = vi
     .spyOn(systemClock, 'steadyNow')
     .mockImplementation(() => steadyNow() + (performance.now() - startMs) * factor);

@@ -154,10 +154,8 @@ test('restoring a set without its Helm release gives a warning that names the re
     'meta.helm.sh/release-name': 'shop',
     'meta.helm.sh/release-namespace': namespace,
   };
-  const [set, record] = [
-    { namespace, name: 'db' },
-    { namespace, name: 'sh.helm.release.v1.shop.v1' },
-  ];
+  const set = { namespace, name: 'db' };
+  const record = { namespace, name: 'sh.helm.release.v1.shop.v1' };
   await cluster.create(statefulSets, {
     metadata: { ...set, annotations },
     spec: { replicas: 0, selector: { matchLabels: labels }, template },
@@ -225,10 +223,8 @@ test('a restore adapts StorageClasses to this cluster, and omits machine-specifi
     metadata: { name: 'local', annotations },
     provisioner: 'ordinal.dev/local',
   });
-  const [open, from] = [
-    openCluster({ kubeconfig: cluster.kubeconfig }),
-    foreignBackup(FOREIGN_OBJECTS),
-  ];
+  const open = openCluster({ kubeconfig: cluster.kubeconfig });
+  const from = foreignBackup(FOREIGN_OBJECTS);
   const options = {
     storageClass: ['nfs=second'],
     excludeNamespace: ['addon'],
@@ -278,9 +274,11 @@ test('a running Job is restored as suspended, a finished Job is skipped, and war
   const end = async () =>
     (await cluster.get(jobs, { namespace, name: 'migrate' }))?.status?.completionTime;
   await expect.poll(end, { timeout: 20_000 }).toBeDefined();
-  const [open, set] = [openCluster({ kubeconfig: cluster.kubeconfig }), `namespace/${namespace}`];
+  const open = openCluster({ kubeconfig: cluster.kubeconfig });
+  const set = `namespace/${namespace}`;
   await backup(open, { to, set });
-  const [newNamespace, warnings] = [await cluster.namespace('jobs'), [] as string[]];
+  const newNamespace = await cluster.namespace('jobs');
+  const warnings: string[] = [];
   await restore(open, { from: to, set, newNamespace, warn: (text) => warnings.push(text) });
   const { items } = await cluster.client.resource(jobs).list({ namespace: newNamespace });
   expect(items).toMatchObject([{ metadata: { name: 'billing' }, spec: { suspend: true } }]);
@@ -325,7 +323,8 @@ test("a backup is partial while a Deployment's PVC is being deleted", async () =
 });
 
 test('a set with too many replicas makes the backup partial only for its own namespace', async () => {
-  const [namespace, labels] = [await cluster.namespace('oversized'), { app: 'db' }];
+  const namespace = await cluster.namespace('oversized');
+  const labels = { app: 'db' };
   const template = { metadata: { labels }, spec: { containers: [{ name: 'c', image: 'db' }] } };
   const spec = { replicas: 300_000, selector: { matchLabels: labels }, template };
   await cluster.create(statefulSets, { metadata: { namespace, name: 'db' }, spec });

@@ -172,7 +172,8 @@ const reading = operatorWith({
 
 describe('a controller', () => {
   test('owns objects, reacts to watched objects and writes status, only in its own namespaces', async () => {
-    const [second, foreign] = [await newNamespace(), await newNamespace()];
+    const second = await newNamespace();
+    const foreign = await newNamespace();
     const { namespace, started } = await start(reading, { namespaces: [second] });
     for (const one of [foreign, namespace, second]) await create(one);
     await Promise.all([seen(namespace, 'nothing'), seen(second, 'nothing')]);
@@ -332,7 +333,8 @@ describe("with somebody else's ConfigMap of the same name", () => {
         },
       }),
     );
-    const [api, metadata] = [plane.client.resource(configMaps), { namespace, name: 'a' }];
+    const api = plane.client.resource(configMaps);
+    const metadata = { namespace, name: 'a' };
     await api.create({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { by: 'user' } });
     await create(namespace);
     return { warnings: await warningsIn(namespace), by: (await api.get(metadata)).data?.['by'] };

@@ -156,7 +156,8 @@ test('a kind without a CRD gives an error that names the kind and the next step'
 });
 
 test('an operator that is limited to one namespace does not reconcile objects in other namespaces', async () => {
-  const [own, other] = [await cluster.namespace('own'), await cluster.namespace('other')];
+  const own = await cluster.namespace('own');
+  const other = await cluster.namespace('other');
   await start('one', { namespace: own });
   await cluster.create(secrets, { metadata: { namespace: other, name: 'a' } });
   await cluster.create(secrets, { metadata: { namespace: own, name: 'a' } });

@@ -261,7 +261,8 @@ test('OS-505: a set is not converted if an operator owns it, or if no controller
   await expect(adopt()).rejects.toThrow('OrdinalSet web is still being deleted');
 
   // An attempt waits for that deletion. Its clock stands still until then.
-  let [isWaiting, releasedMs] = [false, Infinity];
+  let isWaiting = false;
+  let releasedMs = Infinity;
   const steadyNow = () => {
     isWaiting = true;
     return Math.max(performance.now() - releasedMs, 0) * 100;

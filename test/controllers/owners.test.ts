@@ -81,7 +81,8 @@ const purposeIn = (namespace: string, claim = 'files') =>
 
 test('another process can resume a suspended owner, once no other PVC needs the suspension', async () => {
   await kustomization('both', ['one', 'two']);
-  const [one, two] = [await deployment('one', 'both'), await deployment('two', 'both')];
+  const one = await deployment('one', 'both');
+  const two = await deployment('two', 'both');
   const read = () => cluster.client.resource(deployments).get({ namespace: 'one', name: 'web' });
   const all = async () => [...(await ownersOf(one)), asOwner(await read())];
   await suspendOwners(clientOf(), { purpose: purposeIn('one'), owners: await all(), report });
@@ -155,7 +156,8 @@ test('reassign refuses while Flux would recreate the PVC, and leaves it suspende
 
 test('two commands that have read an owner at the same time do not undo each other', async () => {
   await kustomization('raced', ['first', 'second']);
-  const [first, second] = [await deployment('first', 'raced'), await deployment('second', 'raced')];
+  const first = await deployment('first', 'raced');
+  const second = await deployment('second', 'raced');
   const command = (namespace: string, owners: readonly Owner[]) =>
     [clientOf(), { purpose: purposeIn(namespace), owners, report }] as const;
   const ofFirst = await suspendOwners(...command('first', await ownersOf(first)));

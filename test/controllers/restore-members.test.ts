@@ -69,7 +69,8 @@ test('a restore in place warns of the Secrets that have changed since the backup
 });
 
 test('an in-place restore does not require stopping a pod that mounts another subPath', async () => {
-  const [namespace, labels] = [await cluster.namespace('shared'), { app: 'wiki' }];
+  const namespace = await cluster.namespace('shared');
+  const labels = { app: 'wiki' };
   const mounting = (subPath: string) => ({
     containers: [
       { name: 'c', image: 'i', volumeMounts: [{ name: 'data', mountPath: '/data', subPath }] },
@@ -115,7 +116,8 @@ const memberPod = (uid: string, container?: Partial<ContainerStatus>): Pod => {
 };
 const RAN = { containerID: 'containerd://1' };
 const UNKNOWN = { state: { terminated: { exitCode: 137, reason: 'ContainerStatusUnknown' } } };
-const [pending, running] = [memberPod('a'), memberPod('a', RAN)];
+const pending = memberPod('a');
+const running = memberPod('a', RAN);
 
 async function verdict(history: PodHistory, volumeName?: string, namespace = 'default') {
   const claim = claimOf(namespace, 'data-db-0', volumeName ? { volumeName } : {});

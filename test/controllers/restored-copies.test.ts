@@ -18,7 +18,8 @@ import { previewRestore } from '../../src/tools/backup/restore/restore-preview.t
 import { ordinal } from '../e2e/support/server.ts';
 import { claimOf, useCluster } from './control-plane.ts';
 
-const [cluster, elsewhere] = [useCluster({}), useCluster({})];
+const cluster = useCluster({});
+const elsewhere = useCluster({});
 const root = mkdtempSync(join(tmpdir(), 'ordinal-copies-'));
 afterAll(() => rmSync(root, { recursive: true }));
 const open = (one = cluster) => openCluster({ kubeconfig: one.kubeconfig });
@@ -38,7 +39,8 @@ const UPLOADS = {
 /** Backs up a namespace with a Deployment, a schedule, an Ingress and a Secret. */
 async function shop(pod: PodSpec = { containers: [{ name: 'c', image: 'i' }] }) {
   const namespace = await cluster.namespace('shop');
-  const [metadata, labels] = [{ namespace, name: 'web' }, { app: 'web' }];
+  const metadata = { namespace, name: 'web' };
+  const labels = { app: 'web' };
   const template = { metadata: { labels }, spec: pod };
   await cluster.create(deployments, {
     metadata,
@@ -55,7 +57,8 @@ async function shop(pod: PodSpec = { containers: [{ name: 'c', image: 'i' }] }) 
   const jobTemplate = { spec: { template: { spec: { restartPolicy: 'Never', containers } } } };
   await cluster.create(cronJobs, { metadata, spec: { schedule: '0 0 29 2 *', jobTemplate } });
   const warnings: string[] = [];
-  const [from, set] = [join(root, namespace), `namespace/${namespace}`];
+  const from = join(root, namespace);
+  const set = `namespace/${namespace}`;
   const warn = (text: string) => void warnings.push(text);
   await backup(open(), { to: from, set, warn });
   const copy = { namespace: `${namespace}-copy`, name: 'web' };
@@ -106,7 +109,8 @@ test("a copy that could write to the original's files is refused while that exis
 });
 
 test("restoring a copy of an OrdinalSet is refused if an override mounts the original's PVC", async () => {
-  const [namespace, labels] = [await cluster.namespace('override'), { app: 'db' }];
+  const namespace = await cluster.namespace('override');
+  const labels = { app: 'db' };
   await cluster.create(persistentVolumeClaims, claimOf(namespace, 'files'));
   const { containers } = UPLOADS;
   const volumes = [{ name: 'uploads', persistentVolumeClaim: { claimName: 'files' } }];
@@ -119,7 +123,8 @@ test("restoring a copy of an OrdinalSet is refused if an override mounts the ori
       overrides: [{ ordinals: [0], template: { spec: { containers, volumes } } }],
     },
   });
-  const [from, near] = [join(root, namespace), { ...open(), namespace }];
+  const from = join(root, namespace);
+  const near = { ...open(), namespace };
   await backup(near, { to: from, set: 'oset/db' });
   await expect(restore(near, { from, newName: 'copy' })).rejects.toThrow("original's PVC files");
 });
@@ -149,7 +154,8 @@ test('an isolated copy has no active schedule, route, open policy or writable sh
 test('the backup of a cluster skips an isolated copy, and the namespaces that match a pattern', async () => {
   const { metadata, copy, options } = await shop();
   await restore(open(), { ...options, isolated: true, mayReachOriginal: true });
-  const [preview, from] = [await cluster.namespace('pr'), join(root, 'with-rehearsal')];
+  const preview = await cluster.namespace('pr');
+  const from = join(root, 'with-rehearsal');
   await backup(open(), { to: from, excludeNamespace: ['pr-*'] });
   const namespacesOf = async (...excludeNamespace: string[]) => {
     const { objects } = await previewRestore(open(), { from, excludeNamespace });

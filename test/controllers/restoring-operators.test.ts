@@ -59,7 +59,8 @@ async function create(kind: ResourceDefinition, namespace: string, status: objec
 
 async function backUp(namespace: string) {
   const open = openCluster({ kubeconfig: cluster.kubeconfig, namespace });
-  const [set, said] = [`namespace/${namespace}`, [] as string[]];
+  const set = `namespace/${namespace}`;
+  const said: string[] = [];
   await backup(open, { to: folder, set });
   return { open, said, options: { from: folder, set, warn: (text: string) => said.push(text) } };
 }

@@ -63,7 +63,8 @@ test('plan says that the set would stall if Pod Security refuses its new pods', 
 test('plan warns about a multi-cluster set whose Role lets it elect a leader through the Kubernetes API', async () => {
   const namespace = await cluster.namespace('elects');
   const clusters = [{ context: 'a', ordinals: 0 }, { context: 'b' }];
-  const [apiVersion, metadata] = ['rbac.authorization.k8s.io/v1', { namespace, name: 'db' }];
+  const apiVersion = 'rbac.authorization.k8s.io/v1';
+  const metadata = { namespace, name: 'db' };
   const rules = [{ apiGroups: [''], resources: ['endpoints'], verbs: ['patch'] }];
   const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'Role', name: 'db' };
   const subjects = [{ kind: 'ServiceAccount', name: 'default' }];
@@ -133,7 +134,8 @@ test('the admission policy does not block restoring a set that has never been va
     spec.replicas = 0;
     main.resources = { limits: { memory: '2GB' } };
   });
-  const [api, name] = [cluster.client.resource(ordinalSets), { namespace, name: 'db' }];
+  const api = cluster.client.resource(ordinalSets);
+  const name = { namespace, name: 'db' };
   await api.create({ ...set, metadata: { ...name, annotations: { [RESTORED_INVALID]: 'true' } } });
   await api.patch(name, { type: 'merge', body: { metadata: { annotations: null } } });
   const warnings: string[] = [];

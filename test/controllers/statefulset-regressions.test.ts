@@ -32,7 +32,7 @@ it('SS-546: a status with negative currentReplicas is rejected, and the next syn
       return uid !== undefined && uid !== before;
     }, true);
   };
-  const [first] = [await web.uid(0)];
+  const first = await web.uid(0);
   await web.change(templateOf('app:2'));
   await replaced(first);
   // Never ready, so the second revision is not complete when the third comes: the deleted pod is

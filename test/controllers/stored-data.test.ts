@@ -19,7 +19,9 @@ const stored = async (name: string) =>
 
 test('stored data is written only if it differs, and never over a concurrent write', async () => {
   await (await open('one')).write({ password: 'größe' });
-  const [first, second, before] = [await open('one'), await open('one'), await stored('one')];
+  const first = await open('one');
+  const second = await open('one');
+  const before = await stored('one');
   expect(await first.write(first.data)).toEqual({ password: 'größe' });
   expect(await stored('one')).toEqual(before);
   await first.write({ password: 'a' });

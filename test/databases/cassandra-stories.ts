@@ -173,7 +173,8 @@ export async function operateCassandra(ring: Ring): Promise<void> {
   const change = (spec: object) => ring.change(spec).then(() => ring.ready());
   const smoothly = await client.comparedWith(() => change({ config: { concurrent_reads: 16 } }));
   await smoothly('a renewal', async () => {
-    const [before, aged] = [await servedIn(ring), await agedOwnCertificate(ring, 86_400_000)];
+    const before = await servedIn(ring);
+    const aged = await agedOwnCertificate(ring, 86_400_000);
     await ring.secrets.change('shop-tls', aged);
     await ring.change();
     await ring.says(/^Reloading/, 'CertificatesReady');

@@ -99,7 +99,8 @@ async function changeCertificates(db: Database, site: Site, client: VerifyingCli
   await client.restartForNext('ca');
   await expectNew(/^ChangingCA/, () => stored.delete('shop-ca-key'));
 
-  const [own, good] = [await served(), userCertificate(memberNames(site))];
+  const own = await served();
+  const good = userCertificate(memberNames(site));
   await stored.create('shop-tls', userCertificate(['other']));
   await db.change({ tls: { ...TLS, secretName: 'shop-tls' } });
   await says(/^InvalidCertificate: .*not valid for the name shop-0\.shop\./);
@@ -237,10 +238,8 @@ export async function restoreExpiredMongodb(
   site: Site,
   directory: string,
 ): Promise<void> {
-  const [backups, stored] = [
-    backupsOf(site, 'mongodb/shop', directory),
-    secretsOf(site.client, site.namespace),
-  ];
+  const backups = backupsOf(site, 'mongodb/shop', directory);
+  const stored = secretsOf(site.client, site.namespace);
   await db.at(
     (await (await db.create({ members: 1, tls: TLS, users: GUIDE_USERS })).ready()).primary,
     (run) => db.insert(run, 1),

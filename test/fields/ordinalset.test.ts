@@ -116,10 +116,8 @@ const members: Row[] = [
   {
     fields: ['serviceName'],
     before({ client, namespace }) {
-      const [metadata, spec] = [
-        { namespace, name: 'other' },
-        { clusterIP: 'None', selector: labels },
-      ];
+      const metadata = { namespace, name: 'other' };
+      const spec = { clusterIP: 'None', selector: labels };
       const service = { apiVersion: 'v1', kind: 'Service', metadata, spec };
       return applyManifests(client, [service]);
     },
@@ -150,7 +148,8 @@ const members: Row[] = [
     fields: ['fencing.leaseDurationSeconds'],
     from: { fencing: {} },
     async before({ client, namespace }) {
-      const [apiGroup, metadata] = ['rbac.authorization.k8s.io', { namespace, name: 'db' }];
+      const apiGroup = 'rbac.authorization.k8s.io';
+      const metadata = { namespace, name: 'db' };
       const roleRef = { apiGroup, kind: 'ClusterRole', name: 'cluster-admin' };
       const subjects = [{ kind: 'ServiceAccount', namespace, name: 'default' }];
       const binding = { apiVersion: `${apiGroup}/v1`, kind: 'RoleBinding', roleRef, subjects };

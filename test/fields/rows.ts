@@ -23,7 +23,9 @@ export class Subject {
   readonly #resource: ResourceDefinition;
 
   constructor(client: Client, resource: ResourceDefinition, namespace: string) {
-    [this.client, this.#resource, this.namespace] = [client, resource, namespace];
+    this.client = client;
+    this.#resource = resource;
+    this.namespace = namespace;
   }
 
   get<T extends KubernetesObject>(resource: ResourceDefinition<T>, name: string) {

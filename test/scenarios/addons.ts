@@ -16,7 +16,8 @@ import { sidecarMutation } from './profiles.ts';
 
 const MARK = '-addons-';
 const UID_RANGE = 'openshift.io/sa.scc.uid-range';
-const [FIRST_UID, UIDS_PER_NAMESPACE] = [1_000_000_000, 10_000];
+const FIRST_UID = 1_000_000_000;
+const UIDS_PER_NAMESPACE = 10_000;
 export const RETURNING_CONFIG_MAP = 'istio-ca-root-cert';
 /** For `kubectl get --all-namespaces`. Each object has the label `node`. */
 export const NODE_OBJECT_KINDS = 'nodeclaims,ciliumnodes,secrets,configmaps';
@@ -81,7 +82,9 @@ function definition(group: string, kind: string) {
 
 /** What Karpenter, Cilium, k3s and an addon that Ordinal does not know record about a node. */
 function objectsOfNode({ metadata: { name: node = '', uid } }: KubernetesObject) {
-  const [name, labels, namespace] = [`${node}-${uid}`, { node }, 'kube-system'];
+  const name = `${node}-${uid}`;
+  const labels = { node };
+  const namespace = 'kube-system';
   const ownerReferences = [{ apiVersion: 'v1', kind: 'Node', name: node, uid }];
   return [
     { apiVersion: 'karpenter.sh/v1', kind: 'NodeClaim', metadata: { name, labels } },

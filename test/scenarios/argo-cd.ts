@@ -175,7 +175,8 @@ export const argoCdScenario: Scenario = {
     const { early, stop } = watchEarlyStarts(namespace);
     afterwards(() => argo.remove().finally(stop));
     const tenant = withToken(cluster.api, join(directory, 'kubeconfig'), argo.token);
-    const [backups, word] = [`${location}/backups`, `namespace/${namespace.name}`];
+    const backups = `${location}/backups`;
+    const word = `namespace/${namespace.name}`;
     const { write, allShow } = databaseIn(namespace);
     const isWriting = (claim: string) => () => isBeingWritten(namespace, claim);
 

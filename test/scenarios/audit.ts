@@ -12,10 +12,8 @@ const FILL = `set -- $(df -k /data | tail -1 | tr -s ' ' | cut -d' ' -f3,4)
 
 /** It has no pods, because the audit reads only its template. */
 function postgresql(volume: object) {
-  const [labels, volumeMounts] = [
-    { app: 'pg' },
-    [{ name: 'data', mountPath: '/var/lib/postgresql/data' }],
-  ];
+  const labels = { app: 'pg' };
+  const volumeMounts = [{ name: 'data', mountPath: '/var/lib/postgresql/data' }];
   const containers = [{ name: 'main', image: 'localhost/postgres:17', volumeMounts }];
   const template = {
     metadata: { labels },

@@ -39,8 +39,10 @@ export const backupScenarios: readonly Scenario[] = [
     async run({ db, namespace, directory }) {
       await db.start(2, { claims: { data: {}, logs: sized('64Mi') } });
       await db.shell(1, 'echo second volume >/logs/one; sync /logs/one');
-      const [before, claims] = [db.identities([0, 1]), namespace.claimNames()];
-      const [identity, keyFile] = [await generateIdentity(), join(directory, 'key.txt')];
+      const before = db.identities([0, 1]);
+      const claims = namespace.claimNames();
+      const identity = await generateIdentity();
+      const keyFile = join(directory, 'key.txt');
       writeFileSync(keyFile, identity);
       const backup = ['backup', directory, db.word, ...TIMEOUT];
       backup.push('--recipient', await identityToRecipient(identity));
@@ -72,7 +74,8 @@ export const backupScenarios: readonly Scenario[] = [
     async run({ db, namespace, location, otherNamespace }) {
       await db.start(2);
       await namespace.ordinal('backup', location, db.word, ...TIMEOUT);
-      const [saved, copy] = [db.copyIn(namespace), db.copyIn(await otherNamespace())];
+      const saved = db.copyIn(namespace);
+      const copy = db.copyIn(await otherNamespace());
       await db.writeData([0, 1]);
       await db.shell(1, 'touch /data/later');
       const other = db.identities([0]);

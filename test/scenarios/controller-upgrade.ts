@@ -65,7 +65,8 @@ async function leadingPod({ cluster, namespace }: Stage): Promise<Pod> {
 
 /** Two sets whose rollouts have reached only the last member: one is paused, and one is stuck. */
 async function unfinishedRollouts({ namespace }: Stage): Promise<TestSet[]> {
-  const [paused, stuck] = [new TestSet(namespace, 'paused'), new TestSet(namespace, 'stuck')];
+  const paused = new TestSet(namespace, 'paused');
+  const stuck = new TestSet(namespace, 'stuck');
   const partition = (at: number) => ({ updateStrategy: { rollingUpdate: { partition: at } } });
   await Promise.all([
     paused.start(2, { kind: 'OrdinalSet', spec: partition(1) }),

@@ -166,7 +166,8 @@ const moveScenario: Scenario = {
   needsPeer: true,
   async run(stage) {
     const { cluster, namespace } = stage;
-    const [peer, shares] = [await stage.peerNamespace(), new Shares(namespace, stage)];
+    const peer = await stage.peerNamespace();
+    const shares = new Shares(namespace, stage);
     const db = await new TestSet(peer).start(1);
     await addClass(namespace, 'Immediate');
     await shares.addForeign();

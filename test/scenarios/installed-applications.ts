@@ -103,7 +103,8 @@ export const installedApplicationScenarios: readonly Scenario[] = [
     images: ['node'],
     needsHelm: true,
     async run({ db, namespace, directory, location }) {
-      const [release, target] = [chartOf(namespace, join(directory, 'chart')), `${location}/b/`];
+      const release = chartOf(namespace, join(directory, 'chart'));
+      const target = `${location}/b/`;
       const setting = () => namespace.kubectl('get', 'cm/settings', '-o=jsonpath={.data.color}');
       await release('red');
       await db.running([0]);

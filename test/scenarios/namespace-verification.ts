@@ -21,8 +21,10 @@ async function withBackup(
   { cluster, namespace, directory, location }: Stage,
   use: (verify: Verify) => Promise<void>,
 ) {
-  const [{ api }, { name }] = [cluster, namespace];
-  const [subject, scratch] = [`namespace/${name}`, `${name}-backup-verify`];
+  const { api } = cluster;
+  const { name } = namespace;
+  const subject = `namespace/${name}`;
+  const scratch = `${name}-backup-verify`;
   const printed = await api.ordinal([
     'integration',
     'backup',

@@ -67,7 +67,8 @@ async function drainPrimary(db: TestSet): Promise<void> {
   const { namespace } = db;
   const { api, nodes } = namespace.cluster;
   const primary = await primaryOf(namespace);
-  const [spare = '', drained = ''] = [nodes[0], namespace.pod(primary)?.spec?.nodeName];
+  const spare = nodes[0] ?? '';
+  const drained = namespace.pod(primary)?.spec?.nodeName ?? '';
   await api.kubectl(['label', 'node', spare, POOL_LABEL]);
   try {
     await api.kubectl(['drain', drained, '--delete-emptydir-data', '--force', '--timeout=180s']);

@@ -18,7 +18,8 @@ export async function applySchedule(
   { cluster, namespace, location }: Stage,
   options: readonly string[],
 ): Promise<PrintedSchedule> {
-  const [{ api }, home] = [cluster, `${namespace.name}-home`];
+  const { api } = cluster;
+  const home = `${namespace.name}-home`;
   const { variables, inPods } = await resticStorage(cluster, namespace.profile);
   const keys = Object.entries(variables).map(([key, value]) => `--from-literal=${key}=${value}`);
   await api.kubectl(['create', 'namespace', home]);

@@ -79,7 +79,8 @@ export async function recoverDeletedRows(app: Recoverable): Promise<void> {
 
 /** The member's volume is tied to a node that no longer exists. The node itself has to stay. */
 async function loseVolume({ namespace, name }: Recoverable, ordinal: number): Promise<void> {
-  const [claim, { api }] = [`data-${name}-${ordinal}`, namespace.cluster];
+  const claim = `data-${name}-${ordinal}`;
+  const { api } = namespace.cluster;
   const volume = namespace.claim(claim)?.spec?.volumeName ?? '';
   const stored = JSON.parse(await api.kubectl(['get', 'pv', volume, '-o', 'json'])) as {
     spec: object;

@@ -40,7 +40,8 @@ class Production {
   #isOver = false;
 
   constructor(stage: Stage, db: RefreshedDatabase) {
-    [this.#stage, this.#db] = [stage, db];
+    this.#stage = stage;
+    this.#db = db;
     this.#writing = this.#write();
   }
 
@@ -81,7 +82,8 @@ class Production {
   }
 
   async expectUnharmed(): Promise<void> {
-    const [{ namespace }, { members, connection }] = [this.#stage, this.#db];
+    const { namespace } = this.#stage;
+    const { members, connection } = this.#db;
     await this.stopWriting();
     await expectRows(this.#db, namespace, { has: this.#acknowledged, lacks: [-1, -2] });
     expect(namespace.stops.filter(({ pod }) => members.includes(pod))).toEqual([]);

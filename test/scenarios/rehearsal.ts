@@ -66,7 +66,8 @@ export const rehearsalScenario: Scenario = {
     await namespace.ordinal('backup', location, subject, ...TIMEOUT);
     await db.shell(0, 'echo only here >/data/today; sync /data/today');
 
-    const [copy, before] = [await otherNamespace(), db.identities([0])];
+    const copy = await otherNamespace();
+    const before = db.identities([0]);
     const restore = ['restore', location, subject, `--new-namespace=${copy.name}`, ...TIMEOUT];
     expect((await cluster.api.tryOrdinal([...restore, '--dry-run'])).stderr).toContain(address);
     const { code, stdout, stderr } = await counted('the rehearsal', async () => {

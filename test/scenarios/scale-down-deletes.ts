@@ -58,7 +58,8 @@ const grownSet: Scenario = {
     const inPlace = (source: string) =>
       api.tryOrdinal(['restore', source, db.word, '--in-place', ...TIMEOUT, '-n', namespace.name]);
     await db.start(1, { spec });
-    const [earlier, small] = [await backUp(), db.copyIn(namespace)];
+    const earlier = await backUp();
+    const small = db.copyIn(namespace);
     await db.start(2, { spec });
 
     await counted('the advice', async () => {

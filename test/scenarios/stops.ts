@@ -115,7 +115,8 @@ const stoppedPostgresql: Scenario = {
     await namespace.until('the writer runs', () => isRunning(namespace.pod('writer')));
     await moreRows(namespace);
 
-    const [primary, claims] = [await primaryOf(namespace), namespace.claimNames()];
+    const primary = await primaryOf(namespace);
+    const claims = namespace.claimNames();
     await patch(stage, 'oset/postgresql', { stopped: true });
     await backUpStopped(stage, 'oset/postgresql', claims);
     expect(db.stops.at(-3)).toBe(primary);
@@ -140,7 +141,8 @@ const stoppedMongodb: Scenario = {
   async run(stage) {
     const { namespace } = stage;
     const shop = await startMongodb(namespace);
-    const [{ primary }, claims] = [await shop.ready(), namespace.claimNames()];
+    const { primary } = await shop.ready();
+    const claims = namespace.claimNames();
     const stopWriting = await shop.write();
     let acknowledged: number[];
     try {

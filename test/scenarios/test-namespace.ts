@@ -53,7 +53,10 @@ export class TestNamespace {
     name: string,
     { profile, setKind }: Pick<TestNamespace, 'profile' | 'setKind'>,
   ) {
-    [this.cluster, this.name, this.profile, this.setKind] = [cluster, name, profile, setKind];
+    this.cluster = cluster;
+    this.name = name;
+    this.profile = profile;
+    this.setKind = setKind;
     const basics = { clock: systemClock, random: systemRandom, logger: silentLogger };
     this.#informers = createInformerFactory({ client: this.client, ...basics });
     this.#pods = this.#informers.informer(pods, { namespace: name });

@@ -47,7 +47,8 @@ export class TestSet {
   #data = new Map<number, string>();
 
   constructor(namespace: TestNamespace, name = 'db') {
-    [this.namespace, this.name] = [namespace, name];
+    this.namespace = namespace;
+    this.name = name;
   }
 
   /** Applies the set, waits for its members, and writes different data to each one's volume. */

@@ -20,7 +20,8 @@ export const volumeScenarios: readonly Scenario[] = [
     rows: ['Expand (resize) the volumes'],
     async run({ cluster, db, namespace }) {
       await db.start(1);
-      const [before, volume] = [db.identities([0]), namespace.claim('data-db-0')?.spec?.volumeName];
+      const before = db.identities([0]);
+      const volume = namespace.claim('data-db-0')?.spec?.volumeName;
       expect(await megabytes(db, 0)).toBeLessThan(33);
       await db.apply({ claims: { data: sized('96Mi') } });
       await namespace.until('the volume has grown', async () => (await megabytes(db, 0)) > 64);

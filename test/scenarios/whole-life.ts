@@ -59,7 +59,8 @@ export const wholeLifeScenario: Scenario = {
   alsoWithoutController: true,
   async run(stage) {
     const { namespace, db, directory } = stage;
-    const [user, file] = [userOf(stage), join(directory, 'db.json')];
+    const user = userOf(stage);
+    const file = join(directory, 'db.json');
     const apply = (changes: SetOptions) => {
       writeFileSync(file, JSON.stringify(db.edit(changes)));
       return namespace.ordinal('apply', '-f', file, '--wait');
@@ -72,10 +73,8 @@ export const wholeLifeScenario: Scenario = {
     await compareOutput(stage);
     await runPrograms(stage);
 
-    const [watch, log] = [
-      user.follow(['get', 'pods', '-w']),
-      user.follow(['logs', '-f', 'db-1', '-c', 'main']),
-    ];
+    const watch = user.follow(['get', 'pods', '-w']);
+    const log = user.follow(['logs', '-f', 'db-1', '-c', 'main']);
     await namespace.until(
       'both have begun',
       () => /db-1/.test(watch.output()) && /two/.test(log.output()),

@@ -52,7 +52,8 @@ function stepsOf(...steps: (Pick<Step, 'name' | 'atMs'> & Partial<Step>)[]): Ste
 describe('determinism', () => {
   test('the same seed gives the same trace, byte for byte', async () => {
     for (const seed of [3, 17]) {
-      const [first, second] = [await run(scenarioOf(seed)), await run(scenarioOf(seed))];
+      const first = await run(scenarioOf(seed));
+      const second = await run(scenarioOf(seed));
       expect(second.trace.join('\n')).toBe(first.trace.join('\n'));
       expect(second.digest).toBe(first.digest);
     }

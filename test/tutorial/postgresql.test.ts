@@ -45,7 +45,8 @@ const QUESTIONS: Record<string, [command: string, answer: string][]> = {
 };
 
 const home = mkdtempSync(join(tmpdir(), 'ordinal-tutorial-'));
-const [bin, folder] = [join(home, 'bin'), join(home, 'shop')];
+const bin = join(home, 'bin');
+const folder = join(home, 'shop');
 const env = {
   HOME: home,
   XDG_DATA_HOME: join(home, '.local/share'),

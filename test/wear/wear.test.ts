@@ -16,7 +16,8 @@ import { freePort } from '../../bench/support/real-api-server.mjs';
 import { until } from '../e2e/support/until.ts';
 import { SUBJECTS, type Subject } from './subjects.ts';
 
-const [EARLY, LATE] = [1000, 10_000];
+const EARLY = 1000;
+const LATE = 10_000;
 /** An object comes and goes in this many reconciliations. */
 const LIFE = 100;
 /** Idle connections are closed after a few seconds. */
@@ -43,7 +44,8 @@ class Run {
   #objects = 0;
 
   constructor(subject: Subject, child: ChildProcess, metricsAddress: string) {
-    [this.#subject, this.#child] = [subject, child];
+    this.#subject = subject;
+    this.#child = child;
     this.#metricsUrl = `http://${metricsAddress}/metrics`;
   }
 
@@ -87,11 +89,9 @@ class Run {
     }
     const median = (key: keyof Sample) =>
       samples.map((one) => one[key]).sort((a, b) => a - b)[SAMPLES >> 1]!;
-    const [heapMiB, timers, sockets] = [
-      median('heapBytes') / MIB,
-      median('timers'),
-      median('sockets'),
-    ];
+    const heapMiB = median('heapBytes') / MIB;
+    const timers = median('timers');
+    const sockets = median('sockets');
     return { ...(await this.#metrics()), objects: this.#objects, heapMiB, timers, sockets };
   }
 
@@ -123,7 +123,8 @@ test.concurrent.for(Object.entries(SUBJECTS))(
   async ([kind, start], { expect, onTestFinished }) => {
     const subject = await start();
     const folder = mkdtempSync(join(tmpdir(), 'ordinal-wear-'));
-    const [kubeconfig, metricsAddress] = [join(folder, 'config'), `127.0.0.1:${await freePort()}`];
+    const kubeconfig = join(folder, 'config');
+    const metricsAddress = `127.0.0.1:${await freePort()}`;
     writeFileSync(kubeconfig, subject.plane.kubeconfig);
     const settings = { name: kind, kubeconfig, metricsAddress, podServer: subject.podServer };
     const child = fork(new URL('./measured.mjs', import.meta.url), [JSON.stringify(settings)], {
@@ -145,7 +146,8 @@ test.concurrent.for(Object.entries(SUBJECTS))(
       );
       return { heapMiB, held };
     };
-    const [early, late] = [await measure(EARLY), await measure(LATE)];
+    const early = await measure(EARLY);
+    const late = await measure(LATE);
     expect.soft(late.held).toEqual(early.held);
     expect(Math.abs(late.heapMiB - early.heapMiB)).toBeLessThan(1);
   },

@@ -19,7 +19,8 @@ let dialled: string[];
 
 beforeEach(async () => {
   api = await createTestApi();
-  [refusing, dialled] = [[], []];
+  refusing = [];
+  dialled = [];
   const dial = async ({ pod }: { pod: string }, port: number) => {
     dialled.push(`${pod}:${port}`);
     if (refusing.includes(pod)) throw new Error(`${pod} refuses`);

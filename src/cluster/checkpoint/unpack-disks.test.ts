@@ -15,7 +15,9 @@ const hasGnuTar = String(spawnSync('tar', ['--version']).stdout).includes('GNU t
 function archiveOf(names: readonly string[], ...flags: string[]) {
   const folder = fs.mkdtempSync(join(tmpdir(), 'ordinal-disks-'));
   onTestFinished(() => fs.rmSync(folder, { recursive: true }));
-  const [from, to, path] = [join(folder, 'from'), join(folder, 'to'), join(folder, 'file')];
+  const from = join(folder, 'from');
+  const to = join(folder, 'to');
+  const path = join(folder, 'file');
   for (const one of [from, to]) fs.mkdirSync(one);
   for (const name of names) {
     const file = fs.openSync(join(from, name), 'w', 0o640);

@@ -62,7 +62,8 @@ async function diskAt(body: BodyReader, offset: number): Promise<Disk | undefine
     extents.every((one) => one.bytes % BLOCK_BYTES === 0 && one.offset + one.bytes <= bytes) &&
     extents.reduce((sum, one) => sum + one.bytes, mapBytes) === size;
   if (!isConsistent) return undefined;
-  const [dataOffset, end] = [mapOffset + mapBytes, mapOffset + size];
+  const dataOffset = mapOffset + mapBytes;
+  const end = mapOffset + size;
   return { name, mode: attributes.mode, bytes, extents, dataOffset, end };
 }
 

@@ -17,7 +17,8 @@ test("the names of Kubernetes' controllers are accepted, and an unknown name is 
 });
 
 test('in a cluster without nodes, "*" omits the node-related controllers, which run only if listed by name', () => {
-  const [present, without] = [select('*'), select('*', false)];
+  const present = select('*');
+  const without = select('*', false);
   const forNodes = [...present].filter((name) => !without.has(name));
   expect(forNodes.length).toBeGreaterThan(0);
   expect([...select(String(forNodes), false)]).toEqual(forNodes);

@@ -28,10 +28,8 @@ export function createIngress(
   context: ControllerContext,
   { ca, caKey }: Certificates,
 ): Runnable | undefined {
-  const [servesIngresses, servesGateways] = [
-    controllers.has('ingress'),
-    controllers.has('gateway'),
-  ];
+  const servesIngresses = controllers.has('ingress');
+  const servesGateways = controllers.has('gateway');
   if (!http || !(servesIngresses || servesGateways)) return undefined;
   const issue = (names: readonly string[]) =>
     issueServer(

@@ -40,7 +40,8 @@ export function withLabelsAndTaints(
   { metadata, spec, ...rest }: Node,
   marks: Marks,
 ): Node | undefined {
-  const [text, told] = [JSON.stringify(marks), metadata.annotations?.[LAID_OUT]];
+  const text = JSON.stringify(marks);
+  const told = metadata.annotations?.[LAID_OUT];
   if (text === told) return undefined;
   const before = readMarks(told);
   const labels = Object.entries(metadata.labels ?? {}).filter(

@@ -21,7 +21,8 @@ export async function readAdmissionFlags(
   flags: Flags,
   { hasNodes }: { hasNodes: boolean },
 ): Promise<AdmissionSettings> {
-  const [enabled, disabled] = [flags.list(ENABLE), flags.list('disable-admission-plugins')];
+  const enabled = flags.list(ENABLE);
+  const disabled = flags.list('disable-admission-plugins');
   const both = enabled.find((name) => disabled.includes(name));
   if (both !== undefined) throw flagError(ENABLE, `names ${both}, which is also disabled`);
   // kube-apiserver disables NodeRestriction by default, so enable it only for a cluster with nodes.

@@ -27,7 +27,8 @@ function parsed<T>(name: string, what: string, parse: () => T): T {
  * kube-apiserver does.
  */
 export function readServingCertificate(flags: Flags, host: string): KeyedCertificate {
-  const [certificate, key] = [flags.file('tls-cert-file'), flags.file('tls-private-key-file')];
+  const certificate = flags.file('tls-cert-file');
+  const key = flags.file('tls-private-key-file');
   const directory = flags.text('cert-dir');
   if (certificate !== undefined && key !== undefined) {
     return checkedPair({ certificate, key }, ['tls-cert-file', 'tls-private-key-file']);

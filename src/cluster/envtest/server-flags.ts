@@ -155,7 +155,8 @@ function checkRuntimeConfig(flags: Flags): void {
 }
 
 function readAuditFlags(flags: Flags): ServerFlags['audit'] {
-  const [log, policy] = [flags.text('audit-log-path'), flags.text('audit-policy-file')];
+  const log = flags.text('audit-log-path');
+  const policy = flags.text('audit-policy-file');
   if (log === '-') flags.ignore('audit-log-path=-', 'the audit log must be a file');
   else if (log && policy) return { log: resolve(log), policy: resolve(policy) };
   else if (log) flags.ignore('audit-log-path', 'it needs --audit-policy-file');

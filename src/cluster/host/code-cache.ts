@@ -70,7 +70,8 @@ function readCompiled(key: string): Compiled {
   const bytes = readCache(key) ?? Buffer.alloc(0);
   const compiled: Compiled = new Map();
   for (let offset = 0; offset < bytes.length;) {
-    const [start, length] = [offset + HEADER_BYTES, bytes.readUInt32LE(offset + 4)];
+    const start = offset + HEADER_BYTES;
+    const length = bytes.readUInt32LE(offset + 4);
     compiled.set(bytes.readUInt32LE(offset), bytes.subarray(start, start + length));
     offset = start + aligned(length);
   }

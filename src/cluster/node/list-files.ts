@@ -54,7 +54,8 @@ export async function listFiles(
     if (++entries % ENTRIES_PER_TURN === 0) await nextTurn();
     const stats = lstatSync(file);
     if (stats.isFile()) {
-      const [facts, more] = [factsOf(path, stats), inspect?.(file, stats.size)];
+      const facts = factsOf(path, stats);
+      const more = inspect?.(file, stats.size);
       listing.files.push(more ? { ...facts, ...(await more) } : facts);
     }
     if (!stats.isDirectory()) return;

@@ -246,7 +246,8 @@ export class PodState {
     }
     const endedMs = this.#endedMs.get(id);
     const message = status.message ?? this.#messages.get(status.id);
-    const [image, resources] = [this.#images.get(status.id), this.#resources.get(status.id)];
+    const image = this.#images.get(status.id);
+    const resources = this.#resources.get(status.id);
     return {
       ...status,
       message,

@@ -210,7 +210,10 @@ export class PodWorker {
   /** All that is known of the pod at this moment. */
   #view(): PodView {
     const { clock, statuses, runtime, hostIP, admit, admitResize } = this.#options;
-    const [pod, gone, finished, nowMs] = [this.#pod, this.#gone, this.#finished, clock.now()];
+    const pod = this.#pod;
+    const gone = this.#gone;
+    const finished = this.#finished;
+    const nowMs = clock.now();
     return {
       pod,
       gone,

@@ -60,7 +60,8 @@ export class PodWorkers {
 
   /** Whether an earlier pod of the same name still runs. The two must never run at once. */
   hasPredecessor(pod: Pod): boolean {
-    const [uid, key] = [uidOf(pod), keyOf(pod)];
+    const uid = uidOf(pod);
+    const key = keyOf(pod);
     return [...this.#workers.values()].some(
       (worker) => worker.key === key && worker.uid !== uid && !worker.finished,
     );

@@ -176,7 +176,8 @@ export class UsageMeter {
     { cpuNanoseconds, memoryBytes }: { cpuNanoseconds: number; memoryBytes: number },
   ): Usage {
     const { clock } = this.#options;
-    const [atMs, nowMs] = [clock.now(), monotonicMs(clock)];
+    const atMs = clock.now();
+    const nowMs = monotonicMs(clock);
     samples.set(id, { atMs: nowMs, cpuNanoseconds });
     const base = this.#base.get(id) ?? { atMs: nowMs - (atMs - startedAtMs), cpuNanoseconds: 0 };
     const windowMs = Math.max(Math.round(nowMs - base.atMs), 1);

@@ -41,7 +41,8 @@ async function filesOf(
   { places, listClaim }: { places: readonly WritableMount[]; listClaim: VolumeLister },
 ): Promise<ContainerFiles> {
   const files: WrittenFile[] = [];
-  let [truncated, claimsTruncated] = [false, false];
+  let truncated = false;
+  let claimsTruncated = false;
   for (const [index, place] of places.entries()) {
     const { at, source } = place;
     const storage = storageOf(pod, name, place);

@@ -181,7 +181,8 @@ function processState(pid: number): { state: string; startTime: string } | undef
   const fields = readText(`/proc/${pid}/stat`)
     ?.replace(/^.*\) /s, '')
     .split(' ');
-  const [state, startTime] = [fields?.[0], fields?.[19]];
+  const state = fields?.[0];
+  const startTime = fields?.[19];
   return state === undefined || startTime === undefined ? undefined : { state, startTime };
 }
 

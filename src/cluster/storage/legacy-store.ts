@@ -49,7 +49,8 @@ function decodeRecord(path: string, bytes: Buffer): StoreRecord {
   }
   const key = bytes.toString('utf8', RECORD_HEADER_BYTES, valueStart);
   const value = bytes.subarray(valueStart, valueEnd);
-  const [revision, createRevision] = [bytes.readUIntBE(1, 6), bytes.readUIntBE(7, 6)];
+  const revision = bytes.readUIntBE(1, 6);
+  const createRevision = bytes.readUIntBE(7, 6);
   return { type, entry: { key, value, revision, createRevision } };
 }
 

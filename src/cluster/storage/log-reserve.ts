@@ -134,7 +134,8 @@ export class LogReserve {
   }
 
   #freeName(): string {
-    let [name, number] = ['log.spare', 1];
+    let name = 'log.spare';
+    let number = 1;
     while (this.#spares.includes(name)) name = `log.spare.${++number}`;
     return name;
   }

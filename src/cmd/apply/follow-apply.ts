@@ -135,7 +135,8 @@ function membersText(members: readonly Member[]): string {
 function assertFinished(outcomes: readonly RolloutOutcome[], timeoutMs: number): void {
   const labelsOf = (wanted: RolloutOutcome['is']) =>
     outcomes.flatMap(({ object, is }) => (is === wanted ? kindAndNameOf(object) : [])).join(', ');
-  const [stuck, late] = [labelsOf('stuck'), labelsOf('late')];
+  const stuck = labelsOf('stuck');
+  const late = labelsOf('late');
   const action = 'all objects stay applied; see the explanation above';
   if (stuck !== '') {
     throw new OrdinalError('ORD_ROLLOUT_FAILED', `the rollout of ${stuck} is stuck`, { action });

@@ -80,9 +80,11 @@ export async function printBackups(
     throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
   }
   const { place, backup } = await openLocation(from, process.env);
-  const [all, nowMs] = [await listBackups(place), systemClock.now()];
+  const all = await listBackups(place);
+  const nowMs = systemClock.now();
   const inOrder = inOrderOfTime(all, nowMs);
-  const [held, clusters] = [heldBackups(inOrder), clusterLabels(all)];
+  const held = heldBackups(inOrder);
+  const clusters = clusterLabels(all);
   const named = all.filter(({ name }) => name === (backup ?? name));
   const { backups, scopes } = selectBackupsToList(named, { ...options, set });
   if (backups.length === 0) {

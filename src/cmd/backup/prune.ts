@@ -29,7 +29,8 @@ export async function prune(
   const { dryRun = false } = options;
   if (options.output === 'json') printJson({ dryRun, ...result });
   else {
-    const [deleted, kept] = [countWithNoun(result.deleted.length, 'backup'), result.kept.length];
+    const deleted = countWithNoun(result.deleted.length, 'backup');
+    const kept = result.kept.length;
     print(
       dryRun
         ? `would delete ${deleted} and keep ${kept}\n`

@@ -52,7 +52,8 @@ export async function restoreFrom(
     throw new OrdinalError('ORD_RESTORE_IN_PLACE', message);
   }
   if (options.previousTo) refuseRemoteTarget(options.previousTo, warn);
-  const [cluster, wanted] = [openCluster(options), backupReadOptionsOf(from, set, options)];
+  const cluster = openCluster(options);
+  const wanted = backupReadOptionsOf(from, set, options);
   if (options.dryRun) return await printPlan(cluster, wanted);
   const into = target?.namespace ? ` into namespace ${target.namespace}` : '';
   announceChange(`restoring ${set ?? 'the backup'}${into}`, cluster);

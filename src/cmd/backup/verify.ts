@@ -36,7 +36,8 @@ export async function verify(
   set: string | undefined,
   options: VerifyCommandOptions,
 ): Promise<void> {
-  const [cluster, wanted] = [openCluster(options), backupReadOptionsOf(from, set, options)];
+  const cluster = openCluster(options);
+  const wanted = backupReadOptionsOf(from, set, options);
   announceChange('verifying the backup', cluster);
   const printing = options.output === 'json' ? { onResult: printJson } : { onMember, onResult };
   try {

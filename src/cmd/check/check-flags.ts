@@ -75,7 +75,8 @@ export function argumentsToRepeatRun(command: Command, hide: (text: string) => s
       : withoutLogin(text);
   };
   return command.options.flatMap((option) => {
-    const [name, attribute] = [option.name(), option.attributeName()];
+    const name = option.name();
+    const attribute = option.attributeName();
     if (command.getOptionValueSource(attribute) !== 'cli' || NOT_REPEATED.includes(name)) return [];
     const flag = option.short ?? `--${name}`;
     const value = command.getOptionValue(attribute) as string | number | string[];

@@ -144,7 +144,8 @@ const limitsOf = (
 
 async function run(invocation: Invocation): Promise<number> {
   const { flags, tools, secrets } = invocation;
-  const [work, workload] = [checkWorkOf(flags), workloadOf(flags, invocation.http)];
+  const work = checkWorkOf(flags);
+  const workload = workloadOf(flags, invocation.http);
   if (!flags.dryRun) showProgress('reading the application');
   const sources = await readApplication(invocation.command, tools);
   if (flags.dryRun) {

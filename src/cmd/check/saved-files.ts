@@ -11,7 +11,8 @@ import { inputError } from '../../tools/lint/render/application-source.ts';
 import { readUserFile, readYamlMapping } from '../../core/user-files/user-file.ts';
 
 const SCHEDULE_FORMAT = 1;
-const [SCHEDULE_MIB_MAX, HISTORY_MIB_MAX] = [1, 256];
+const SCHEDULE_MIB_MAX = 1;
+const HISTORY_MIB_MAX = 256;
 
 const fileOf = (path: string, mibMax: number) =>
   ({ path, name: path, mibMax, code: 'ORD_CHECK_INPUT' }) as const;

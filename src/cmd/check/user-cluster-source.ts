@@ -92,7 +92,8 @@ async function clusterScoped(
   objects: readonly KubernetesObject[],
   { namespace, allowClusterScoped, app }: CheckFlags & { readonly namespace: string },
 ): Promise<KubernetesObject[]> {
-  const [kinds, shared] = [new KindFinder(client), [] as KubernetesObject[]];
+  const kinds = new KindFinder(client);
+  const shared: KubernetesObject[] = [];
   for (const object of objects) {
     const isNamespaced = (await kinds.find(object))?.namespaced ?? namespaceOf(object) !== '';
     if (!isNamespaced) shared.push(object);

@@ -54,10 +54,8 @@ export function upCommand(): Command {
       config &&
       (await import('../../cluster/host/config/config-file.ts')).optionsOfFile(config, given);
     const options = { ...typed, ...filed };
-    const [detach, takeOver] = [
-      isFlagEnabled(command, 'detach'),
-      isFlagEnabled(command, 'takeOver'),
-    ];
+    const detach = isFlagEnabled(command, 'detach');
+    const takeOver = isFlagEnabled(command, 'takeOver');
     const atLogin = given.has('atLogin') ? { atLogin: isFlagEnabled(command, 'atLogin') } : {};
     const place = resolveClusterLocation(options);
     const asked = {

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { podThatNeedsImage } from './image-remove.ts';
 
-const [one, other] = ['docker.io/library/app:1', 'docker.io/library/app:latest'];
+const one = 'docker.io/library/app:1';
+const other = 'docker.io/library/app:latest';
 const image = { id: `sha256:${'a'.repeat(64)}`, references: [one, other] };
 const byTag = { pod: 'default/by-tag', image: 'app:1' };
 const plain = { pod: 'default/plain', image: 'app' };

@@ -4,7 +4,8 @@ import { ManualClock } from '../../core/base/manual-clock.ts';
 import { createLearner } from './learner.ts';
 
 function learnerAt(isTTY: boolean) {
-  const [input, clock] = [Object.assign(new PassThrough(), { isTTY }), new ManualClock()];
+  const input = Object.assign(new PassThrough(), { isTTY });
+  const clock = new ManualClock();
   return { input, clock, learner: createLearner({ input, clock, write: () => {} }) };
 }
 

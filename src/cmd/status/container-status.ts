@@ -41,7 +41,8 @@ export async function statusInContainer(
     return 0;
   }
   const { pid: _, ...known } = inner;
-  const [server, { kubeconfig }] = [`https://127.0.0.1:${record.port}`, directory];
+  const server = `https://127.0.0.1:${record.port}`;
+  const { kubeconfig } = directory;
   const carried = readForwardedPorts(directory);
   const ports = carried && { open: carried.open, closed: carried.closed };
   print(

@@ -24,7 +24,8 @@ it('a short transfer sets no V8 flags', () => {
 });
 
 it("V8's heap growth is raised until the last large transfer has ended", () => {
-  const [first, second] = [transferOf(8), transferOf(8)];
+  const first = transferOf(8);
+  const second = transferOf(8);
   first.end();
   first.end();
   expect(v8.flags).toEqual(['--heap-growing-percent=400']);

@@ -7,7 +7,8 @@ afterEach(() => void vi.useRealTimers());
 
 test('monotonicMs() is not affected when the wall clock is set', () => {
   const clock = new ManualClock();
-  const [timeMs, startMs] = [clock.now(), monotonicMs(clock)];
+  const timeMs = clock.now();
+  const startMs = monotonicMs(clock);
   clock.advance(1000);
   clock.jump(-3600_000);
   expect([clock.now() - timeMs, monotonicMs(clock) - startMs]).toEqual([1000 - 3600_000, 1000]);

@@ -67,7 +67,8 @@ export function createQueueController(options: ControllerOptions): QueueControll
   };
 
   const work = async () => {
-    let [signal, calls] = [stopping.take(), 0];
+    let signal = stopping.take();
+    let calls = 0;
     for (let key = await queue.take(); key !== undefined; key = await queue.take()) {
       await handle(key, signal);
       queue.done(key);

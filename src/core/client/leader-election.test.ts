@@ -64,7 +64,8 @@ const run = async (ms: number) => {
 const spec = () => api.get(leases, lock)?.spec;
 
 test('SS-810: the first candidate leads, renews every two seconds; the second waits', async () => {
-  const [a, b] = [candidate('a'), candidate('b')];
+  const a = candidate('a');
+  const b = candidate('b');
   await a.start();
   await settle();
   await b.start();
@@ -83,7 +84,8 @@ test('SS-810: the first candidate leads, renews every two seconds; the second wa
 });
 
 test('SS-810: stop releases the lease, and the other leads within a retry', async () => {
-  const [a, b] = [candidate('a'), candidate('b')];
+  const a = candidate('a');
+  const b = candidate('b');
   await a.start();
   await settle();
   await b.start();
@@ -97,7 +99,8 @@ test('SS-810: stop releases the lease, and the other leads within a retry', asyn
 });
 
 test('SS-810: a leader that cannot renew resigns before another takes over', async () => {
-  const [a, b] = [candidate('a'), candidate('b')];
+  const a = candidate('a');
+  const b = candidate('b');
   await a.start();
   await settle();
   await b.start();
@@ -183,7 +186,8 @@ test('a jump of the wall clock makes no second leader', async () => {
     now: () => clock.now() + offsetMs,
     schedule: (delayMs, callback) => clock.schedule(delayMs, callback),
   };
-  const [a, b] = [candidate('a', { clock: jumping }), candidate('b', { clock: jumping })];
+  const a = candidate('a', { clock: jumping });
+  const b = candidate('b', { clock: jumping });
   await a.start();
   await settle();
   await b.start();
@@ -252,7 +256,8 @@ test('if onStartedLeading fails, the leader resigns and releases the Lease', asy
 test("OS-605: a Lease gets its last holder's pod as owner when it is released, and has no owner while held", async () => {
   const pod = (uid: string) => ({ apiVersion: 'v1', kind: 'Pod', name: 'db-0', uid });
   const owners = () => api.get(leases, lock)?.metadata.ownerReferences;
-  const [a, b] = [candidate('a', { leaveTo: pod('a') }), candidate('b', { leaveTo: pod('b') })];
+  const a = candidate('a', { leaveTo: pod('a') });
+  const b = candidate('b', { leaveTo: pod('b') });
   await a.start();
   await run(5000);
   expect(owners()).toEqual([]);
@@ -267,7 +272,8 @@ test("OS-605: a Lease gets its last holder's pod as owner when it is released, a
 });
 
 test('stopping a candidate that never led leaves the Lease with the leader', async () => {
-  const [a, b] = [candidate('a'), candidate('b')];
+  const a = candidate('a');
+  const b = candidate('b');
   await a.start();
   await settle();
   await b.start();

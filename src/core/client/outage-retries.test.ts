@@ -14,11 +14,9 @@ type Serve = (request: TransportRequest, nowMs: number) => Json | Error;
 
 /** Unless `isNew`, the server has answered once before it behaves as `serve` says. */
 async function connect(serve: Serve, isNew = false) {
-  const [clock, interruption, warnings] = [
-    new ManualClock(0),
-    new AbortController(),
-    [] as string[],
-  ];
+  const clock = new ManualClock(0);
+  const interruption = new AbortController();
+  const warnings: string[] = [];
   let current: Serve = () => 'ok';
   const request = async (asked: TransportRequest) => {
     const answer = current(asked, clock.now());

@@ -40,7 +40,8 @@ export class OutageRetrier {
   #isReported = false;
 
   constructor(server: string, patience: OutageOptions) {
-    [this.#server, this.#patience] = [server, patience];
+    this.#server = server;
+    this.#patience = patience;
   }
 
   get isOngoing(): boolean {
@@ -57,7 +58,8 @@ export class OutageRetrier {
         // drops packets.
         const isWaiting = sinceMs !== undefined && this.#isReported;
         const result = await unlessAborted(attempt(), isWaiting ? signal : undefined);
-        [this.#sinceMs, this.#isReported] = [undefined, false];
+        this.#sinceMs = undefined;
+        this.#isReported = false;
         return result;
       } catch (error) {
         if (!(error instanceof ServerUnavailableError)) throw error;

@@ -82,7 +82,8 @@ function parents(folder: string): string[] {
 }
 
 function isSame(one: string, other: string): boolean {
-  const [a, b] = [realPath(one), realPath(other)];
+  const a = realPath(one);
+  const b = realPath(other);
   return a !== undefined && a === b;
 }
 

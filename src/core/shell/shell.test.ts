@@ -2,7 +2,9 @@ import { expect, test } from 'vitest';
 import { shellOf } from './shell.ts';
 
 const named = (name: string) => shellOf({ ORDINAL_SHELL: name }, 'linux');
-const [sh, powershell, cmd] = [named('sh'), named('powershell'), named('cmd')];
+const sh = named('sh');
+const powershell = named('powershell');
+const cmd = named('cmd');
 
 test.each([
   ['darwin', {}, sh],

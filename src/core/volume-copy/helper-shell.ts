@@ -30,7 +30,9 @@ export class HelperShell {
   readonly #outages: OutageRetrier;
 
   constructor(cluster: OpenCluster, pod: Pod, work: OperationContext) {
-    [this.#cluster, this.#pod, this.#work] = [cluster, pod, work];
+    this.#cluster = cluster;
+    this.#pod = pod;
+    this.#work = work;
     this.#outages = new OutageRetrier(`the kubelet of node ${pod.spec?.nodeName}`, work);
   }
 

@@ -44,7 +44,8 @@ export const usedSpaceScript = (path: string) =>
  * them otherwise. The root directory gets its attributes last, as far as this user may set them.
  */
 export function swapScript(path: WritablePath): string {
-  const [staging, staged] = [`${path}/${STAGING_DIRECTORY}`, stagedPathOf(path)];
+  const staging = `${path}/${STAGING_DIRECTORY}`;
+  const staged = stagedPathOf(path);
   const moveLocked = `'for one; do chmod u+w "$one" && mv "$one" "$0" && chmod u-w "$0/\${one##*/}" || exit; done'`;
   const findStaged = topLevelFindExpression(staged);
   return `root=$(${TAR_CREATE} --no-recursion --file=- --directory=${staged} . | base64)

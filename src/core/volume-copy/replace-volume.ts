@@ -134,10 +134,8 @@ function refuseUnlessFits(
   availableBytes: number,
 ): void {
   if (neededBytes <= availableBytes) return;
-  const [needed, available] = [
-    Math.ceil(neededBytes / 2 ** 20),
-    Math.floor(availableBytes / 2 ** 20),
-  ];
+  const needed = Math.ceil(neededBytes / 2 ** 20);
+  const available = Math.floor(availableBytes / 2 ** 20);
   throw tooSmall(volume, `needs ${needed} MiB, and the volume can hold ${available} MiB`);
 }
 

@@ -82,7 +82,8 @@ export async function keepSnapshots(
   const { schedule, request, keep, volumeSnapshotClassName } = options;
   const fault = schedule === undefined ? undefined : scheduleFault(schedule);
   if (fault) return { reason: 'InvalidSpec', message: `schedule: ${fault}`, needsHelp: true };
-  const [api, namespace] = [client.resource(volumeSnapshots), namespaceOf(owner)];
+  const api = client.resource(volumeSnapshots);
+  const namespace = namespaceOf(owner);
   const labelSelector = Object.entries(options.labels)
     .map((label) => label.join('='))
     .join();

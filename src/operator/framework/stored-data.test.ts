@@ -21,7 +21,8 @@ test('a password is stored encoded, read back as text, and not written again', a
 
 test('a password that was written in the meantime is never overwritten', async () => {
   const { open } = setUp();
-  const [first, late] = [await open(), await open()];
+  const first = await open();
+  const late = await open();
   await first.write({ password: 'a' });
   await expect(late.write({ password: 'b' })).rejects.toThrow('already exists');
   const stale = await open();

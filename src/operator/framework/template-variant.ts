@@ -35,6 +35,7 @@ export function variantToKeep(
   podsIn: (variant: string) => unknown,
 ): string | undefined {
   if (!set) return undefined;
-  const [variant, hash] = [variantOf(set), set.metadata.annotations?.[HASH]];
+  const variant = variantOf(set);
+  const hash = set.metadata.annotations?.[HASH];
   return hash === undefined || hash === hashOf(podsIn(variant)) ? variant : undefined;
 }

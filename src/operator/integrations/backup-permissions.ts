@@ -54,11 +54,10 @@ const RETAINED_RULES = [
 
 export function permissionsOf(plan: SchedulePlan): object[] {
   const { namespace, scratch, pullSecret } = plan;
-  const [name, apiVersion] = [`${plan.name}-backup`, `${RBAC}/v1`];
-  const [metadata, wide] = [
-    { name, namespace },
-    { name: `ordinal-backup:${namespace}:${plan.name}` },
-  ];
+  const name = `${plan.name}-backup`;
+  const apiVersion = `${RBAC}/v1`;
+  const metadata = { name, namespace };
+  const wide = { name: `ordinal-backup:${namespace}:${plan.name}` };
   const binding = (kind: string, role: string) => ({
     roleRef: { apiGroup: RBAC, kind, name: role },
     subjects: [{ kind: 'ServiceAccount', name, namespace }],

@@ -36,7 +36,8 @@ export interface BackupSchedule {
  * this suffix.
  */
 export const AGE_CHECK_SUFFIX = '-backup-age';
-export const [VERIFYING, PRUNING] = ['-backup-verify', '-backup-prune'];
+export const VERIFYING = '-backup-verify';
+export const PRUNING = '-backup-prune';
 export const VERIFIED_CHECK_SUFFIX = '-backup-verified';
 export const HOUR_SECONDS = 3600;
 const CRON_JOB_NAME_MAX = 52;

@@ -17,7 +17,9 @@ import type { BackupSchedule, SchedulePlan } from './backup-schedule-plan.ts';
  * The cron schedules of the follow-up Jobs. They are hours away from the default backup time and
  * from each other.
  */
-const [VERIFY_AT, CHECK_VERIFIED_AT, PRUNE_AT] = ['30 12 * * *', '30 18 * * *', '30 20 * * *'];
+const VERIFY_AT = '30 12 * * *';
+const CHECK_VERIFIED_AT = '30 18 * * *';
+const PRUNE_AT = '30 20 * * *';
 const DAY_SECONDS = 24 * HOUR_SECONDS;
 
 /** Throws OrdinalError `ORD_INTEGRATION`. */

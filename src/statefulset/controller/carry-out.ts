@@ -134,7 +134,8 @@ async function saveStatus(set: AnySet, status: AnySetStatus, context: SyncContex
  * throws.
  */
 async function noteIfGone(set: AnySet, { client, writes, caches }: SyncContext): Promise<void> {
-  const [key, uid] = [keyOf(set), uidOf(set)];
+  const key = keyOf(set);
+  const uid = uidOf(set);
   try {
     const fresh = await client.resource(caches.informers.sets.resource).get(splitKey(key));
     if (uidOf(fresh) !== uid) writes.recordGone({ key, uid });

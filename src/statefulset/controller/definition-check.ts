@@ -165,7 +165,8 @@ export class DefinitionCheck implements Runnable {
 /** The paths of the fields that `wanted` has, and that a server with the schema `served` prunes. */
 function missingFields(wanted: JSONSchemaProps, served: JSONSchemaProps, path = ''): string[] {
   const elements = (['items', 'additionalProperties'] as const).flatMap((key) => {
-    const [ours, theirs] = [wanted[key], served[key]];
+    const ours = wanted[key];
+    const theirs = served[key];
     if (typeof ours !== 'object' || typeof theirs !== 'object') return [];
     return missingFields(ours as JSONSchemaProps, theirs as JSONSchemaProps, path);
   });

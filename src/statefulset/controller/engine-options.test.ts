@@ -13,7 +13,8 @@ describe('options', () => {
   const usual = { recreate: false, waitsForOwnWrites: true, comparesRebuilt: true };
 
   it('default to those of the emulated Kubernetes version', () => {
-    const [none, version] = [gates({}), '1.36' as const];
+    const none = gates({});
+    const version = '1.36' as const;
     const of = (emulatedVersion: '1.36' | '1.37') =>
       plannerOptions({ featureGates: none, emulatedVersion });
     expect(of(version)).toEqual({ ...usual, maxUnavailable: false, emulatedVersion: '1.36' });

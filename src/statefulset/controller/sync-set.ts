@@ -263,7 +263,8 @@ export async function truncateRevisionHistory(
   },
   { client }: Pick<SyncContext, 'client'>,
 ): Promise<void> {
-  const [rollout, accepted] = [recordedRollout(set), set.status?.accepted];
+  const rollout = recordedRollout(set);
+  const accepted = set.status?.accepted;
   const recorded = [rollout, accepted, ...(rollout?.previous ?? [])];
   const ofLostPods = recorded.flatMap((record) => record?.revision ?? []);
   const current = new Set([...history.live.map(nameOf), ...ofLostPods]);

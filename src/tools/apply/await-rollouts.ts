@@ -74,7 +74,8 @@ export async function awaitRollouts(
 /** Returns a function that looks at the rollout once, and returns its outcome if it has one. */
 function follower({ object: applied, kind, outcome }: AppliedObject, waiting: RolloutWaitOptions) {
   const { client, clock, writeStep } = waiting;
-  const [namespace, name] = [namespaceOf(applied), nameOf(applied)];
+  const namespace = namespaceOf(applied);
+  const name = nameOf(applied);
   const resource = defineBuiltinResource(applied.apiVersion, [kind.name, applied.kind]);
   const subject = isDatabase(applied)
     ? { custom: { resource, name } }

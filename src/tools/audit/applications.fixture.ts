@@ -2,11 +2,9 @@
 import type { KubernetesObject } from '../../core/api/meta/object.ts';
 import { hoursAgo, object } from './cluster.fixture.ts';
 
-export const [EBS, EFS, CEPH] = [
-  'ebs.csi.aws.com',
-  'efs.csi.aws.com',
-  'rook-ceph.rbd.csi.ceph.com',
-];
+export const EBS = 'ebs.csi.aws.com';
+export const EFS = 'efs.csi.aws.com';
+export const CEPH = 'rook-ceph.rbd.csi.ceph.com';
 
 /** `key` is `NAMESPACE/NAME`. */
 export function objectAt(key: string, type: string, fields: Parameters<typeof object>[2] = {}) {

@@ -133,7 +133,8 @@ export const RBAC = ['clusterrolebindings.rbac.authorization.k8s.io'];
 
 /** Gives the rules to the default account of a namespace, in `scope` or else everywhere. */
 export function grant(namespace: string, rules: object[], scope?: string) {
-  const [group, metadata] = ['rbac.authorization.k8s.io/v1', { namespace: scope }];
+  const group = 'rbac.authorization.k8s.io/v1';
+  const metadata = { namespace: scope };
   const kind = scope === undefined ? 'ClusterRole' : 'Role';
   const subjects = [{ kind: 'ServiceAccount', namespace, name: 'default' }];
   const roleRef = { kind, name: 'granted' };

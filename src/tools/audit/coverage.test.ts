@@ -34,11 +34,9 @@ function verdict(name: string, objects: Objects, options = {}) {
   const { backup } = volumes.find((one) => one.object === `pvc/${name}`) ?? {};
   return [backup, severity, rule, message].filter(Boolean).join(' ');
 }
-const [FOUND, GAP, UNCONFIRMED] = [
-  /^found$/,
-  /^not-found error no-backup/,
-  /^unknown warning no-backup/,
-];
+const FOUND = /^found$/;
+const GAP = /^not-found error no-backup/;
+const UNCONFIRMED = /^unknown warning no-backup/;
 const HOUR_MS = 3_600_000;
 
 describe("Velero's snapshots", () => {

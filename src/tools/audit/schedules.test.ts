@@ -118,7 +118,8 @@ describe('a schedule that writes to a PVC', () => {
     const matchExpressions = [{ key: 'kubernetes.io/hostname', operator: 'In', values: [node] }];
     return { nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions }] } } };
   };
-  const [hostPath, nfs] = [{ hostPath: { path: '/x' } }, (server: string) => ({ nfs: { server } })];
+  const hostPath = { hostPath: { path: '/x' } };
+  const nfs = (server: string) => ({ nfs: { server } });
   const withoutVolumes = [set(), member(0), claim('data-db-0'), claim('backups'), nightly];
   const all = [
     ...withoutVolumes,
@@ -190,7 +191,8 @@ describe('a schedule that writes to a PVC', () => {
 });
 
 describe('a schedule whose run took from 3 to 2 hours ago', () => {
-  const [db, other] = [template(OF_DB), template('backup s3://b sts/other')];
+  const db = template(OF_DB);
+  const other = template('backup s3://b sts/other');
   const changed = (pod: object, hours: number) =>
     withFieldsEditedHoursAgo(schedule(pod), { 'spec.jobTemplate': hours });
 
@@ -338,7 +340,8 @@ test.each([
 
 test('a schedule that records what it has stored counts for those PVCs only, even if it has failed', () => {
   const line = 'backup restic:s3:host/bucket -A --cronjob=nightly';
-  const [cronJob, uid] = [schedule(template(line)), claim('data-db-0').metadata.uid ?? ''];
+  const cronJob = schedule(template(line));
+  const uid = claim('data-db-0').metadata.uid ?? '';
   const recording = (uids: string[], status: object) => {
     const seconds = Date.parse(hoursAgo(3)) / 1000;
     const annotations = { [STORED_CLAIMS]: withStoredClaims(cronJob, { uids, seconds }) };

@@ -38,7 +38,8 @@ export async function runCheck(
       ? [{ name: 'replay', plan: () => work.replay }]
       : work.scenarios.map((name) => taskOf(name, options));
   const runner = new Runner(source, options, { isRepeated: tasks.length > 1 });
-  const [queue, histories] = [tasks.entries(), [] as History[]];
+  const queue = tasks.entries();
+  const histories: History[] = [];
   await runner.inLanes(async () => {
     for (const [index, task] of queue) {
       histories[index] = await runner.run({ ...task, isLast: index === tasks.length - 1 });

@@ -65,7 +65,8 @@ export async function forecastSetChange(
   context: Context,
 ): Promise<SetChangeForecast> {
   const { client, kind, facts, write, manifests, pruned = [] } = context;
-  const [live, wanted] = [change.live && kind.read(change.live), kind.read(change.wanted)];
+  const live = change.live && kind.read(change.live);
+  const wanted = kind.read(change.wanted);
   const namespace = namespaceOf(wanted);
   const before = live && kind.read(setWithRunningSpec(live, facts));
   const fault = faultOf(wanted, before, context);

@@ -178,7 +178,8 @@ async function forecastOne(manifest: KubernetesObject, target: Target): Promise<
   const request = { ...target, path, nowMs: clock.now(), isOfHelm: given !== undefined };
   const attempt = await tryApply(placed, request);
   const { refusal, untried } = attempt;
-  const [live, wanted] = [withoutNullFields(attempt.live), withoutNullFields(attempt.wanted)];
+  const live = withoutNullFields(attempt.live);
+  const wanted = withoutNullFields(attempt.wanted);
   const changes = live ? changedFields(live, wanted) : [];
   const known = {
     change: changeOf({ isRefused: refusal !== undefined, isThere: live !== undefined, changes }),
@@ -265,11 +266,9 @@ export async function forecastChange(
   { live, wanted }: { live: KubernetesObject; wanted: KubernetesObject },
   { clock, writeStep: write = writeStep, facts: given }: ChangeOptions,
 ): Promise<Forecast> {
-  const [namespace, kind, changes] = [
-    namespaceOf(live),
-    setKindOf(live),
-    changedFields(live, wanted),
-  ];
+  const namespace = namespaceOf(live);
+  const kind = setKindOf(live);
+  const changes = changedFields(live, wanted);
   const change = changeOf({ isRefused: false, isThere: true, changes });
   const known = { change, fields: maskSecrets(changes, live) };
   const place = { object: `${live.kind}/${nameOf(live)}`, namespace };
@@ -306,7 +305,8 @@ async function notesOnClaims(
     field.startsWith('spec.template') || (field === 'spec.replicas' && to === 0);
   const volumes = (live as Deployment).spec?.template?.spec?.volumes;
   if (!Array.isArray(volumes) || !changes.some(stopsPods)) return [];
-  const [api, namespace] = [client.resource(persistentVolumeClaims), namespaceOf(live)];
+  const api = client.resource(persistentVolumeClaims);
+  const namespace = namespaceOf(live);
   const names = volumes.flatMap((one) => one.persistentVolumeClaim?.claimName ?? []);
   const found = await Promise.all(
     names.map((name) => api.get({ namespace, name }).catch(ignoring(isNotFoundOrForbidden))),

@@ -135,7 +135,8 @@ async function tryOnce(manifest: KubernetesObject, target: Target): Promise<Appl
       return { live, wanted, refusal, untried: refusal === undefined ? untried : undefined };
     }
     if (!isRefusal(error, manifest)) throw error;
-    const [message, kind] = [errorMessage(error), builtinKindOf(manifest)];
+    const message = errorMessage(error);
+    const kind = builtinKindOf(manifest);
     // For a patch that it cannot decode, the server quotes the whole object and may name no field.
     const clearer = message.includes('patch: Invalid value:')
       ? await tryCreate(manifest, target)

@@ -98,7 +98,8 @@ async function explainCustoms(
   }: NonNullable<WhyOptions['custom']> & { namespace: string | undefined },
   facts: ClusterFacts,
 ): Promise<DerivedExplanation[]> {
-  const [api, place] = [client.resource(resource), namespace === undefined ? {} : { namespace }];
+  const api = client.resource(resource);
+  const place = namespace === undefined ? {} : { namespace };
   const objects =
     name === undefined ? (await listAll(api, place)).items : [await api.get({ ...place, name })];
   return objects.flatMap((object) => {

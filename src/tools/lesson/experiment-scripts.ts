@@ -84,7 +84,8 @@ export const EXPERIMENT_SCRIPTS: {
     needs: 'db.yaml',
     async perform(bench) {
       await bench.write('db-0', 'hello');
-      const [own, other] = [await bench.read('db-0'), await bench.read('db-1')];
+      const own = await bench.read('db-0');
+      const other = await bench.read('db-1');
       const claims = await bench.showClaims('db');
       const volumes = new Set(claims.map(({ spec }) => spec?.volumeName));
       return {
@@ -200,7 +201,8 @@ export const EXPERIMENT_SCRIPTS: {
     async perform(bench) {
       await bench.write('db-0', 'still here');
       await bench.deleteSet('db');
-      const [pods, claims] = [await bench.showPods('db'), await bench.showClaims('db')];
+      const pods = await bench.showPods('db');
+      const claims = await bench.showClaims('db');
       await bench.apply('db.yaml');
       await bench.rollout('statefulset/db');
       const note = await bench.read('db-0');

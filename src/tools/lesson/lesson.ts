@@ -35,7 +35,8 @@ export async function startLesson(
 ): Promise<Lesson> {
   const stopping = new AbortController();
   const { signal } = stopping;
-  const [stage, journal] = [new LessonObjects(cluster, clock, signal), new LessonJournal()];
+  const stage = new LessonObjects(cluster, clock, signal);
+  const journal = new LessonJournal();
   let watching = Promise.resolve();
   await new Promise((begun, failed) => {
     const tell = journal.note.bind(journal);

@@ -209,7 +209,9 @@ function connect(
 ): VolumeCopySession['pass'] {
   const { agent, onPassed } = options;
   const silence = watchSilence(`copying ${ends.claims.join(', ')}`, options);
-  const [toSender, toReceiver, answers] = [new PassThrough(), new PassThrough(), new PassThrough()];
+  const toSender = new PassThrough();
+  const toReceiver = new PassThrough();
+  const answers = new PassThrough();
   const into = (stream: PassThrough) => (piece: Buffer) => {
     silence.extend();
     if (stream === toReceiver) onPassed(piece.length);

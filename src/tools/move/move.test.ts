@@ -34,7 +34,8 @@ async function suspendedMove(
   state: Partial<MoveRecord>,
   meanwhile: (site: MoveCluster, home: AnySet) => Promise<unknown>,
 ) {
-  const [from, to] = [siteOf('a', 1), siteOf('b', 2)];
+  const from = siteOf('a', 1);
+  const to = siteOf('b', 2);
   const gated = { spec: { containers: [], schedulingGates: [{ name: MOVED_GATE }] } };
   const empty = {
     ...specForRunning(name.kind, own, []),

@@ -142,7 +142,8 @@ class Mover {
   #endsOppositeMove = false;
 
   constructor(request: MoveRequest, options: MoveOptions) {
-    [this.#request, this.#options] = [request, options];
+    this.#request = request;
+    this.#options = options;
     this.#waiter = this.#waiterFor(options);
     this.carrier = new VolumeTransfer(options);
   }

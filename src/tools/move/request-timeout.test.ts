@@ -12,7 +12,8 @@ const silent = {
 } as Transport;
 
 test('an unanswered request fails with ORD_TIMEOUT, and later requests time out sooner', async () => {
-  const [clock, reported] = [new ManualClock(), [] as string[]];
+  const clock = new ManualClock();
+  const reported: string[] = [];
   const onSilence = ({ message }: Error) => void reported.push(message);
   const patience = { name: 'b', clock, timeoutMs: 15_000, onSilence };
   const api = withRequestTimeout(createClient(silent), patience).resource(pods);

@@ -182,7 +182,8 @@ export class VolumeTransfer {
     const api = site.client.resource(persistentVolumeClaims);
     const name = namespacedName(claim);
     const there = view[to].claims.find((one) => nameOf(one) === name.name);
-    const [room, original] = [effectiveSizeOf(claim), view.home.set];
+    const room = effectiveSizeOf(claim);
+    const original = view.home.set;
     if (!there) {
       await finishVolumeReturns(site.client, this.#options.clock);
       const classes = {
@@ -244,8 +245,12 @@ export class VolumeTransfer {
   /** Discards the copies without waiting for their helper pods. */
   drop(): void {
     this.#closing.push(...this.#copies.map((copy) => copy.close()));
-    [this.#copies, this.#earlyMs, this.#lastPasses] = [[], [], 0];
-    [this.state, this.copiedClaims, this.from] = ['none', [], undefined];
+    this.#copies = [];
+    this.#earlyMs = [];
+    this.#lastPasses = 0;
+    this.state = 'none';
+    this.copiedClaims = [];
+    this.from = undefined;
     this.isTriedOut = false;
   }
 

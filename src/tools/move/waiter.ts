@@ -42,7 +42,10 @@ export class MovePoller {
     // The timeout counts from the last step, because a flapping pod changes the wait without any
     // progress.
     const waiting = (this.#waiting ??= { what, sinceMs: nowMs, isTold: false });
-    if (waiting.what !== what) [waiting.what, waiting.isTold] = [what, false];
+    if (waiting.what !== what) {
+      waiting.what = what;
+      waiting.isTold = false;
+    }
     const waitedMs = nowMs - waiting.sinceMs;
     if (waitedMs > timeoutMs) {
       const message = `timed out after ${humanDuration(timeoutMs)} waiting until ${what}`;

@@ -112,7 +112,8 @@ export async function selectByManifests(
   const kinds = new KindFinder(cluster.client);
   const selections: Selection[] = [];
   for (const manifest of manifests) {
-    const [name, resource] = [nameOf(manifest), await resourceOf(kinds, manifest)];
+    const name = nameOf(manifest);
+    const resource = await resourceOf(kinds, manifest);
     if (!isObjectName(name))
       throw argumentError(`"${name}" is not the name of an object`, 'correct the manifest');
     const namespace = resource?.namespaced ? namespaceOf(manifest) || cluster.namespace : '';

@@ -8,7 +8,8 @@ import { watchSelection } from './watch-selection.ts';
 /** Each connection sends its events, such as `ADDED 5`, and is cut after a minute. */
 async function watch(resourceVersion: string, connections: string[][]) {
   const clock = new ManualClock();
-  const [asked, printed]: unknown[][] = [[], []];
+  const asked: unknown[] = [];
+  const printed: unknown[] = [];
   const serve: Transport['watch'] = async ({ query }, handler) => {
     asked!.push(query?.['resourceVersion']);
     for (const [type, version] of connections.shift()!.map((one) => one.split(' ')))

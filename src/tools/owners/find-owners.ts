@@ -104,7 +104,8 @@ class OwnerLookup {
   readonly #kinds = new Map<string, Promise<ResourceDefinition[]>>();
 
   constructor(client: Client, namespace: string) {
-    [this.#client, this.#namespace] = [client, namespace];
+    this.#client = client;
+    this.#namespace = namespace;
   }
 
   /** An owner that the user may not read is assumed to be active. */

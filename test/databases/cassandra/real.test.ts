@@ -12,7 +12,8 @@ import { until } from '../../e2e/support/until.ts';
 import { cassandraImage, noCassandra } from './cassandra-image.ts';
 
 const isShort = process.env['MODE'] === 'short';
-const [OLD, NEW] = ['5.0.8', '5.0.9'];
+const OLD = '5.0.8';
+const NEW = '5.0.9';
 const refusal = noPods ?? noCassandra();
 if (refusal) process.stderr.write(`skipped: real Cassandra: ${refusal}\n`);
 
@@ -99,10 +100,8 @@ async function writer(verb: string, host: string, login = {}): Promise<string[]>
       await server.field(`secret ${host}-${name}`, `{.data.${key}}`),
       'base64',
     ).toString();
-  const [username, password] = [
-    await secret('superuser', 'username'),
-    await secret('superuser', 'password'),
-  ];
+  const username = await secret('superuser', 'username');
+  const password = await secret('superuser', 'password');
   const access = { host, username, password, ca: await secret('tls', 'ca\\.crt'), ...login };
   return [process.execPath, '/program/writer.mjs', verb, JSON.stringify(access)];
 }
@@ -224,7 +223,8 @@ describe.skipIf(refusal)('real Cassandra', () => {
   test.skipIf(isShort)(
     'a decommission that is reverted half-way keeps the node and its data',
     async () => {
-      const [before, claim] = [await read(), await uidOf('pvc data-shop-a-1')];
+      const before = await read();
+      const claim = await uidOf('pvc data-shop-a-1');
       await exec('shop-a-1', ['nodetool', 'setstreamthroughput', '1']);
       await change({ nodes: 3 });
       await untilLogs('shop-a-1', 'streaming data to other nodes');

@@ -23,7 +23,8 @@ const codeOf = (answer: Promise<unknown>) =>
   );
 
 async function bareMembers(world: World) {
-  const [namespace, { client }] = [await newNamespace(world), world.plane];
+  const namespace = await newNamespace(world);
+  const { client } = world.plane;
   const mongodb = mongodbs.object({ namespace, name: 'bare' }, { ...world.spec, storage: '1Gi' });
   const keyfile = { metadata: { namespace, name: 'bare-member-keys' }, stringData: { key: KEY } };
   await client.resource(secrets).create({ apiVersion: 'v1', kind: 'Secret', ...keyfile });
@@ -80,7 +81,8 @@ async function alone(world: World, { namespace, at, becomes, member, answers }: 
 }
 
 async function together({ at, becomes, member, answers, reconfig }: Members) {
-  const [first, arbiter] = [member(0), member(2, { arbiterOnly: true, priority: 0 })];
+  const first = member(0);
+  const arbiter = member(2, { arbiterOnly: true, priority: 0 });
   await answers(103, 0, await reconfig([first], 0));
   await answers(93, 0, await reconfig([first, member(1, { votes: 0 })]));
   await answers(93, 0, await reconfig([first, member(1, { hidden: true })]));
@@ -91,7 +93,8 @@ async function together({ at, becomes, member, answers, reconfig }: Members) {
   await answers(0, 0, { setDefaultRWConcern: 1, defaultWriteConcern: { w: 'majority' } });
   await answers(0, 0, await reconfig([first, member(1, SILENT), arbiter]));
   await Promise.all([becomes(1, 'SECONDARY'), becomes(2, 'ARBITER')]);
-  const [primary, secondary] = [await at(0, readReport), await at(1, readReport)];
+  const primary = await at(0, readReport);
+  const secondary = await at(1, readReport);
   expect(replicaSetIdIn(secondary)).toMatch(/^[0-9a-f]{24}$/);
   expect(replicaSetIdIn(secondary)).toBe(replicaSetIdIn(primary));
   const entry = secondary.lastWrite ?? expect.fail('the secondary has no oplog');

@@ -36,7 +36,9 @@ export const cases: Readonly<Record<string, Case>> = {
   ) {
     const { primary, votes } = await (await db.create({})).ready();
     expect([primary, votes]).toEqual(['shop-0', '0:1 1:1 2:1']);
-    const [stop, before, order] = [await db.write(), await uidsOf(db), [] as string[]];
+    const stop = await db.write();
+    const before = await uidsOf(db);
+    const order: string[] = [];
     const watch = await db.client.resource(pods).watch(
       { namespace: db.namespace },
       {
@@ -104,10 +106,8 @@ export const cases: Readonly<Record<string, Case>> = {
     const logIn = (password: string) =>
       db.at('shop-0', (run) => db.insert(run, 1), [password, 'app', 'shop']);
     const name = { namespace: db.namespace, name: 'shop-user-app' };
-    const [first, body] = [
-      await db.secret('user-app', 'password'),
-      { stringData: { password: 'new' } },
-    ];
+    const first = await db.secret('user-app', 'password');
+    const body = { stringData: { password: 'new' } };
     await db.client.resource(secrets).patch(name, { type: 'merge', body });
     await expect.poll(() => logIn('new').then(() => 'in'), LONG).toBe('in');
     await expect(logIn(first)).rejects.toThrow('AuthenticationFailed');
@@ -141,7 +141,8 @@ export const cases: Readonly<Record<string, Case>> = {
 
   async 'a set that is down at once comes back by itself, also with an empty first member'(db) {
     await withRow(db, 3);
-    const [{ client, namespace }, before] = [db, await uidsOf(db)];
+    const { client, namespace } = db;
+    const before = await uidsOf(db);
     await client.resource(persistentVolumeClaims).delete({ namespace, name: 'data-shop-0' });
     await client.resource(pods).deleteCollection({ namespace }, { gracePeriodSeconds: 1 });
     const replaced = async () => (await uidsOf(db)).filter((uid) => !before.includes(uid)).length;

@@ -12,7 +12,8 @@ import { Database, newNamespace } from './world.ts';
 
 const clock = new ManualClock();
 const streams = new Set<Duplex & { pod: string }>();
-let [requests, hung] = [0, ''];
+let requests = 0;
+let hung = '';
 let world: Awaited<ReturnType<typeof startModelWorld>>;
 let operator: ReturnType<typeof createOperator>;
 let db: Database;

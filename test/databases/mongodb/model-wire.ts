@@ -16,7 +16,8 @@ type Commands = Record<string, (command: Document) => object | void>;
 
 export function connectToModel(sets: ReplicaSets, server: Mongod, signal?: AbortSignal): Duplex {
   signal?.throwIfAborted();
-  const [asked, answered] = [new PassThrough(), new PassThrough()];
+  const asked = new PassThrough();
+  const answered = new PassThrough();
   const client = Duplex.from({ writable: asked, readable: answered }).on('error', () => {});
   signal?.addEventListener('abort', () => client.destroy(), { once: true });
   const login = loginCommands(server);
@@ -51,7 +52,9 @@ export function connectToModel(sets: ReplicaSets, server: Mongod, signal?: Abort
 }
 
 function loginCommands(server: Mongod) {
-  let [isIn, said, password] = [false, '', ''];
+  let isIn = false;
+  let said = '';
+  let password = '';
   const commands: Commands = {
     saslStart({ payload, $db }) {
       const [, first, name, nonce] = /^n,,(n=([^,]*),r=(.*))$/.exec(String(payload)) ?? [];

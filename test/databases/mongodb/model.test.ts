@@ -51,7 +51,8 @@ test.each(Object.entries(cases))(
 );
 
 test('snapshots follow their schedule, and only old scheduled snapshots are deleted', async () => {
-  const [namespace, { client }] = [await newNamespace(world), world.plane];
+  const namespace = await newNamespace(world);
+  const { client } = world.plane;
   const creationTimestamp = new Date().toISOString();
   const owner = mongodbs.object({ namespace, name: 'a', creationTimestamp }, {});
   const api = client.resource(volumeSnapshots);
@@ -77,7 +78,8 @@ test('snapshots follow their schedule, and only old scheduled snapshots are dele
 });
 
 test('a certificate from an earlier release is kept for nine years, and renewed regularly after that', async () => {
-  const [namespace, { client, connection }] = [await newNamespace(world), world.plane];
+  const namespace = await newNamespace(world);
+  const { client, connection } = world.plane;
   const old = peerCertificates({ names: ['a'], nowMs: Date.now() });
   const data = {
     for: `${namespace}/a`,

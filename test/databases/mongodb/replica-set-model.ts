@@ -225,7 +225,8 @@ export class ReplicaSets {
   }
 
   #stand(server: Mongod): void {
-    const [{ data }, peers] = [server.disk, this.#peersOf(server)];
+    const { data } = server.disk;
+    const peers = this.#peersOf(server);
     if (!data || !this.#mayLead(server) || peers.some(({ isPrimary }) => isPrimary)) return;
     const others = peers.filter((one) => one !== server && this.#mayLead(one));
     const isAhead = ({ disk }: Mongod) => (disk.data?.oplog.length ?? 0) > data.oplog.length;

@@ -67,7 +67,9 @@ export class Database {
   readonly name: string;
 
   constructor(world: Access, namespace: string, name = 'shop') {
-    [this.#world, this.namespace, this.name] = [world, namespace, name];
+    this.#world = world;
+    this.namespace = namespace;
+    this.name = name;
   }
 
   get client() {
@@ -213,7 +215,8 @@ export class Database {
   /** Writes as the user `admin` to whoever leads. The result ends it: what a majority has taken. */
   async write(): Promise<() => Promise<number[]>> {
     const login = await this.secret('user-admin', 'password');
-    const [acknowledged, state] = [[] as number[], { next: 0, isOver: false }];
+    const acknowledged: number[] = [];
+    const state = { next: 0, isOver: false };
     const pause = () => new Promise((resolve) => setTimeout(resolve, 25));
     const toIt = async (run: RunCommand) => {
       for (; !state.isOver; await pause()) {

@@ -88,7 +88,9 @@ test.for([
     manifest,
   });
   const random = seededRandom(name.length);
-  let [kills, passages, isBack] = [0, 0, false];
+  let kills = 0;
+  let passages = 0;
+  let isBack = false;
   while (kills < KILLS) {
     const argv = [...ordinalWords, ...words, ...(isBack ? ['--back'] : [])];
     const command = follow(argv, old.environment);

@@ -5,7 +5,9 @@ import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 const [verb, ...hosts] = process.argv.slice(2);
-const [CREATE, CHILDREN, SYNC] = [1, 8, 9];
+const CREATE = 1;
+const CHILDREN = 8;
+const SYNC = 9;
 
 const int = (value) => Buffer.from(value.toString(16).padStart(8, '0'), 'hex');
 const text = (value) => Buffer.concat([int(value.length), Buffer.from(value)]);

@@ -91,7 +91,9 @@ function send(
 function writeCertificates(folder: string) {
   const nowMs = Date.now();
   const authority = () => makeAuthority(nowMs, 'envtest-environment');
-  const [serverCa, clientCa, signer] = [authority(), authority(), authority()];
+  const serverCa = authority();
+  const clientCa = authority();
+  const signer = authority();
   const serving = issueServer(serverCa, { names: ['localhost', '127.0.0.1'], nowMs });
   const files = {
     'apiserver.crt': serving.certificate,
@@ -111,7 +113,8 @@ function writeCertificates(folder: string) {
 /** Starts `etcd`. The result starts any number of API servers on it, on the same port. */
 export async function startEtcd(assets: string) {
   const folder = temporaryFolder();
-  const [etcdUrl, port] = [`http://127.0.0.1:${await freePort()}`, await freePort()];
+  const etcdUrl = `http://127.0.0.1:${await freePort()}`;
+  const port = await freePort();
   const etcd = startProgram(join(assets, 'etcd'), [
     `--advertise-client-urls=${etcdUrl}`,
     `--data-dir=${folder}/etcd`,

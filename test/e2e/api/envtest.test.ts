@@ -54,7 +54,8 @@ describe('the command', () => {
   test("provides etcd and kube-apiserver programs that answer envtest's --help and --version calls", () => {
     const output = (name: string, flag: string) =>
       spawnSync(join(assets, name), [flag], { encoding: 'utf8' });
-    const [etcd, apiServer] = [output('etcd', '--help'), output('kube-apiserver', '--help')];
+    const etcd = output('etcd', '--help');
+    const apiServer = output('kube-apiserver', '--help');
     expect([etcd.status, apiServer.status]).toEqual([0, 0]);
     expect(etcd.stdout).toMatch(/^\s*--unsafe-no-fsync\b/m);
     expect(apiServer.stdout).not.toMatch(/^\s*--insecure-port\b/m);

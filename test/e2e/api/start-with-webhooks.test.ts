@@ -42,7 +42,8 @@ async function expectUsable(server: TestServer): Promise<void> {
 describeWithPods('a cluster with a webhook that rejects every write', () => {
   test('a cluster with webhooks starts again with fewer nodes, and from a checkpoint', async () => {
     const folder = makeDataDirectory();
-    const [original, copy] = [new TestServer('--detach'), new TestServer('--detach')];
+    const original = new TestServer('--detach');
+    const copy = new TestServer('--detach');
     onTestFinished(async () => {
       await Promise.all([original.dispose(), copy.dispose()]);
       rmSync(folder, { recursive: true });

@@ -208,7 +208,8 @@ describe('API-1401: the JavaScript client', () => {
     const logEnded = once(log, 'end');
     await new Log(config).log(namespace, 'shell', 'main', log, { follow: true });
     await until('the first line', () => text.includes('up\n'));
-    const [input, output] = [new PassThrough(), new PassThrough()];
+    const input = new PassThrough();
+    const output = new PassThrough();
     let answer = '';
     output.on('data', (chunk: Buffer) => (answer += chunk.toString()));
     const attach = new Attach(config);
@@ -217,7 +218,8 @@ describe('API-1401: the JavaScript client', () => {
     await until('the answer', () => answer.includes('got hello') && text.includes('got hello'));
     socket.close();
 
-    const [there, back] = [join(copies, 'there'), join(copies, 'back')];
+    const there = join(copies, 'there');
+    const back = join(copies, 'back');
     mkdirSync(there);
     writeFileSync(join(there, 'note.txt'), 'from here');
     const exec = new EndingExec(config);

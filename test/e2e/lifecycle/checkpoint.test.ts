@@ -111,7 +111,8 @@ describeWithPods('a checkpoint of a running cluster', () => {
       'is not a checkpoint': 'kind: Pod\n',
       'has format 2': 'ordinal checkpoint\nformat 2\n',
     };
-    const [bad, dataDir] = [join(folder, 'bad'), join(folder, 'never')];
+    const bad = join(folder, 'bad');
+    const dataDir = join(folder, 'never');
     for (const [message, content] of Object.entries(cases)) {
       writeFileSync(bad, content);
       const refused = { code: 1, stderr: expect.stringContaining(message) };

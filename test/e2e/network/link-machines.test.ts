@@ -9,7 +9,8 @@ import { askFrom, exportOf, linkOf, listOf, serviceOf, startMember } from './lin
 import { describeUnless, noMounts, noPods, ordinal, TestServer } from '../support/server.ts';
 
 const WAIT = { timeout: 60_000, interval: 100 };
-const [NEAR, FAR] = ['192.0.2.10', '192.0.2.20'];
+const NEAR = '192.0.2.10';
+const FAR = '192.0.2.20';
 const STAY = 'ip link set lo up; echo up; exec sleep infinity';
 const WITHOUT_NFT = '! nft=$(command -v nft) || mount --bind /bin/false "$nft"';
 /** What `ssh -L` does for who links. */
@@ -21,7 +22,8 @@ net.createServer((client) => {
 }).listen(16443, '${FAR}', () => console.log('up'));`;
 
 describeUnless(noPods ?? noMounts, 'a link between two machines', () => {
-  const [near, far] = [new TestServer('--images', 'host'), new TestServer('--images', 'host')];
+  const near = new TestServer('--images', 'host');
+  const far = new TestServer('--images', 'host');
   const children: ChildProcess[] = [];
   const startChild = async ([command = '', ...args]: readonly string[]) => {
     const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'inherit'] });

@@ -11,7 +11,8 @@ const WAIT = { timeout: 60_000, interval: 100 };
 const SET = 'nginx.shop.svc.clusterset.local';
 
 describeWithPods('a link on one machine', () => {
-  const [one, two] = [new TestServer('--images', 'host'), new TestServer('--images', 'host')];
+  const one = new TestServer('--images', 'host');
+  const two = new TestServer('--images', 'host');
   const toTwo = () => ['two', '--other-kubeconfig', two.ready.kubeconfig];
   const fromOne = (...targets: string[]) => askFrom(one, 'web-0', targets);
   const listed = async (server: TestServer) =>
@@ -62,7 +63,8 @@ describeWithPods('a link on one machine', () => {
     await two.apply(listOf(setOf('front', { start: 0, replicas: 1 }), service));
     await two.untilField('-n shop sts/front', '{.status.readyReplicas}', { is: '1', seconds: 90 });
     const pod = await standInOf('front-0');
-    const [api, node] = ['242.1.0.1:443', '242.1.0.1:10250'];
+    const api = '242.1.0.1:443';
+    const node = '242.1.0.1:10250';
     expect(await fromOne(pod, api, node)).toEqual(['EHOSTUNREACH', 'EHOSTUNREACH', 'EHOSTUNREACH']);
     await two.apply(exportOf('front'));
     await expect
@@ -105,7 +107,8 @@ describeWithPods('a link on one machine', () => {
     const addressOf = (server: TestServer, pod: string) =>
       server.field(`-n shop pod/${pod}`, '{.status.podIP}');
     await expect.poll(() => addressOf(two, 'web-1'), WAIT).toMatch(/^10\.245\./);
-    const [near, far] = [await addressOf(one, 'web-0'), await addressOf(two, 'web-1')];
+    const near = await addressOf(one, 'web-0');
+    const far = await addressOf(two, 'web-1');
     await expect
       .poll(() => fromOne(`${far}:81:2`, 'web-1.nginx:80:2'), WAIT)
       .toEqual(['web-1', 'web-1']);

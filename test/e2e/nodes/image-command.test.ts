@@ -106,7 +106,8 @@ describeUnless(noPods ?? refusal, 'ordinal image', () => {
 
   test('an image built by Podman is loaded under the given name, and is not loaded twice', async () => {
     const built = await images.save('base', 'localhost/app:dev');
-    const [podman, saved] = [join(registry.folder, 'podman'), join(registry.folder, 'saved')];
+    const podman = join(registry.folder, 'podman');
+    const saved = join(registry.folder, 'saved');
     writeFileSync(
       podman,
       `#!/bin/sh

@@ -45,7 +45,8 @@ const agent = (nodeName: string, address: object) => ({
   ],
 });
 
-const [FIRST, SECOND] = ['10.244.0.1', '10.244.1.1'];
+const FIRST = '10.244.0.1';
+const SECOND = '10.244.1.1';
 
 describeUnless(noPods, 'what monitoring looks for', () => {
   describe.each(users.slice(-1))('on a server that runs as %s', (_name, user) => {

@@ -53,7 +53,8 @@ test.for(['auto', 'process'])(
   { timeout: 300_000 },
   async (runtime) => {
     const home = mkdtempSync(join(tmpdir(), 'ordinal-alone-'));
-    const [bin, clone] = [join(home, 'bin'), join(home, 'clone')];
+    const bin = join(home, 'bin');
+    const clone = join(home, 'clone');
     for (const name of ['package.json', 'bin', 'examples', 'dist']) {
       cpSync(at(name), join(clone, name), { recursive: true });
     }

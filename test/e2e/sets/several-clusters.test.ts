@@ -44,7 +44,8 @@ const podsIn = (server: TestServer, path = '.metadata.name') =>
   server.field('-n shop pods', `{.items[*]${path}}`);
 
 describeWithPods('a set over two clusters', () => {
-  const [one, two] = [new TestServer('--images', 'host'), new TestServer('--images', 'host')];
+  const one = new TestServer('--images', 'host');
+  const two = new TestServer('--images', 'host');
   const hooks = { join: { command: ['sh', '-c', 'test -n "$NAME"'] } };
   beforeAll(async () => {
     await Promise.all([one, two].map(async (server) => (await server.start()).apply(NAMESPACE)));
@@ -87,7 +88,8 @@ describeWithPods('a set over two clusters', () => {
 
 describeWithKubectl('a set over two clusters with `ordinal controller`', () => {
   const plain = ['--nodes', '0', '--controllers', '*,-ordinalset'];
-  const [one, two] = [new TestServer(...plain), new TestServer(...plain)];
+  const one = new TestServer(...plain);
+  const two = new TestServer(...plain);
   afterAll(() => Promise.all([one.dispose(), two.dispose()]));
 
   /** With the permissions of its ServiceAccount. */

@@ -92,7 +92,8 @@ export class TestImages {
   async push(tag: string, registry: RegistryServer, name: string, login?: string): Promise<string> {
     const target = `${registry.host}/${name}`;
     const options = ['--dest-tls-verify=false', ...(login ? ['--dest-creds', login] : [])];
-    const [from, to] = [`oci:layout:${tag}`, `docker://${target}`];
+    const from = `oci:layout:${tag}`;
+    const to = `docker://${target}`;
     await this.#run('skopeo', '--insecure-policy', 'copy', ...options, from, to);
     return target;
   }

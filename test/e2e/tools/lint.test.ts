@@ -39,7 +39,8 @@ spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}
 
 test('lint fails a chart whose new version switches persistence off by default', async (context) => {
   const { chart, write, tools, root } = createChartFixture(context);
-  const [old, next] = [chart('old', TEMPLATE), chart('new', TEMPLATE)];
+  const old = chart('old', TEMPLATE);
+  const next = chart('new', TEMPLATE);
   write('old/values.yaml', 'persistence: true');
   const plane = await startControlPlane({ controllers: '' });
   context.onTestFinished(() => plane.stop());

@@ -21,7 +21,8 @@ const volumeNamed = (name: string) => plane.client.resource(persistentVolumes).g
 /** A PVC and its volume of the same name, which is reclaimed with the PVC. */
 async function createBound(name: string): Promise<void> {
   const common = { accessModes: ['ReadWriteOnce' as const], storageClassName: 'by-hand' };
-  const [size, hostPath] = [{ storage: '1Mi' }, { path: '/nowhere' }];
+  const size = { storage: '1Mi' };
+  const hostPath = { path: '/nowhere' };
   await plane.client.resource(persistentVolumes).create({
     apiVersion: 'v1',
     kind: 'PersistentVolume',

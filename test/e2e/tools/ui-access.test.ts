@@ -233,10 +233,8 @@ describeUnless(noBrowser ?? noKubectl, 'the page', () => {
     await at.act(at.button('Apply'), / apply -f - /);
     await at.act(at.button('Scale'), /--replicas=2/, { Replicas: '2' });
     await at.act(at.button('Restart'), /rollout restart/);
-    const [sets, name] = [
-      plane.client.resource(statefulSets),
-      { namespace: 'default', name: 'alone' },
-    ];
+    const sets = plane.client.resource(statefulSets);
+    const name = { namespace: 'default', name: 'alone' };
     const { spec } = await sets.get(name);
     await sets.delete(name);
     expect(spec?.replicas).toBe(2);

@@ -37,7 +37,8 @@ export class Disks {
 
   /** Creates and mounts a disk, which is empty or a copy of a snapshot. */
   async create(disk: string, bytes: number, snapshot?: string): Promise<void> {
-    const [file, path] = [this.#file(disk), this.mountPath(disk)];
+    const file = this.#file(disk);
+    const path = this.mountPath(disk);
     if (existsSync(path)) return;
     if (snapshot) {
       await run('cp', '--sparse=always', this.#file(snapshot), file);
@@ -54,7 +55,8 @@ export class Disks {
   }
 
   async grow(disk: string, bytes: number): Promise<void> {
-    const [file, path] = [this.#file(disk), this.mountPath(disk)];
+    const file = this.#file(disk);
+    const path = this.mountPath(disk);
     if ((await stat(file)).size >= bytes) return;
     await truncate(file, bytes);
     await run('losetup', '--set-capacity', await run('findmnt', '-no', 'SOURCE', path));

@@ -63,7 +63,8 @@ const cordonedMember: Scenario = {
     const { cluster, db, afterwards } = stage;
     await db.start(1, { ...STS, claims: { data: { storageClassName: cluster.localClass } } });
     const restoring = [...(await backUp(stage, '--without-snapshots')), '--in-place'];
-    const [node, before] = [db.pod(0)?.spec?.nodeName ?? '', db.identities([0])];
+    const node = db.pod(0)?.spec?.nodeName ?? '';
+    const before = db.identities([0]);
     afterwards(() => cluster.api.kubectl(['uncordon', node]));
     await cluster.api.kubectl(['cordon', node]);
     await followRefusal(stage, ...restoring);

@@ -19,7 +19,8 @@ const configOf = (version: string) => ({
 
 async function startCassandra(stage: Stage): Promise<OperatedDatabase> {
   const ring = new Ring(siteOf(stage));
-  let [nodes, mebibytes] = [3, 1024];
+  let nodes = 3;
+  let mebibytes = 1024;
   await ring.create({ racks: RACKS, nodes, template: { spec: ON_POOL } }, configOf('1'));
   await ring.ready();
   await ring.createTable(3);

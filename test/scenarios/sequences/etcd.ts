@@ -108,7 +108,8 @@ async function keepLabellingLeader(namespace: TestNamespace, { agent }: Writer):
 }
 
 async function startEtcd({ db, namespace }: Stage): Promise<RestoredDatabase> {
-  let [replicas, mebibytes] = [4, 300];
+  let replicas = 4;
+  let mebibytes = 300;
   const claims = () => ({ data: sized(`${mebibytes}Mi`) });
   const service = headlessService('db');
   await namespace.apply([

@@ -18,7 +18,8 @@ const argsOf = (version: string) => [...ARGS, `--slowms=${version.replace('good-
 
 async function startMongodb(stage: Stage): Promise<OperatedDatabase> {
   const { namespace } = stage;
-  let [members, mebibytes] = [3, 1500];
+  let members = 3;
+  let mebibytes = 1500;
   const db = mongodbIn(namespace, ON_POOL);
   await db.create({
     members,

@@ -78,7 +78,8 @@ export const accidents: Steps = {
     ]),
   drain: (context) =>
     context.inBackground(async () => {
-      const [{ api }, node] = [context.cluster, pickedNode(context)];
+      const { api } = context.cluster;
+      const node = pickedNode(context);
       try {
         await api.kubectl(['drain', node, '--delete-emptydir-data', '--timeout=25s']);
       } catch (error) {
@@ -91,7 +92,8 @@ export const accidents: Steps = {
     }),
   'lose-node': (context) =>
     context.inBackground(async () => {
-      const [{ cluster }, node] = [context, pickedNode(context)];
+      const { cluster } = context;
+      const node = pickedNode(context);
       await cluster.cut(node);
       await lasting(LOST_MS);
       await cluster.heal(node);

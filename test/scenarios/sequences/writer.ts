@@ -41,7 +41,8 @@ export class Writer {
   readonly #discarded: Ids[] = [];
 
   constructor(agent: AgentClient, target: Target) {
-    [this.agent, this.#target] = [agent, target];
+    this.agent = agent;
+    this.#target = target;
   }
 
   /** Its pod is on the first node, which no step disturbs. */

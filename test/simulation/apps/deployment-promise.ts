@@ -35,7 +35,8 @@ export class DeploymentPromise {
 
   #see(pod: Pod, isGone: boolean): void {
     if (!isOfReplicaSet(pod)) return;
-    const [uid, nowMs] = [uidOf(pod), this.#context.world.elapsedMs];
+    const uid = uidOf(pod);
+    const nowMs = this.#context.world.elapsedMs;
     if (!isGone && !isTerminating(pod) && isReady(pod)) {
       if (!this.#serving.has(uid)) this.#spans.set(uid, { fromMs: nowMs, toMs: Infinity });
       this.#serving.add(uid);

@@ -37,7 +37,8 @@ export class JobPromise {
     const owner = controllerOf(pod);
     if (owner?.kind !== 'Job') return;
     const { succeeded, failed } = this.#endsOf(owner.uid);
-    const [uid, phase] = [uidOf(pod), pod.status?.phase];
+    const uid = uidOf(pod);
+    const phase = pod.status?.phase;
     if (succeeded.has(uid) || failed.has(uid)) return;
     const nowMs = this.#context.world.elapsedMs;
     if (phase === 'Succeeded') succeeded.set(uid, nowMs);

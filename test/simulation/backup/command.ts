@@ -243,7 +243,8 @@ export class Command {
 
   /** Steps lie at fixed offsets, however a pipe cuts the stream into pieces. */
   async *#counted(pieces: AsyncIterable<Buffer>, script: string): AsyncIterable<Buffer> {
-    let [bytes, nextStep] = [0, 0];
+    let bytes = 0;
+    let nextStep = 0;
     for await (const piece of pieces) {
       await this.#step();
       for (bytes += piece.length; nextStep < bytes; nextStep += STEP_BYTES)

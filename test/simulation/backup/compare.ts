@@ -65,7 +65,8 @@ async function ofObject(
   const subjects = ofLeftSet ? [word(titleOf(left.set))] : subjectsOf(address);
   if (!copy) return [{ text: `${title} is missing`, subjects }];
   const found: Difference[] = [];
-  const [before, after] = [essenceOf(original), essenceOf(copy)];
+  const before = essenceOf(original);
+  const after = essenceOf(copy);
   for (const part of ['content', 'owners', 'managers'] as const) {
     if (isDeepStrictEqual(before[part], after[part])) continue;
     const text = `${title} had the ${part} ${canonicalJson(before[part])}, and has ${canonicalJson(after[part])}`;

@@ -31,7 +31,8 @@ export class Crashes {
   readonly #seen = new Set<string>();
 
   constructor(stage: Stage, site: Site) {
-    [this.#stage, this.#site] = [stage, site];
+    this.#stage = stage;
+    this.#site = site;
     this.#afterMs = stage.pick([1000, 5000, 25_000]);
     const { onStart } = site;
     site.onStart = (pod) => onStart(pod).then(() => this.#start(pod));

@@ -42,7 +42,8 @@ export class Network {
   #endMs = -Infinity;
 
   constructor(outage: Outage | undefined, clock: Clock) {
-    [this.#outage, this.#clock] = [outage, clock];
+    this.#outage = outage;
+    this.#clock = clock;
   }
 
   get hasFailed(): boolean {

@@ -43,10 +43,13 @@ const ofSize = (bytes: number) => ({
 async function* year(location: NightlyLocation, story: Story, seed: number) {
   const { policy, wrongDays, loss, storesPreviews } = story;
   const random = seededRandom(seed);
-  const [wrongNight, lossNight] = [40 + random.integer(60), 101 + random.integer(20)];
-  let [log, queue] = [2 * MB, MB];
+  const wrongNight = 40 + random.integer(60);
+  const lossNight = 101 + random.integer(20);
+  let log = 2 * MB;
+  let queue = MB;
   for (let night = 0; night < NIGHTS; night++) {
-    const [isCompacted, isDrained] = [log > 64 * MB, night % 14 === 13];
+    const isCompacted = log > 64 * MB;
+    const isDrained = night % 14 === 13;
     log = isCompacted ? 2 * MB : log + (2 + random.integer(8)) * MB;
     queue = isDrained ? 4096 : queue + (3 + random.integer(3)) * MB;
     const isLost = !!loss && night >= lossNight;
@@ -64,7 +67,8 @@ async function* year(location: NightlyLocation, story: Story, seed: number) {
 }
 
 async function ageCheck(location: NightlyLocation, policy: RetentionPolicy) {
-  const [{ backups: all, nowMs }, question] = [location, { excludeNamespace: ['pr-*'] }];
+  const { backups: all, nowMs } = location;
+  const question = { excludeNamespace: ['pr-*'] };
   const { judged, scopes } = selectForAgeCheck(all, question, { nowMs, here });
   const limit = { nowMs, maxAgeMs: DAY_MS / 2, scopes, all, policy };
   const alarms = [...location.stale(question), ...(await overdueBackups(judged, limit))];
@@ -82,10 +86,12 @@ const STORIES: Record<string, Story> = {
 test.for(SEEDS.flatMap((seed) => Object.keys(STORIES).map((title) => [title, seed] as const)))(
   'only a real loss raises an alarm, and few backups stay, in a year in which %s (seed %i)',
   async ([title, seed]) => {
-    const [location, story] = [new NightlyLocation(), STORIES[title]!];
+    const location = new NightlyLocation();
+    const story = STORIES[title]!;
     const { policy, keptMax, loss } = story;
     const isWithin = (ms: number) => (name: string) => location.nowMs - timeOfName(name) <= ms;
-    const [taken, larger]: [string[], string[]] = [[], []];
+    const taken: string[] = [];
+    const larger: string[] = [];
     let beforeLoss = '';
     for await (const { name, isWrong, isLost, hasShrunk } of year(location, story, seed)) {
       if (hasShrunk) larger.push(taken.at(-1)!);
@@ -114,7 +120,8 @@ test.for(SEEDS.flatMap((seed) => Object.keys(STORIES).map((title) => [title, see
 test('previews that are not excluded hold their backups until the printed command releases them', async () => {
   const location = new NightlyLocation();
   const story = { ...USUAL, wrongDays: 365, loss: 'emptied', storesPreviews: true } as const;
-  let [unreleased, beforeLoss]: [string[], string] = [[], ''];
+  let unreleased: string[] = [];
+  let beforeLoss: string = '';
   const released = new Set<string>();
   for await (const { name, isLost, isWrong } of year(location, story, 1)) {
     if (!isLost) beforeLoss = name;

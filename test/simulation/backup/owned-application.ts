@@ -59,7 +59,8 @@ export class OwnedApplication {
 
   /** With `members`, it is one set of that size. */
   constructor(stage: Stage, site: Site, members?: number) {
-    [this.#stage, this.#site] = [stage, site];
+    this.#stage = stage;
+    this.#site = site;
     const kinds = members
       ? ['set']
       : stage.pick([['set'], ['set'], ['deployment'], ['set', 'deployment']]);
@@ -108,7 +109,8 @@ export class OwnedApplication {
 
   #addDeployment(spec: object): string {
     const { pick } = this.#stage;
-    const [labels, names] = [{ app: 'web' }, pick([['files'], ['files', 'uploads']])];
+    const labels = { app: 'web' };
+    const names = pick([['files'], ['files', 'uploads']]);
     const volumes = names.map((name) => ({ name, persistentVolumeClaim: { claimName: name } }));
     this.claims.push(...names);
     this.manifests.push(

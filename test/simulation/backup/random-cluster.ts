@@ -34,7 +34,9 @@ export class RandomCluster {
   #namespace = 'default';
 
   constructor(site: Site, time: VirtualTime, random: Random) {
-    [this.#site, this.#time, this.#random] = [site, time, random];
+    this.#site = site;
+    this.#time = time;
+    this.#random = random;
   }
 
   async fill(): Promise<void> {
@@ -95,7 +97,8 @@ export class RandomCluster {
     const first = this.objects.length;
     const type = this.#pick(['apps/v1/StatefulSet', 'apps.ordinal.dev/v1alpha1/OrdinalSet']);
     const isLeftBehind = this.#oneIn(15);
-    const [start, replicas] = [this.#pick([0, 0, 0, 3]), this.#pick([1, 2, 2, 3])];
+    const start = this.#pick([0, 0, 0, 3]);
+    const replicas = this.#pick([1, 2, 2, 3]);
     const members = Array.from({ length: replicas }, (_, index) => `${name}-${start + index}`);
     const templates = this.#pick([[], ['data'], ['data'], replicas < 3 ? ['data', 'log'] : []]);
     const labels = { app: name };
@@ -196,7 +199,8 @@ export class RandomCluster {
   }
 
   async #selectingObjects(name: string, members: readonly string[]): Promise<void> {
-    const [ports, labels] = [[{ port: 5432 }], { app: name }];
+    const ports = [{ port: 5432 }];
+    const labels = { app: name };
     const ofMember = { 'statefulset.kubernetes.io/pod-name': this.#pick(members) };
     await this.#create('v1/Service', name, {
       spec: { clusterIP: 'None', selector: labels, ports },
@@ -299,7 +303,8 @@ export class RandomCluster {
   }
 
   async #deadApi(): Promise<void> {
-    const [group, service] = ['away.example.com', { namespace: 'default', name: 'absent' }];
+    const group = 'away.example.com';
+    const service = { namespace: 'default', name: 'absent' };
     const priorities = { groupPriorityMinimum: 100, versionPriority: 100 };
     const spec = { group, version: 'v1', service, insecureSkipTLSVerify: true, ...priorities };
     await this.#create('apiregistration.k8s.io/v1/APIService', `/v1.${group}`, { spec });

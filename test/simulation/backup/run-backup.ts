@@ -75,10 +75,8 @@ class Run {
       }
     }
     const isDamaged = this.#damageSource(cluster, volumes);
-    const [backupInterruptions, restoreInterruptions] = [
-      this.#drawInterruptions(30),
-      this.#drawInterruptions(120),
-    ];
+    const backupInterruptions = this.#drawInterruptions(30);
+    const restoreInterruptions = this.#drawInterruptions(120);
     const deniesServices = this.#stage.oneIn(2);
     await this.#stage.ledger.record();
     for (const interruption of backupInterruptions) await this.#backUp(interruption);

@@ -192,7 +192,9 @@ class Run {
 
   async #recover({ good, inPlace: isInPlace }: { good: string; inPlace: boolean }): Promise<void> {
     const { time } = this.#stage;
-    let [from, inPlace, last] = [this.#place, isInPlace, ''];
+    let from = this.#place;
+    let inPlace = isInPlace;
+    let last = '';
     for (let index = 0; index < ATTEMPTS_MAX; index++) {
       const attempt = this.#story.attempts[index] ?? { actions: [] };
       const options = { from, set: this.#app.subject, inPlace, timeoutMs: 120_000 };
@@ -253,7 +255,8 @@ class Run {
     { actions, interruption, outage, prunes }: Disturbance,
     call: (command: Command) => Promise<unknown>,
   ) {
-    const [{ time }, app] = [this.#stage, this.#app];
+    const { time } = this.#stage;
+    const app = this.#app;
     const dice = this.#stage.diceFor('interference');
     const rarity = dice.pick([6, 20, 60]);
     let pruning = prunes;

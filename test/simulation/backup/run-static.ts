@@ -112,12 +112,16 @@ class Run {
   readonly #place: string;
 
   constructor(stage: Stage, site: Site, story: StaticStory) {
-    [this.#stage, this.#site, this.#story] = [stage, site, story];
+    this.#stage = stage;
+    this.#site = site;
+    this.#story = story;
     this.#place = join(stage.directory, 'backups');
   }
 
   async play(): Promise<void> {
-    const [{ time, trace }, site, { gets, interruption }] = [this.#stage, this.#site, this.#story];
+    const { time, trace } = this.#stage;
+    const site = this.#site;
+    const { gets, interruption } = this.#story;
     trace.push(`the PVC gets: ${gets}`);
     const wanted = await this.#backUpAndLose();
     await this.#addOtherVolumes();
@@ -150,7 +154,9 @@ class Run {
 
   /** Returns what the PVC must have in the end. */
   async #backUpAndLose(): Promise<string> {
-    const [{ time, random }, site, { gets }] = [this.#stage, this.#site, this.#story];
+    const { time, random } = this.#stage;
+    const site = this.#site;
+    const { gets } = this.#story;
     const set = setOf(
       gets === 'reused folder'
         ? {}
@@ -178,7 +184,8 @@ class Run {
   }
 
   async #addOtherVolumes(): Promise<void> {
-    const [{ ledger, time }, site] = [this.#stage, this.#site];
+    const { ledger, time } = this.#stage;
+    const site = this.#site;
     const others = {
       media: { persistentVolumeReclaimPolicy: 'Delete' },
       earlier: { claimRef: { ...CLAIM, uid: 'earlier' } },

@@ -86,7 +86,8 @@ export class Stage extends Dice {
    */
   constructor(seed: number, { isScripted = false } = {}) {
     super(seed);
-    [this.#seed, this.#isScripted] = [seed, isScripted];
+    this.#seed = seed;
+    this.#isScripted = isScripted;
   }
 
   /** For the next command. It does not depend on how much the earlier ones have drawn. */

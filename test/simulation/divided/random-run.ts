@@ -107,7 +107,8 @@ function atHome(change: (spec: AnySetSpec, run: Run) => Partial<AnySetSpec>) {
 const update = atHome((_, { sites }) => ({ template: templateOf(`app:${sites.world.elapsedMs}`) }));
 
 function cut({ sites, random }: Run): void {
-  const [from, to] = [pick(random, sites.all), pick(random, sites.all)];
+  const from = pick(random, sites.all);
+  const to = pick(random, sites.all);
   if (from === to) return;
   const how = pick(random, ['refuses', 'holds'] as const);
   sites.world.log('world', `the way from ${from.name} to ${to.name} ${how}`);

@@ -115,7 +115,8 @@ function record({ history, world }: ForecastCluster, before: Before) {
       else if (!isTerminating(old)) stop(nameOf(old));
     }
     for (const object of objects) {
-      const [old, name] = [known.get(uidOf(object)), nameOf(object)];
+      const old = known.get(uidOf(object));
+      const name = nameOf(object);
       known.set(uidOf(object), object);
       if (resource === pods) {
         if (!old && !stopped.has(name)) step(`start ${name}`);
@@ -130,7 +131,8 @@ function record({ history, world }: ForecastCluster, before: Before) {
 const listed = (names: readonly string[] = []) => [...new Set(names)].toSorted().join() || 'none';
 
 function differing(what: string, said: readonly string[] | undefined, real: readonly string[]) {
-  const [left, right] = [listed(said), listed(real)];
+  const left = listed(said);
+  const right = listed(real);
   return left === right ? [] : [`${what}: announced ${left}, but the cluster had ${right}`];
 }
 

@@ -131,7 +131,8 @@ export class User {
   }
 
   async #reviewApply(manifest: AnySet): Promise<Announcement | undefined> {
-    const [{ client }, { clock }] = [this.#open, this.#cluster.users];
+    const { client } = this.#open;
+    const { clock } = this.#cluster.users;
     const [planned] = await forecast(client, [manifest], { clock, namespace });
     if (!planned || planned.change === 'none') return undefined;
     // `apply` refuses an invalid spec, but kubectl stores it, after `plan` has shown its losses.

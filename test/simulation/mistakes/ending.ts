@@ -23,7 +23,8 @@ export function twinOf(scenario: Scenario): Scenario {
 
 /** Why the OrdinalSet's members are worse off than those of its twin, if they are. */
 export function worseThan(twin: Cluster, cluster: Cluster): string | undefined {
-  const [ours, theirs] = [cluster.quorum!, twin.quorum!];
+  const ours = cluster.quorum!;
+  const theirs = twin.quorum!;
   const emptied = ours.onOtherVolumes.filter((one) => !theirs.onOtherVolumes.includes(one));
   if (emptied.length > 0) return `[${emptied.join()}] have run without their data`;
   const downgraded = [...ours.containers.downgraded].filter(

@@ -62,7 +62,8 @@ export class Ledger {
     const { world, reality } = this.#options;
     for (const { volumes } of reality.processes.values()) {
       for (const [claim, volume] of volumes) {
-        const [has, owes] = [this.#volumes.get(volume) ?? 0, this.acknowledged.get(claim) ?? 0];
+        const has = this.#volumes.get(volume) ?? 0;
+        const owes = this.acknowledged.get(claim) ?? 0;
         if (has !== owes) world.fail('keepsAcknowledgedWrites', `${claim} has ${has} of ${owes}`);
         this.#volumes.set(volume, has + 1);
         this.#writers.set(volume, claim);
@@ -215,7 +216,8 @@ export class Ledger {
       },
       allow: () => {},
       pass: async () => {
-        const [counts, tookMs] = [read(), 1 + random.integer(600)];
+        const counts = read();
+        const tookMs = 1 + random.integer(600);
         const breaks = this.breaksOneIn > 0 && random.integer(this.breaksOneIn) === 0;
         put([]);
         if (!breaks) world.schedule(tookMs, () => put(counts));

@@ -19,7 +19,8 @@ export interface DrawnSet {
 export function drawSet(random: Random): DrawnSet {
   const oneIn = (bound: number) => random.integer(bound) === 0;
   const isOurs = oneIn(2);
-  const [start, replicas] = [oneIn(3) ? 7 : 0, 1 + random.integer(4)];
+  const start = oneIn(3) ? 7 : 0;
+  const replicas = 1 + random.integer(4);
   const removed = isOurs && oneIn(3) ? [start + 1] : [];
   const members = Array.from({ length: replicas + removed.length }, (_, at) => start + at)
     .filter((ordinal) => !removed.includes(ordinal))

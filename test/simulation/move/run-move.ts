@@ -103,7 +103,9 @@ class Run {
   readonly #living = new Set<SimulatedProcess>();
 
   constructor(seed: number, bug: MoveBug | undefined) {
-    const [world, reality, random] = [this.world, this.#reality, seededRandom(seed)];
+    const world = this.world;
+    const reality = this.#reality;
+    const random = seededRandom(seed);
     [this.#random, this.#bug, this.#drawn] = [random, bug, drawSet(random)];
     this.#meetsForeignVolume = seed % 4 === 2;
     this.#isAtOnce = random.integer(8) === 0;
@@ -115,7 +117,8 @@ class Run {
     };
     const options = { world, reality, random, kind: this.#drawn.set.kind, runInPod, ...pace };
     const [a, b] = ['a', 'b'].map((name) => new SmallCluster({ name, ...options }));
-    [this.#clusters, this.#ledger] = [[a!, b!], ledger];
+    this.#clusters = [a!, b!];
+    this.#ledger = ledger;
   }
 
   /** Returns the set as it is before the move. */
@@ -145,7 +148,8 @@ class Run {
 
   /** The move refuses it, also after a kill. Its owner then reserves it. */
   async #meetForeignVolume(): Promise<void> {
-    const [{ world }, target] = [this, this.#clusters[1]];
+    const { world } = this;
+    const target = this.#clusters[1];
     await this.#until(this.#ledger.addForeignVolumes(target));
     await this.#data.record();
     await this.#until(
@@ -175,7 +179,8 @@ class Run {
   }
 
   async play(): Promise<void> {
-    const [{ world }, random] = [this, this.#random];
+    const { world } = this;
+    const random = this.#random;
     const before = await this.#begin();
     if (this.#meetsForeignVolume) await this.#meetForeignVolume();
     this.#ledger.breaksOneIn = 12;
@@ -216,7 +221,8 @@ class Run {
   }
 
   async #setUp(): Promise<AnySet> {
-    const [{ set, budget }, [a]] = [this.#drawn, this.#clusters];
+    const { set, budget } = this.#drawn;
+    const [a] = this.#clusters;
     for (const cluster of this.#clusters) await cluster.start();
     if (budget) await a.users.client.resource(podDisruptionBudgets).create(budget);
     return await setClientOf(this.#siteOf(a), set).create(set);
@@ -232,7 +238,8 @@ class Run {
 
   /** Something else goes wrong, for some seconds. */
   #trouble(): void {
-    const [{ world }, random] = [this, this.#random];
+    const { world } = this;
+    const random = this.#random;
     const cluster = this.#clusters[random.integer(2)]!;
     const forMs = 500 + random.integer(8000);
     const troubles = [
@@ -265,7 +272,8 @@ class Run {
   #ail(): void {
     const member = this.#ready()[this.#random.integer(3 * this.#count)];
     if (!member) return;
-    const [{ moods }, uid] = [member.cluster, uidOf(member.pod)];
+    const { moods } = member.cluster;
+    const uid = uidOf(member.pod);
     moods.set(uid, 'unready');
     this.world.schedule(1000 + this.#random.integer(8000), () => moods.set(uid, undefined));
   }
@@ -336,7 +344,8 @@ class Run {
       const isLook = asked.method === 'GET' && asked.path.endsWith('/pods');
       const readyHere = () =>
         this.#ready().flatMap((one) => (one.cluster === cluster ? nameOf(one.pod) : []));
-      const [before, stop] = [isLook ? readyHere() : [], this.#stopIn(asked, seenReady)];
+      const before = isLook ? readyHere() : [];
+      const stop = this.#stopIn(asked, seenReady);
       const answer = await inner.request(this.#bug === 'overlooks-pods' ? blind(asked) : asked);
       stop?.();
       if (isLook) seenReady.set(cluster.name, [...before, ...readyHere()]);

@@ -75,7 +75,8 @@ export class SmallCluster {
   #fork = () => seededRandom(this.#options.random.integer(2 ** 31));
 
   #run(what: string, program: Program): SupervisedProcess {
-    const [{ world }, name] = [this.#options, `${this.name}-${what}`];
+    const { world } = this.#options;
+    const name = `${this.name}-${what}`;
     return new SupervisedProcess({ world, name, link: this.link(), random: this.#fork(), program });
   }
 }

@@ -200,7 +200,8 @@ export const revertWorkloads: Readonly<Record<string, Workload>> = {
 /** Edits overlap, so taking back each one may not give the first spec. */
 export async function applyFirstSpec(cluster: Cluster): Promise<void> {
   const { users, scenario, shards } = cluster;
-  const [set, first] = [shards?.set, (scenario.sets[0] as AnySet).spec];
+  const set = shards?.set;
+  const first = (scenario.sets[0] as AnySet).spec;
   if (!set) return;
   const spec = { ...first, ordinals: null, hooks: { leave: null, ...first?.hooks } };
   await users.patch(ordinalSets, set, { spec });

@@ -170,7 +170,8 @@ export class Shards {
 
   #write(pod: Pod, key: string, volume: string): void {
     const claim = key.slice(key.indexOf('/') + 1);
-    const [known, content] = [this.#shards.get(claim), this.#contents.get(volume)];
+    const known = this.#shards.get(claim);
+    const content = this.#contents.get(volume);
     if (known && (content?.shard !== known || content.write !== known.lastWrite)) {
       this.#lose(known, `${nameOf(pod)} runs on the volume ${volume} without it`);
     }

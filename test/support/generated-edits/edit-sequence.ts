@@ -77,7 +77,8 @@ class Editor {
   }
 
   add(place: Place): boolean {
-    const [items, item] = [itemsAt(place), this.newItem(place)];
+    const items = itemsAt(place);
+    const item = this.newItem(place);
     if (items.length === place.lengthMax || items.some((one) => jsonEqual(one, item))) return false;
     return this.insert(place, item);
   }
@@ -103,7 +104,8 @@ const clear =
 
 /** An item whose merge key no other item has. */
 function uniqueItem(place: Place, editor: Editor) {
-  const [items, key] = [itemsAt(place) as JsonObject[], place.mergeKey];
+  const items = itemsAt(place) as JsonObject[];
+  const key = place.mergeKey;
   const item: JsonObject | undefined = editor.pick(items);
   if (!key || !item || items.some((one) => one !== item && one[key] === item[key]))
     return undefined;
@@ -119,7 +121,9 @@ const EDITS: Readonly<Record<string, Edit>> = {
     return true;
   },
   rename(place, editor) {
-    const [items, fresh, key] = [itemsAt(place), editor.newItem(place), place.mergeKey];
+    const items = itemsAt(place);
+    const fresh = editor.newItem(place);
+    const key = place.mergeKey;
     if (items.length === 0 || items.some((one) => jsonEqual(one, fresh))) return false;
     const at = editor.below(items.length);
     items[at] = key ? { ...(items[at] as JsonObject), [key]: (fresh as JsonObject)[key]! } : fresh;
@@ -159,7 +163,8 @@ function editOnce(template: JsonObject, editor: Editor, verbs: readonly string[]
   // Most lists are replaced whole, but the merged ones are where an apply goes wrong.
   const merged = all.filter(({ mergeKey }) => mergeKey !== undefined);
   for (;;) {
-    const [verb, place] = [editor.pick(verbs), editor.pick(editor.pick([all, merged]))];
+    const verb = editor.pick(verbs);
+    const place = editor.pick(editor.pick([all, merged]));
     if (EDITS[verb]!(place, editor)) return `${verb} ${place.name}`;
   }
 }

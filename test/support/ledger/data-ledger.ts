@@ -78,7 +78,8 @@ export function filesIn(directory: string, prefix = ''): string[] {
     }
   };
   return unlessGone(() => readdirSync(directory, { withFileTypes: true })).flatMap((entry) => {
-    const [place, path] = [join(directory, entry.name), prefix + entry.name];
+    const place = join(directory, entry.name);
+    const path = prefix + entry.name;
     if (entry.isDirectory()) return filesIn(place, `${path}/`);
     if (!entry.isFile() && !entry.isSymbolicLink()) return [];
     const read = () => (entry.isFile() ? readFileSync(place) : readlinkSync(place));

@@ -93,7 +93,8 @@ describe('service accounts', () => {
       await api.ok('POST /api/v1/namespaces', { metadata: { name } });
       return { reply: api.call(`POST /api/v1/namespaces/${name}/pods`, { body }) };
     };
-    const [soon, never] = [await createIn('soon'), await createIn('never')];
+    const soon = await createIn('soon');
+    const never = await createIn('never');
     for (const name of ['default-other', 'default']) {
       await api.ok('POST /api/v1/namespaces/soon/serviceaccounts', { metadata: { name } });
     }

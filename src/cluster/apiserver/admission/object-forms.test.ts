@@ -38,7 +38,8 @@ interface Setting {
 
 async function setUp({ admit = () => ({ allowed: true }), ...setting }: Setting = {}) {
   const { byWebhook = true, isV1Served = true } = setting;
-  const [converter, hooks] = [await startWebhookServer(convert), await startWebhookServer(admit)];
+  const converter = await startWebhookServer(convert);
+  const hooks = await startWebhookServer(admit);
   const api = await createTestApi();
   onTestFinished(async () => {
     await Promise.all([converter.stop(), hooks.stop(), api.store.stop()]);

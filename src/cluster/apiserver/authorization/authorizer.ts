@@ -58,7 +58,8 @@ export function createAuthorizer(
   modes: readonly AuthorizationMode[] = ['Node', 'RBAC'],
 ): Authorizer {
   const allowsAll = modes.includes('AlwaysAllow');
-  const [usesRoles, usesNodes] = [modes.includes('RBAC'), modes.includes('Node')];
+  const usesRoles = modes.includes('RBAC');
+  const usesNodes = modes.includes('Node');
   const nodeOf = (user: UserInfo) => (usesNodes ? nodeOfUser(user) : undefined);
   const index = createRbacIndex(store);
   const decideForNode = createNodeAuthorizer(store);

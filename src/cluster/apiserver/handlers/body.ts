@@ -77,7 +77,8 @@ export async function decodeBody(
 
 /** A custom resource must specify its kind, and the apiVersion of the path (API-303). */
 function requireOwnHeader(value: Json, request: ApiRequest, resource: ResourceDefinition): void {
-  const [apiVersion, kind] = [stringField(value, 'apiVersion'), stringField(value, 'kind')];
+  const apiVersion = stringField(value, 'apiVersion');
+  const kind = stringField(value, 'kind');
   if (kind === '') {
     const text = jsonText(value ?? {});
     const why = `Object 'Kind' is missing in '${text}'`;

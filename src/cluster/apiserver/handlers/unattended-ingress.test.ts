@@ -31,10 +31,8 @@ test('ingress-nginx annotations cause a warning only for the built-in controller
   expect(warningsFor('ordinal', 'backend-protocol')).toEqual([]);
   expect(warningsFor('nginx', 'auth-url')).toEqual([]);
 
-  const [old, object] = [
-    ingressOf('ordinal', 'backend-protocol'),
-    ingressOf('ordinal', 'auth-url'),
-  ];
+  const old = ingressOf('ordinal', 'backend-protocol');
+  const object = ingressOf('ordinal', 'auth-url');
   expect(ingressUpdateWarnings(context, ingresses, { old, object })).toHaveLength(1);
   expect(ingressUpdateWarnings(context, ingresses, { old: object, object })).toEqual([]);
   await store.stop();

@@ -18,7 +18,8 @@ let held: ((error?: Error) => void)[] = [];
 let holds = false;
 let store: RevisionedStore;
 beforeEach(async () => {
-  [held, holds] = [[], false];
+  held = [];
+  holds = false;
   const commit = () =>
     holds
       ? new Promise<void>((resolve, reject) => {

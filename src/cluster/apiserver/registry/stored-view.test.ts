@@ -11,7 +11,8 @@ const entryOf = (value: Buffer) => ({ key: 'k', value, revision: 7, createRevisi
 
 it('all readers of a stored entry get the same frozen object', () => {
   const entry = entryOf(encodeObject(given(), 7));
-  const [one, other] = [storedObjectOf(entry).object, storedObjectOf(entry).object];
+  const one = storedObjectOf(entry).object;
+  const other = storedObjectOf(entry).object;
   expect(one).toBe(other);
   expect(() => Object.assign(one.metadata.labels ?? {}, { app: 'db' })).toThrow(TypeError);
   expect(one).toEqual(JSON.parse(entry.value.toString()));

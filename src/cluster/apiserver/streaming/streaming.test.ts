@@ -280,7 +280,8 @@ function upgradeToSpdy(path: string, protocols: string): Promise<Upgraded> {
 
 describe('SPDY', () => {
   it('API-751: header blocks are unchanged by encoding and decoding', async () => {
-    const [sender, receiver] = [createHeaderCodec(), createHeaderCodec()];
+    const sender = createHeaderCodec();
+    const receiver = createHeaderCodec();
     for (const value of ['stdin', 'ä', 'x'.repeat(1000)]) {
       const headers = new Map([['streamtype', value]]);
       expect(await receiver.decode(await sender.encode(headers))).toEqual(headers);
@@ -339,7 +340,8 @@ describe('SPDY with malicious clients', () => {
   });
 
   it('API-751: a header block that inflates beyond the limit is refused, and so is corrupt data', async () => {
-    const [sender, receiver] = [createHeaderCodec(), createHeaderCodec()];
+    const sender = createHeaderCodec();
+    const receiver = createHeaderCodec();
     const bomb = await sender.encode(new Map([['a', 'x'.repeat(200_000)]]));
     const damaged = Buffer.concat([bomb, Buffer.alloc(100, 0xff)]);
     await expect(receiver.decode(damaged)).rejects.toThrow('too large');

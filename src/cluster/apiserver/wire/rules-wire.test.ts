@@ -84,10 +84,8 @@ const getTable = async (path: string) =>
 
 test('API-114: lists and watches of a deprecated version carry a warning', async () => {
   await api.ok(`POST ${NS}/endpoints`, { metadata: { name: 'e' } });
-  const [list, watch] = [
-    await call(`${NS}/endpoints`),
-    await call(`${NS}/endpoints?watch=1`, { lines: 1 }),
-  ];
+  const list = await call(`${NS}/endpoints`);
+  const watch = await call(`${NS}/endpoints?watch=1`, { lines: 1 });
   expect(list.headers['warning']).toContain('v1 Endpoints is deprecated');
   expect(watch.headers['warning']).toBe(list.headers['warning']);
 });

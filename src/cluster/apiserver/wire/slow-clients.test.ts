@@ -164,7 +164,8 @@ test('API-113: idle connections are closed after two minutes, and active ones st
     own.on('error', () => {});
     return own;
   };
-  const [idle, watching] = [session(), session()];
+  const idle = session();
+  const watching = session();
   await Promise.all([once(idle, 'connect'), once(watching, 'connect')]);
   const authorization = `Bearer ${edge.certificates.adminToken}`;
   const watch = watching.request({ ':path': `${CONFIG_MAPS}?watch=true`, authorization });

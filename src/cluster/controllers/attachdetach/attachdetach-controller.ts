@@ -133,8 +133,10 @@ function tellNews(
   attachment: VolumeAttachment,
   { informers, recorder }: { informers: Informers; recorder: EventRecorder },
 ): void {
-  const [before, { attached = false, attachError } = {}] = [previous.status, attachment.status];
-  const [volume, failure] = [volumeOf(attachment), attachError?.message ?? ''];
+  const before = previous.status;
+  const { attached = false, attachError } = attachment.status ?? {};
+  const volume = volumeOf(attachment);
+  const failure = attachError?.message ?? '';
   const isNew = attached && before?.attached !== true;
   const hasFailed = failure !== '' && failure !== before?.attachError?.message;
   for (const pod of isNew || hasFailed ? podsOf(volume, informers) : []) {

@@ -56,7 +56,8 @@ async function updateSet(
   { client, recorder, writes }: ApplyContext,
 ): Promise<void> {
   writes.record(deployment, await client.resource(replicaSets).update(set));
-  const [from, to] = [sizeOf(previous), sizeOf(set)];
+  const from = sizeOf(previous);
+  const to = sizeOf(set);
   if (from !== to) recorder.event(deployment, 'Normal', scaled(set, from));
 }
 

@@ -157,7 +157,8 @@ async function bringToSize(
 ): Promise<unknown> {
   const related = context.relatedPods(owner);
   const nowMs = context.clock.now();
-  const [replicas, minReadySeconds] = [replicasOf(owner), owner.spec?.minReadySeconds];
+  const replicas = replicasOf(owner);
+  const minReadySeconds = owner.spec?.minReadySeconds;
   const plan = planReplicas({ replicas, active, related, minReadySeconds, nowMs });
   try {
     await carryOut(owner, plan, context);

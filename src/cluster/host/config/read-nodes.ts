@@ -37,7 +37,8 @@ export function addTaint(node: NodeDraft, field: ConfigField): void {
     words.length > 0
       ? { key: field.part(words[0]), value: field.part(words[1]), effect: field.part(words[2]) }
       : field.members('key', 'value', 'effect');
-  const [key, value = ''] = [parts.key.required(), parts.value.text()];
+  const key = parts.key.required();
+  const value = parts.value.text() ?? '';
   const [fault] = [...validateQualifiedName(key), ...validateLabelValue(value)];
   if (fault !== undefined) throw field.error(`is not a valid taint: ${fault}`);
   const effect = parts.effect.text() ?? '';
@@ -81,7 +82,8 @@ const STORAGE_FOLDERS = [
 
 function mountOf(host: ConfigField, node: ConfigField, readOnly: boolean): NodeMount {
   if (!node.required().startsWith('/')) throw node.error('must be an absolute path');
-  const [hostPath, nodePath] = [resolve(host.required()), posix.resolve(node.required())];
+  const hostPath = resolve(host.required());
+  const nodePath = posix.resolve(node.required());
   if (STORAGE_FOLDERS.some((folder) => `${folder}/`.startsWith(`${nodePath}/`))) {
     node.noEffect(
       `the data of PVCs is not stored in ${hostPath}, but in the cluster's data directory, which \`ordinal down --wipe\` deletes`,
@@ -130,7 +132,8 @@ const RANGE_PORTS_MAX = 500;
 function portRange(field: ConfigField): number[] {
   const [, from, to] = /^(\d+)-(\d+)$/.exec(field.text() ?? '') ?? [];
   if (from === undefined) return [field.port() ?? 0];
-  const [first = 0, last = 0] = [field.part(from).port(), field.part(to).port()];
+  const first = field.part(from).port() ?? 0;
+  const last = field.part(to).port() ?? 0;
   const length = last - first + 1;
   if (length < 1 || length > RANGE_PORTS_MAX)
     throw field.error(`must be a range of 1 to ${RANGE_PORTS_MAX} ports`);

@@ -25,7 +25,8 @@ export function registryPortOf(create: ConfigField): UpOptions['registryPort'] {
  * k3d's nodes reach that registry by name, on port 5000 or on its host port.
  */
 function ownMirrors(create: ConfigField): Record<string, object> {
-  const [name, port] = [create.at('name').text(), create.at('hostPort').text()];
+  const name = create.at('name').text();
+  const port = create.at('hostPort').text();
   if (!name || !Number(port)) return {};
   const hosts = [name, `k3d-${name}`].flatMap((one) => [`${one}:${port}`, `${one}:5000`]);
   return Object.fromEntries(
@@ -48,7 +49,8 @@ export function readRegistries(
   const text = isPath ? readFile(given) : given;
   const source = text === undefined ? field : config.part(text).document();
   if (text !== undefined) source.members('mirrors', 'configs');
-  const [mirrors, configs] = [source.at('mirrors'), source.at('configs')];
+  const mirrors = source.at('mirrors');
+  const configs = source.at('configs');
   for (const [, mirror] of mirrors.entries()) mirror.members('endpoint', 'rewrite');
   for (const [, host] of configs.entries()) {
     const { auth, tls } = host.members('auth', 'tls');

@@ -119,7 +119,8 @@ class OpenPorts {
   }
 
   #tell(ports: ForwardedPorts): void {
-    const [text, path] = [JSON.stringify(ports), this.#directory.portsFile];
+    const text = JSON.stringify(ports);
+    const path = this.#directory.portsFile;
     if (text === this.#told) return;
     try {
       writeFileSync(`${path}.new`, text, { mode: 0o600 });

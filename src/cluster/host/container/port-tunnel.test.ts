@@ -19,7 +19,8 @@ const wire = (readable: PassThrough, writable: PassThrough) =>
   Duplex.from({ readable, writable }).on('error', () => {});
 
 function tunnelWith(ports: string[]) {
-  const [there, back] = [new PassThrough(), new PassThrough()];
+  const there = new PassThrough();
+  const back = new PassThrough();
   const told: string[][] = [];
   void servePortTunnel(wire(there, back), { ports: () => ports, clock: systemClock });
   const tunnel = openTunnel(wire(back, there), (now) => told.push(now));
@@ -80,7 +81,8 @@ test('a connection that the server resets is reset at the client, not closed cle
 });
 
 test("a client's connection reset also closes the tunnel stream to a container that runs an earlier release", async () => {
-  const [there, back] = [new PassThrough(), new PassThrough()];
+  const there = new PassThrough();
+  const back = new PassThrough();
   const streams: ServerHttp2Stream[] = [];
   // It answers every request but CONNECT with the list of ports.
   const earlier = createHttp2Server().on('stream', (stream: ServerHttp2Stream, headers) => {

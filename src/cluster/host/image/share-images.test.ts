@@ -43,7 +43,8 @@ test('all clusters share one image folder', () => {
 });
 
 test("an early cluster's image folder becomes the shared folder, or stays separate if a shared folder exists", () => {
-  const [first, second] = [cluster('first', 'one'), cluster('second', 'two')];
+  const first = cluster('first', 'one');
+  const second = cluster('second', 'two');
   shareImages(first, { isOwner: false });
   expect(lstatSync(first.images).isDirectory()).toBe(true); // its server may be at work
   shareImages(first, { isOwner: true });
@@ -55,7 +56,8 @@ test("an early cluster's image folder becomes the shared folder, or stays separa
 });
 
 test("a user's custom images symlink is kept, and a symlink copied from another user or machine is recreated", () => {
-  const [own, copied] = [dataDirectory(join(home, 'own')), dataDirectory(join(home, 'copied'))];
+  const own = dataDirectory(join(home, 'own'));
+  const copied = dataDirectory(join(home, 'copied'));
   for (const { root } of [own, copied]) mkdirSync(root);
   mkdirSync(join(home, 'disk'));
   symlinkSync(join(home, 'disk'), own.images);

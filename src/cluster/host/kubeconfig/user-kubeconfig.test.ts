@@ -210,7 +210,8 @@ test('the context is added to an empty file, such as one from mktemp', async () 
 });
 
 test('the context is added to the first existing file of KUBECONFIG, or else to the last file', async () => {
-  const [first, second] = [join(folder, 'first'), join(folder, 'second')];
+  const first = join(folder, 'first');
+  const second = join(folder, 'second');
   expect(fileForNewContext([first, second])).toBe(second);
   writeFileSync(second, PROD);
   writeFileSync(first, 'contexts: []\n');

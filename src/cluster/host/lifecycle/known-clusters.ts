@@ -27,7 +27,8 @@ export function knownDataDirectories(): string[] {
 export function rememberDataDirectory(root: string): void {
   const [flag] = clusterLocationArguments(root);
   if (flag !== '--data-dir' || root.includes('\n')) return;
-  const [all, known] = [readPlaces(), knownDataDirectories()];
+  const all = readPlaces();
+  const known = knownDataDirectories();
   try {
     // Prunes deleted directories, such as those of tests.
     if (known.length < all.length) writePlaces(known);

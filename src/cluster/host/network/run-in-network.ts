@@ -89,7 +89,8 @@ async function runBesideProcesses({
   argv,
 }: Pick<RunOptions, 'namespace' | 'argv'> & { readonly runtime: string }): Promise<never> {
   const dir = mkdtempSync(join(tmpdir(), 'ordinal-run-'));
-  const [name, ip] = [hostname(), '127.0.0.1'];
+  const name = hostname();
+  const ip = '127.0.0.1';
   const names = { hostname: name, fullyQualifiedName: undefined, ip };
   writePodPrograms(dir, { ...names, searches: clusterDomains(namespace) }, dnsFile(runtime));
   const [command = '', ...args] = argv;

@@ -54,7 +54,8 @@ const server = createServer((socket) => {
   });
 });
 const ask = ({ port, token, signal = '' }) => {
-  let [text, isSilent] = ['', false];
+  let text = '';
+  let isSilent = false;
   const socket = connect(port, '127.0.0.1').setEncoding('utf8');
   const timer = globalThis.setTimeout(() => { isSilent = true; socket.destroy(); }, ${ANSWER_MS});
   socket.on('data', (chunk) => (text += chunk).length > 10000 && socket.destroy());

@@ -106,7 +106,8 @@ const getBlob: Handler = async ({ images, request, reference: digest }) => {
   const path = images.blobPath(digest);
   const [, from, to] = /^bytes=(\d+)-(\d*)$/.exec(request.headers.range ?? '') ?? [];
   if (from === undefined) return { status: 200, headers, file: { path, start: 0, end: size - 1 } };
-  const [start, end] = [Number(from), Math.min(Number(to || Infinity), size - 1)];
+  const start = Number(from);
+  const end = Math.min(Number(to || Infinity), size - 1);
   if (start > end) return { status: 416, headers: { 'content-range': `bytes */${size}` } };
   const range = { 'content-range': `bytes ${start}-${end}/${size}` };
   return { status: 206, headers: { ...headers, ...range }, file: { path, start, end } };

@@ -217,7 +217,8 @@ export class LinkController implements ClusterSet, Runnable {
     kept.forgetting?.cancel();
     kept.forgetting = undefined;
     const hasMoved = kept.podNetwork !== podNetwork;
-    [kept.podNetwork, kept.told] = [podNetwork, exports];
+    kept.podNetwork = podNetwork;
+    kept.told = exports;
     if (hasMoved) this.#place();
     this.#import(kept);
   }
@@ -245,7 +246,8 @@ export class LinkController implements ClusterSet, Runnable {
 
   #import(kept: Kept): void {
     if (!kept.told) return;
-    const [before, exports] = [kept.exports, translatePeerExports(kept.told, kept.pods)];
+    const before = kept.exports;
+    const exports = translatePeerExports(kept.told, kept.pods);
     kept.exports = exports;
     if (!before) return this.#tell();
     const keys = new Set([...before.keys(), ...exports.keys()]);

@@ -103,7 +103,8 @@ function serviceAnswers(name: string, records: readonly DnsRecord[]): Partial<Pa
   // As in CoreDNS, a total weight of 100 is divided equally among all addresses and ports.
   const count = served.reduce((sum, { ports }) => sum + ports.length, 0);
   const weight = Math.max(Math.floor(100 / count), 1);
-  const [answers, additionals] = [new Map<string, Answer>(), new Map<string, Answer>()];
+  const answers = new Map<string, Answer>();
+  const additionals = new Map<string, Answer>();
   const ttl = TTL_SECONDS;
   for (const { type, address, target, ports } of served) {
     additionals.set(`${target} ${address}`, { name: target, ttl, type, data: address });

@@ -108,10 +108,8 @@ async function startServer(resolvers: readonly Resolver[], own: readonly DnsReco
 
 describe('names outside the cluster', () => {
   test('are forwarded to the current resolvers of the machine', async () => {
-    const [home, work] = [
-      await startResolver(() => ['192.0.2.1']),
-      await startResolver(() => ['192.0.2.2']),
-    ];
+    const home = await startResolver(() => ['192.0.2.1']);
+    const work = await startResolver(() => ['192.0.2.2']);
     const { client, state } = await startServer([home]);
     expect(await client.resolve4('web.test')).toEqual(['192.0.2.1']);
     state.resolvers = [work];

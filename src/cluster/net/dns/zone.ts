@@ -36,7 +36,8 @@ export class Zone {
    * thousands.
    */
   replace(owner: string, records: readonly DnsRecord[]): void {
-    const [before, after] = [byText(this.#byOwner.get(owner) ?? []), byText(records)];
+    const before = byText(this.#byOwner.get(owner) ?? []);
+    const after = byText(records);
     const gone = [...before].filter(([text]) => !after.has(text));
     const added = [...after].filter(([text]) => !before.has(text));
     if (gone.length + added.length === 0) return;

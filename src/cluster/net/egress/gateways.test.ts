@@ -178,7 +178,8 @@ describe('UDP', () => {
 
   test('a pod receives datagrams only from the address that it has sent to', async () => {
     const { gateway, wire } = start();
-    const [friend, stranger] = [await socketOnLoopback(), await socketOnLoopback()];
+    const friend = await socketOnLoopback();
+    const stranger = await socketOnLoopback();
     gateway.onDatagram(expectPacket(datagram(Buffer.from('hi'), { destinationPort: friend.port })));
     const [message, from] = (await once(friend.socket, 'message')) as [Buffer, AddressInfo];
     expect(message.toString()).toBe('hi');

@@ -4,7 +4,8 @@ import { HttpListeners, type RequestedPorts } from './http-listeners.ts';
 const ANY = 40_000;
 
 function machine(asked: RequestedPorts, taken: readonly number[] = []) {
-  const [open, claimed] = [new Set<number>(), new Set<number>()];
+  const open = new Set<number>();
+  const claimed = new Set<number>();
   const front = {
     async open({ port: wanted }: { port: number }) {
       if (taken.includes(wanted)) throw Object.assign(new Error('taken'), { code: 'EADDRINUSE' });

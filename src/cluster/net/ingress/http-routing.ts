@@ -41,7 +41,8 @@ export interface HttpRoutingOptions extends PortListenersOptions {
  * Planning routes and writing statuses have separate queue keys, so that no HTTP request waits for
  * a status write.
  */
-const [PLAN, STATUS] = ['plan', 'status'];
+const PLAN = 'plan';
+const STATUS = 'status';
 /** The retry interval for a port that another program uses. */
 const AGAIN_MS = 15_000;
 /** How long to wait for an informer to sync. An in-process list takes milliseconds. */
@@ -145,7 +146,8 @@ function createPlanner(
   };
   const plan = (): ServedRoutes => {
     const facts = reader.read(lists.grants);
-    const [all, known] = [oldestFirst(lists.ingresses()), lists.ingressClasses()];
+    const all = oldestFirst(lists.ingresses());
+    const known = lists.ingressClasses();
     const classes = lists
       .classes()
       .filter(({ spec }) => spec.controllerName === GATEWAY_CONTROLLER);

@@ -39,11 +39,10 @@ export function createRoutingLookupReader(
     portMappings,
   }: { key: string; arePodsPlain: boolean; portMappings: readonly PortMapping[] },
 ): RoutingLookupReader {
-  const [serviceInformer, slices] = [
-    informers.informer(services),
-    informers.informer(endpointSlices),
-  ];
-  const [secretInformer, spaces] = [informers.informer(secrets), informers.informer(namespaces)];
+  const serviceInformer = informers.informer(services);
+  const slices = informers.informer(endpointSlices);
+  const secretInformer = informers.informer(secrets);
+  const spaces = informers.informer(namespaces);
   const podInformer = informers.informer(pods);
   const ofPod = (pod: Pod) =>
     portsOfPod(pod, arePodsPlain).map(

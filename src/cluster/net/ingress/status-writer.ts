@@ -56,8 +56,10 @@ export class StatusWriter {
 
   /** Attempts all writes, then throws the first error. */
   async write(served: ServedRoutes, opened: ListenerState): Promise<void> {
-    const [toldBefore, writtenBefore] = [this.#told, this.#written];
-    [this.#told, this.#written] = [new Map(), new Map()];
+    const toldBefore = this.#told;
+    const writtenBefore = this.#written;
+    this.#told = new Map();
+    this.#written = new Map();
     const left = served.foreign.filter(
       (one) =>
         writtenBefore.has(uidOf(one)) && jsonEqual(one.status, writtenBefore.get(uidOf(one))),

@@ -22,7 +22,8 @@ export const LINK_LISTENER = { address: '127.242.0.1', port: 24_790 } as const;
 
 /** Protocol, two addresses, port. */
 const REQUEST_BYTES = 11;
-const [TCP, UDP] = [6, 17];
+const TCP = 6;
+const UDP = 17;
 /** Error codes, indexed by the response byte. Any other error maps to the last entry. */
 const CODES = [undefined, 'ECONNREFUSED', 'ETIMEDOUT', 'ENETUNREACH', 'EHOSTUNREACH'];
 

@@ -30,7 +30,8 @@ beforeEach(async () => {
   directory = mkdtempSync(join(tmpdir(), 'ordinal-images-'));
   clock = new ManualClock();
   store = await openImageStore({ directory, ids: 'single', clock });
-  [requests, availableBytes] = [[], 1_000_000];
+  requests = [];
+  availableBytes = 1_000_000;
   images = createStoredImages({
     machine: { directory, ids: 'single', prefix: [], registriesFile: '', userAgent: '' },
     channel: collector(),

@@ -240,7 +240,8 @@ describe('sidecars', () => {
     const deleted = pod({ initContainers }, { deletionTimestamp: '2026-01-01T00:00:00Z' });
     const all = [view('one'), view('two'), view('main')];
     expect(stopped(snapshot({ pod: deleted, containers: all }))).toEqual(['main-0']);
-    const [one, two] = [view('one'), view('two')];
+    const one = view('one');
+    const two = view('two');
     const rest = [one, two, exited('main', 0)];
     expect(stopped(snapshot({ pod: deleted, containers: rest }))).toEqual(['two-0']);
     const last = [one, exited('two', 0), exited('main', 0)];

@@ -25,7 +25,9 @@ export interface ExecCallsOptions {
   readonly uid: number;
 }
 
-const [STDIN, STDOUT, STDERR] = [0, 1, 2];
+const STDIN = 0;
+const STDOUT = 1;
+const STDERR = 2;
 const TERMINAL = 100;
 /**
  * With a terminal, the client's streams are moved to these descriptors, because the terminal

@@ -142,7 +142,8 @@ export function sendSignal(pid: number, signal: NodeJS.Signals | number): boolea
 /** Whether both paths name the same file. Undefined if either cannot be read. */
 export function isSameFile(left: string, right: string): boolean | undefined {
   try {
-    const [one, other] = [statSync(left), statSync(right)];
+    const one = statSync(left);
+    const other = statSync(right);
     return one.dev === other.dev && one.ino === other.ino;
   } catch {
     return undefined;

@@ -78,7 +78,8 @@ test('a shell that was killed is replaced by a new one', async () => {
 });
 
 test('a running command completes even if its shell is killed', async () => {
-  const [begun, end] = [join(dir, 'begun'), join(dir, 'end')];
+  const begun = join(dir, 'begun');
+  const end = join(dir, 'end');
   await runner.run(['mkfifo', begun, end]);
   const waiting = runner.run(['sh', '-c', 'echo >"$1"; cat "$2"', 'sh', begun, end]);
   await readFile(begun);

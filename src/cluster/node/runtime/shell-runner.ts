@@ -59,7 +59,8 @@ class Shell {
   async run(argv: readonly string[]): Promise<CommandResult> {
     const id = this.#newId();
     const output = join(this.#dir, id);
-    const [out, errors] = [shellQuote(output), shellQuote(`${output}.errors`)];
+    const out = shellQuote(output);
+    const errors = shellQuote(`${output}.errors`);
     const command = `( exec ${words(argv)} ) >${out} 2>${errors}`;
     const exitCode = await this.#do(id, `{ ${command}; echo "${id} $?"; } </dev/null`);
     this.#forget(id);

@@ -223,7 +223,8 @@ function openFifo(list: SyscallList, name: string): { reader: Word; writer: Word
 
 /** Writes this process's identity into `file`, as process-identity.ts reads it. */
 function noteIdentity(list: SyscallList, file: string): void {
-  const [length, text] = [list.word(), list.bytes(Buffer.alloc(STAT_BYTES_MAX))];
+  const length = list.word();
+  const text = list.bytes(Buffer.alloc(STAT_BYTES_MAX));
   const stat = open(list, '/proc/self/stat', OPEN.RDONLY);
   list.call('read', [stat, text, STAT_BYTES_MAX], { result: length });
   const output = open(list, file, OPEN.WRONLY | OPEN.CREAT);
@@ -258,7 +259,8 @@ const EXIT_TEXTS = Buffer.from(
 );
 
 function writeExitCode(list: SyscallList, code: Word): void {
-  const [text, table] = [list.word(), list.bytes(EXIT_TEXTS)];
+  const text = list.word();
+  const table = list.bytes(EXIT_TEXTS);
   const bits = Math.log2(EXIT_TEXT_BYTES);
   list.compute(text, code, { rotate: 64 - bits, add: table });
   list.call('write', [EXIT, text, EXIT_TEXT_BYTES], { onError: 'continue' });

@@ -114,7 +114,8 @@ describe.skipIf(!volumeSizes)('a volume with a disk of its own', () => {
   );
 
   test('the shutdown command acts only on a path where the given disk image is mounted', async () => {
-    const [path, other] = [join(root, 'guarded'), join(root, 'unmounted')];
+    const path = join(root, 'guarded');
+    const other = join(root, 'unmounted');
     for (const one of [path, other]) await disks.create(one, 16 * MIB);
     await disks.attach(path, 'ext4', 'one');
     await inside(`mkdir ${other}`);
@@ -159,7 +160,8 @@ describe.skipIf(!volumeSizes)('a volume with a disk of its own', () => {
   });
 
   test('a copy of a disk with a pending expansion gets the full size', async () => {
-    const [path, copy] = [join(root, 'f'), join(root, 'g')];
+    const path = join(root, 'f');
+    const copy = join(root, 'g');
     await disks.create(path, 16 * MIB);
     copyFileSync(diskFile(path), diskFile(copy));
     truncateSync(diskFile(copy), 64 * MIB);
@@ -191,7 +193,9 @@ describe.skipIf(!volumeSizes)('a volume with a disk of its own', () => {
   test.for(['ext4', ...(hasXfs ? ['xfs'] : [])])(
     "with %s, a read-only PVC mounts the snapshot's disk without changing it",
     async (format) => {
-      const [path, copy, reader] = [join(root, 'i'), join(root, 'j'), join(root, 'k')];
+      const path = join(root, 'i');
+      const copy = join(root, 'j');
+      const reader = join(root, 'k');
       const own = createVolumeDisks({
         ...common,
         runner,

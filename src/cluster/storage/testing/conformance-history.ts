@@ -110,7 +110,8 @@ export function sinkTests(open: OpenStore): void {
     const errors: unknown[] = [];
     const logger = { ...silentLogger, error: (...line: unknown[]) => void errors.push(line) };
     const { store } = await open({ logger });
-    const [bad, good] = [recordingSink(), recordingSink()];
+    const bad = recordingSink();
+    const good = recordingSink();
     const failure = new Error('sink failed');
     const fail = () => {
       throw failure;

@@ -54,7 +54,8 @@ async function reopened(directory: string, store: Store): Promise<Store> {
 }
 
 async function run(disk: string): Promise<void> {
-  const [directory, others] = [join(disk, 'store'), join(disk, 'others')];
+  const directory = join(disk, 'store');
+  const others = join(disk, 'others');
   let store = createDiskStore({ directory });
   await store.start();
   await store.put('/first', () => value);

@@ -31,7 +31,8 @@ export function correlateProperty(
   const { value, old } = pair;
   if (!isJsonObject(value) || !isJsonObject(old)) return undefined;
   const schema = memberSchema(pair.schema, name);
-  const [own, before] = [value[name], old[name]];
+  const own = value[name];
+  const before = old[name];
   if (!schema || own === undefined || before === undefined) return undefined;
   return { value: own, old: before, schema };
 }

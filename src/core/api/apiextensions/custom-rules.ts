@@ -140,7 +140,8 @@ function validateChanged(
 ): StatusCause[] {
   const { schema, version } = options;
   const scale = version.subresources?.scale;
-  const [value, old] = [object, oldObject] as unknown as [Json, Json];
+  const value = object as unknown as Json;
+  const old = oldObject as unknown as Json;
   const causes = [
     ...unlessWrongKind(object, options, () => [
       // Upstream validates metadata twice: generically, and for the custom resource.
@@ -161,7 +162,8 @@ function validateStatus(
   options: CustomRulesOptions,
 ): StatusCause[] {
   const { schema, version } = options;
-  const [value, old] = [object, oldObject] as unknown as [JsonObject, JsonObject];
+  const value = object as unknown as JsonObject;
+  const old = oldObject as unknown as JsonObject;
   const causes = [
     ...validateObjectMetaUpdate(object.metadata, oldObject.metadata),
     ...statusCauses(value['status'], old['status'], schema),

@@ -53,7 +53,8 @@ function optionalString(object: JsonObject, name: string): string | undefined {
 
 function checkObject(object: JsonObject, path: FieldPath): readonly StatusCause[] {
   const { metadata } = object;
-  const [apiVersion, kind] = [optionalString(object, 'apiVersion'), optionalString(object, 'kind')];
+  const apiVersion = optionalString(object, 'apiVersion');
+  const kind = optionalString(object, 'kind');
   const causes: StatusCause[] = [];
   if (apiVersion === undefined) causes.push(required(path.child('apiVersion')));
   else if (apiVersion === '') causes.push(invalidValue(path.child('apiVersion'), '', EMPTY));

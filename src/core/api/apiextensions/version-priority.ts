@@ -18,7 +18,8 @@ function partsOf(version: string): Parts {
 
 /** Order for `sort`: the preferred one first. */
 export function byVersionPriority(left: string, right: string): number {
-  const [a, b] = [partsOf(left), partsOf(right)];
+  const a = partsOf(left);
+  const b = partsOf(right);
   if (a.maturity !== b.maturity) return b.maturity - a.maturity;
   if (a.maturity < 0) return left < right ? -1 : Number(left > right);
   return b.major - a.major || b.minor - a.minor;

@@ -239,7 +239,8 @@ function validateTransition({ job, status, old, changed }: Change): Causes {
     const why = 'field is immutable for unsuspended job once set';
     causes.push(invalidValue(STATUS.child('startTime'), startTime ?? null, why));
   }
-  const [before, after] = [has(old, 'SuccessCriteriaMet'), has(status, 'SuccessCriteriaMet')];
+  const before = has(old, 'SuccessCriteriaMet');
+  const after = has(status, 'SuccessCriteriaMet');
   if (before && !after)
     causes.push(wrongConditions('cannot disable the SuccessCriteriaMet=True condition'));
   if (has(old, 'Complete') && !before && after) {

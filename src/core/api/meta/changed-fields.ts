@@ -53,7 +53,8 @@ function compareItems(from: readonly Json[], to: readonly Json[], field: string)
     const found = new Map(entries);
     return found.size === items.length && !found.has(undefined) ? found : undefined;
   };
-  const [old, wanted] = [named(from), named(to)];
+  const old = named(from);
+  const wanted = named(to);
   if (!old || !wanted) return undefined;
   const names = [...new Set([...old.keys(), ...wanted.keys()])];
   return names.flatMap((name) => compare(old.get(name), wanted.get(name), `${field}[${name}]`));

@@ -22,7 +22,8 @@ export function runTimeGrowthFactor<Input>(
     run(input);
     return Math.max(process.cpuUsage(before).user, TICK_US);
   };
-  const [small, large] = [make(size), make(8 * size)];
+  const small = make(size);
+  const large = make(8 * size);
   let largeUs = timeUs(large);
   const smallUs = Math.min(timeUs(small), timeUs(small), timeUs(small));
   for (let attempt = 1; attempt < ATTEMPTS_MAX && largeUs >= GROWTH_MAX * smallUs; attempt++) {

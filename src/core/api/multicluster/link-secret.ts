@@ -122,7 +122,8 @@ export function readLink({ metadata, data = {} }: Secret): Link | undefined {
   const [name, ownName, server, token] = ['name', 'own-name', 'server', 'token'].map(text);
   if (!name || !ownName || !server || !token || !URL.canParse(server)) return undefined;
   if (metadata.name !== linkObjectName(name)) return undefined;
-  const [ca, tlsServerName] = [text('ca.crt'), text('tls-server-name')];
+  const ca = text('ca.crt');
+  const tlsServerName = text('tls-server-name');
   const api = { server, token, ...(ca && { ca }), ...(tlsServerName && { tlsServerName }) };
   const tunnel = parseTunnel(text('tunnel') ?? '');
   const peerPods = text('peer-pods');

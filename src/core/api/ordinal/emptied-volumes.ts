@@ -66,7 +66,8 @@ const isSame = (a: Mount, b: Mount) => a.name === b.name && asFolder(a.path) ===
 
 /** What the member of `ordinal` would no longer see, apart from what the user has accepted. */
 export function emptiedVolumes(before: AnySet, after: AnySet, ordinal: number): EmptiedVolume[] {
-  const [old, next] = [storageOf(before, ordinal), storageOf(after, ordinal)];
+  const old = storageOf(before, ordinal);
+  const next = storageOf(after, ordinal);
   const accepted = (after.metadata.annotations?.[ACCEPT_EMPTY] ?? '').split(/[\s,]+/);
   return old.templates.flatMap((from) =>
     successorsOf(from, old, next)

@@ -56,7 +56,8 @@ function isOversized({ spec }: AnySet): boolean {
 }
 
 function range(set: AnySet): DesiredOrdinals {
-  const [start, count] = [ordinalStart(set), set.spec?.replicas ?? 1];
+  const start = ordinalStart(set);
+  const count = set.spec?.replicas ?? 1;
   const isMember = (ordinal: number) => ordinal >= start && ordinal < start + count;
   return {
     count,

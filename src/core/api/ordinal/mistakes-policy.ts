@@ -72,7 +72,8 @@ function malformedQuantities(parts: Parts): string {
 }
 
 function requestsAboveLimits(owner: string, path: string): string {
-  const [request, limit] = ['string(requests[k]).trim()', 'string(limits[k]).trim()'];
+  const request = 'string(requests[k]).trim()';
+  const limit = 'string(limits[k]).trim()';
   const isAbove =
     'k in limits && requests[k] != null && limits[k] != null && ' +
     `isQuantity(${request}) && isQuantity(${limit}) && ` +
@@ -216,7 +217,8 @@ const FINDERS: Readonly<Record<string, (parts: Parts) => string>> = {
 
 /** The mistakes that an update adds. A stored set with a mistake can thus be scaled and deleted. */
 function newMistakes(find: (parts: Parts) => string): string {
-  const [before, now] = [find(OLD), find(NEW)];
+  const before = find(OLD);
+  const now = find(NEW);
   return `${now}.split('\\n').filter(line, line != '' && !(line in ${before}.split('\\n')))`;
 }
 

@@ -12,7 +12,8 @@ export interface Range {
 /** Returns undefined unless the text is an ordinal or a range. */
 export function parseRange(text: OrdinalRange): Range | undefined {
   const [, from, to = from] = /^\s*(\d{1,9})(?:\s*-\s*(\d{1,9}))?\s*$/.exec(String(text)) ?? [];
-  const [first, last] = [Number(from), Number(to)];
+  const first = Number(from);
+  const last = Number(to);
   return first <= last ? { first, last } : undefined;
 }
 

@@ -21,7 +21,9 @@ function readAfter(previous: AnySet, set: AnySet): AnySet {
 }
 
 test('versions of a set share their defaulted spec until it is edited', () => {
-  const [first, second, edited] = [version(1, 'a'), version(2, 'a'), version(3, 'b')];
+  const first = version(1, 'a');
+  const second = version(2, 'a');
+  const edited = version(3, 'b');
   expect(readAfter(first, second).spec).toBe(read(first).spec);
   expect(read(second)).toEqual(read(version(2, 'a')));
   expect(readAfter(second, edited)).toEqual(read(version(3, 'b')));

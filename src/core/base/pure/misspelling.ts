@@ -11,7 +11,8 @@ const LETTERS_MIN = 4;
  * case.
  */
 export function isSpeltLike(written: string, known: string): boolean {
-  const [left, right] = [written.toLowerCase(), known.toLowerCase()];
+  const left = written.toLowerCase();
+  const right = known.toLowerCase();
   if (left === right) return true;
   if (right.length < LETTERS_MIN) return false;
   let at = 0;

@@ -412,7 +412,8 @@ describe('API-1101, API-1102: TLS', () => {
       json(response, 200, {});
     });
     const other = issueClient(authority, { user: 'joe', groups: [], nowMs });
-    let [cert, key] = [client.certificate, client.key];
+    let cert = client.certificate;
+    let key = client.key;
     await transport.close();
     const url = `https://127.0.0.1:${await listen(tls)}`;
     transport = open(url, { ca, cert, key, identity: async () => ({ cert, key }) });

@@ -11,7 +11,10 @@ const ITEMS_KEY = /[{,]\s*"items"\s*:\s*\[$/;
 
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
-const [OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] = [0x5b, 0x5d, 0x7b, 0x7d];
+const OPEN_LIST = 0x5b;
+const CLOSE_LIST = 0x5d;
+const OPEN_OBJECT = 0x7b;
+const CLOSE_OBJECT = 0x7d;
 /** The items are the objects inside the list inside the response's object. */
 const LIST_DEPTH = 2;
 

@@ -70,12 +70,11 @@ export function compare(
   before: Spool<ComparisonRow>,
   nowMs: () => number,
 ): Comparison {
-  const [rows, gone, stamps] = [
-    new Spool<ComparisonRow>(),
-    new Spool<string>(),
-    createHash('sha256'),
-  ];
-  const [oldNames, newNames] = [new Map<string, [string, SentEntry]>(), new Map<string, string>()];
+  const rows = new Spool<ComparisonRow>();
+  const gone = new Spool<string>();
+  const stamps = createHash('sha256');
+  const oldNames = new Map<string, [string, SentEntry]>();
+  const newNames = new Map<string, string>();
   const isWorthRenaming = ({ type, size }: Entry) => type === 'file' && size >= RENAMED_BYTES_MIN;
   for (const [entry, row] of joinSorted([copiedFiles(base), before.drain()], scanOrder)) {
     const sent = row?.sent;

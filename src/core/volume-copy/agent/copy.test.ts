@@ -13,7 +13,8 @@ import { runReceiver } from './receiver.ts';
 import { runSender } from './sender.ts';
 import { BATCH_FILES } from './volumes.ts';
 
-let [from, to] = ['', ''];
+let from = '';
+let to = '';
 const made = (name: string) => {
   const base = mkdtempSync(join(tmpdir(), `ordinal-${name}-`));
   mkdirSync(join(base, '0'));
@@ -39,8 +40,10 @@ const listing = (base: string) =>
 
 /** `onMessage` sees what the sender says, and may break the copy off by throwing. */
 function startCopy(onMessage: (message: Message) => void = () => {}) {
-  const [toSender, toReceiver] = [new PassThrough(), new PassThrough()];
-  const [ready, results] = [new PassThrough(), new PassThrough({ objectMode: true })];
+  const toSender = new PassThrough();
+  const toReceiver = new PassThrough();
+  const ready = new PassThrough();
+  const results = new PassThrough({ objectMode: true });
   let nowMs = 0;
   const sender = runSender(readFrames(toSender), {
     base: from,
@@ -61,7 +64,8 @@ function startCopy(onMessage: (message: Message) => void = () => {}) {
   });
   const ended = receiver.then(() => sender).then(() => Promise.reject(new Error('ended')));
   for (const promise of [sender, ended]) promise.catch(() => {});
-  const [answers, isReady] = [results[Symbol.asyncIterator](), ready.toArray()];
+  const answers = results[Symbol.asyncIterator]();
+  const isReady = ready.toArray();
   return async (isLast: boolean): Promise<PassResult> => {
     await Promise.race([isReady, ended]);
     toSender.write(encodeFrame({ op: 'pass', isLast }));

@@ -71,7 +71,8 @@ export function encodeFrame(message: Message, bytes: Buffer = Buffer.alloc(0)): 
 /** Drops an incomplete frame at the end of the input. */
 export async function* readFrames(input: AsyncIterable<Buffer>): AsyncGenerator<Frame> {
   let pieces: Buffer[] = [];
-  let [length, needed] = [0, HEAD_BYTES];
+  let length = 0;
+  let needed = HEAD_BYTES;
   for await (const piece of input) {
     pieces.push(piece);
     length += piece.length;
@@ -85,6 +86,7 @@ export async function* readFrames(input: AsyncIterable<Buffer>): AsyncGenerator<
       yield { message, bytes: rest.subarray(textEnd, needed) };
       rest = rest.subarray(needed);
     }
-    [pieces, length] = [[rest], rest.length];
+    pieces = [rest];
+    length = rest.length;
   }
 }

@@ -57,7 +57,8 @@ export async function runReceiver(
 }
 
 async function tellWhatIsThere(base: string, send: Send): Promise<void> {
-  const [readBlocks, key] = [blockReader(), newHashKey()];
+  const readBlocks = blockReader();
+  const key = newHashKey();
   await send({ op: 'key', key: key.toString('base64') });
   for (const batch of inBatches(scan(base), BATCH_FILES)) {
     const pathsOf = (...types: string[]) =>

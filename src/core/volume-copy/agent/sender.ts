@@ -16,7 +16,8 @@ export interface SenderOptions {
 export async function runSender(frames: AsyncIterable<Frame>, options: SenderOptions) {
   const { base, send, nowMs, wait } = options;
   let rows = new Spool<ComparisonRow>();
-  let [key, isFirst] = [Buffer.alloc(0), true];
+  let key = Buffer.alloc(0);
+  let isFirst = true;
   for await (const { message } of frames) {
     if (message.op === 'key') key = Buffer.from(message.key, 'base64');
     else if (message.op === 'have') {

@@ -166,7 +166,8 @@ export class SendingPass {
     if (sent && !renamed && !isStaleLink && (fits || !item.found)) return;
     if (sent && !path.includes('/')) throw new Error('one volume is raw, and the other is not');
     if (sent) await send({ op: 'remove', path });
-    [item.sent, item.found] = [undefined, found as File];
+    item.sent = undefined;
+    item.found = found as File;
     if (renamed && found.type === 'file') {
       await send({ op: 'rename', path: renamed.from, to: path });
       item.sent = { ...renamed.sent, isSure: undefined };
@@ -220,7 +221,8 @@ export class SendingPass {
   /** Returns the hashes of the blocks. */
   async #sendBlocks({ path, sent }: Item, found: File, descriptor: number): Promise<string[]> {
     const { send, key } = this.#options;
-    const [old, hashes] = [sent?.hashes ?? [], [] as string[]];
+    const old = sent?.hashes ?? [];
+    const hashes: string[] = [];
     const size = found.type === 'raw' ? undefined : found.size;
     let isOpen = false;
     const open = async () => {

@@ -43,9 +43,11 @@ export function* joinSorted<A, B>(
   [lefts, rights]: readonly [Iterator<A, void>, Iterator<B, void>],
   keyOf: (item: A | B) => string,
 ): Generator<[A, B | undefined] | [undefined, B], void> {
-  let [left, right] = [lefts.next(), rights.next()];
+  let left = lefts.next();
+  let right = rights.next();
   while (!left.done && !right.done) {
-    const [leftKey, rightKey] = [keyOf(left.value), keyOf(right.value)];
+    const leftKey = keyOf(left.value);
+    const rightKey = keyOf(right.value);
     if (rightKey < leftKey) yield [undefined, right.value];
     else yield [left.value, leftKey === rightKey ? right.value : undefined];
     if (leftKey <= rightKey) left = lefts.next();

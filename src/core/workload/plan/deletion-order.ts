@@ -79,7 +79,8 @@ function byAge(
   right: Pod,
   { nowMs, sinceMs }: { nowMs: number | undefined; sinceMs: (pod: Pod) => number | undefined },
 ): number {
-  const [a, b] = [sinceMs(left), sinceMs(right)];
+  const a = sinceMs(left);
+  const b = sinceMs(right);
   if (a === b) return 0;
   if (a === undefined || b === undefined) return a === undefined ? -1 : 1;
   if (nowMs === undefined) return b - a;

@@ -6,7 +6,8 @@ import { nextMaterial, type Rotation } from './next-material.ts';
 import { DAY_MS } from './own-authority.ts';
 
 const nowMs = Date.UTC(2027, 0, 1);
-const [first, second] = [makeAuthority(nowMs, 'first'), makeAuthority(nowMs, 'second')];
+const first = makeAuthority(nowMs, 'first');
+const second = makeAuthority(nowMs, 'second');
 const issue = (ca = first, days = 30, name = '*.shop.prod') => ({
   ca: ca.certificate,
   ...issuePeer(ca, {
@@ -15,7 +16,8 @@ const issue = (ca = first, days = 30, name = '*.shop.prod') => ({
     period: { notBeforeMs: DAY_MS, notAfterMs: nowMs + days * DAY_MS },
   }),
 });
-const [current, other] = [issue(), issue(second)];
+const current = issue();
+const other = issue(second);
 const both = current.ca + other.ca;
 
 const read = ({ ca, certificate, key }: typeof current) =>
@@ -57,10 +59,8 @@ const next = (changes: Partial<Rotation>) =>
   }).material;
 
 test('a CA rotation trusts the new CA before using it, and drops the old CA only when no member uses it', () => {
-  const [trusting, switched] = [
-    { ...current, ca: both },
-    { ...other, ca: both },
-  ];
+  const trusting = { ...current, ca: both };
+  const switched = { ...other, ca: both };
   expect(next({})).toEqual(trusting);
   expect(next({ current: trusting, trustedSinceMs: undefined })).toEqual(trusting);
   expect(next({ current: trusting, trustedSinceMs: nowMs - 999 })).toEqual(trusting);
@@ -70,7 +70,8 @@ test('a CA rotation trusts the new CA before using it, and drops the old CA only
 });
 
 test('a member that is down blocks neither a renewal nor the replacement of an expired certificate', () => {
-  const [down, wanted] = [{ isLoaded: false, trustedSinceMs: undefined }, issue()];
+  const down = { isLoaded: false, trustedSinceMs: undefined };
+  const wanted = issue();
   expect(next({ ...down, wanted })).toEqual(wanted);
   expect(next({ ...down, current: issue(first, -1) })).toEqual(other);
 });

@@ -99,7 +99,8 @@ export function readKeyMaterial(
     return `it has more than ${CERTIFICATES_MAX} certificates`;
   }
   // The certificates are encoded again, so that a key in ca.crt is never published.
-  const [certificates, authorities] = [parse(chain), parse(bundle)];
+  const certificates = parse(chain);
+  const authorities = parse(bundle);
   const [leaf] = certificates;
   if (!leaf || authorities.length === 0)
     return `${leaf ? 'ca.crt' : 'tls.crt'} is not a certificate in PEM`;
@@ -129,7 +130,8 @@ function chainProblem(
   if (chain.length === 0) return 'the certificate does not lead to a root CA in ca.crt';
   for (const [index, one] of chain.entries()) {
     const what = index === 0 ? 'the certificate' : 'a CA of the certificate';
-    const [from, to] = [new Date(one.validFrom), new Date(one.validTo)];
+    const from = new Date(one.validFrom);
+    const to = new Date(one.validTo);
     if (to.getTime() <= nowMs) return `${what} expired at ${to.toISOString()}`;
     if (from.getTime() > nowMs) return `${what} is not valid before ${from.toISOString()}`;
   }

@@ -47,7 +47,8 @@ export async function reloadMembers(
   context: TlsContext,
 ): Promise<string[]> {
   const { container, directory } = members;
-  const [label, revision] = [`tls.ordinal.dev/${members.secretName}`, keyMaterialHash(material)];
+  const label = `tls.ordinal.dev/${members.secretName}`;
+  const revision = keyMaterialHash(material);
   const reload = async (pod: Pod) => {
     if (!mountsDirectory(pod, members)) throw new Error('it has to restart to get the files');
     // A change of the pod makes the kubelet refresh its volumes at once.

@@ -125,7 +125,8 @@ describe.each<[string, Partial<AnySetSpec>, string]>([
     '%s recreates a lost pod as it was, and removes none',
     async (controller) => {
       await start({ minAvailable: 1, overrides: [ZONED] });
-      const [before, [, other]] = [kit.pod('web-0'), uids()];
+      const before = kit.pod('web-0');
+      const [, other] = uids();
       const apply = () => edit({ ...mistake, replicas: 1 });
       if (controller === 'a running controller') await apply();
       else if (controller === 'a restarted controller') await apply().then(() => kit.restart());

@@ -44,7 +44,8 @@ export async function copyDependencies(
   // pod may be missing because one of its dependencies is.
   const podCount = observation.seen.get(context)?.pods.length;
   const state = [uidOf(copy), specVersionOf(set), podCount, ...revisions.map(nameOf)].join();
-  const [last, atMs] = [memory.supplied.get(context), monotonicMs(engine.clock)];
+  const last = memory.supplied.get(context);
+  const atMs = monotonicMs(engine.clock);
   if (last?.state === state && atMs - last.atMs < REFRESH_MS) return;
   const client = memory.clientOf(context);
   await exportService(client, copy, set.spec?.serviceName);

@@ -85,7 +85,8 @@ async function writeSlices(
   contexts: readonly string[],
 ): Promise<void> {
   const { set } = observation;
-  const [api, namespace] = [client.resource(endpointSlices), namespaceOf(set)];
+  const api = client.resource(endpointSlices);
+  const namespace = namespaceOf(set);
   const labelSelector = Object.entries(sliceLabelsOf(set))
     .map((label) => label.join('='))
     .join();

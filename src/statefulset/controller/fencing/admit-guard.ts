@@ -101,7 +101,8 @@ function withUsage(quota: ResourceQuota, usage: Usage): ResourceQuota {
 
 const exceeds = ({ spec, status }: ResourceQuota, names: readonly string[]) =>
   names.some((name) => {
-    const [hard, used] = [spec?.hard?.[name], status?.used?.[name]];
+    const hard = spec?.hard?.[name];
+    const used = status?.used?.[name];
     if (hard === undefined || used === undefined) return false;
     return compareQuantities(parseQuantity(used), parseQuantity(hard)) > 0;
   });

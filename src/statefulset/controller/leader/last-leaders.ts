@@ -23,7 +23,9 @@ export class LeaderTracker {
   readonly #known = new Map<string, Known>();
 
   look(set: AnySet, pods: readonly Pod[], clock: Clock): Pick<Snapshot, 'leader' | 'lostLeader'> {
-    const [key, uid, nowMs] = [keyOf(set), uidOf(set), monotonicMs(clock)];
+    const key = keyOf(set);
+    const uid = uidOf(set);
+    const nowMs = monotonicMs(clock);
     const found = this.#known.get(key);
     const known = found?.uid === uid ? found : undefined;
     const before = known?.record ?? set.status?.leader;

@@ -62,7 +62,8 @@ it('OS-308: cancelling a leave takes effect only after the running hook call has
 });
 
 it("OS-307: a pod's next hook is called even if the previous one's result is observed immediately", async () => {
-  const [set, hook] = [buildSet(), { command: ['true'] }];
+  const set = buildSet();
+  const hook = { command: ['true'] };
   const pod = buildMember(set, 2);
   const ran: string[] = [];
   let next = 'hand-over 1';

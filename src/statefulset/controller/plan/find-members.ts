@@ -79,7 +79,8 @@ function missingMember({ set, revisions }: Snapshot, ordinal: number): Member {
 
 /** Binary search for the first member with this ordinal or a higher one. */
 export function firstIndexFromOrdinal(members: readonly Member[], ordinal: number): number {
-  let [from, to] = [0, members.length];
+  let from = 0;
+  let to = members.length;
   while (from < to) {
     const middle = (from + to) >> 1;
     if ((members[middle] as Member).ordinal < ordinal) from = middle + 1;

@@ -76,7 +76,8 @@ export function keepsControlledObjects({ kind }: AnySet): boolean {
  * to matching the selector (SS-116).
  */
 export function isMemberOf(set: AnySet, pod: Pod): boolean {
-  const [name, parent] = [nameOf(pod), nameOf(set)];
+  const name = nameOf(pod);
+  const parent = nameOf(set);
   return digitsStart(name) === parent.length + 1 && name.startsWith(parent);
 }
 

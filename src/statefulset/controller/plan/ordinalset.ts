@@ -155,10 +155,8 @@ function progressOf(
   if (snapshot.set.spec?.updateStrategy?.type === 'Recreate') {
     return { status: recreateProgress(snapshot, known.counted) };
   }
-  const [held, pending] = [
-    leaderRemovalObstacle(snapshot, found),
-    pendingWork(snapshot, found, waits),
-  ];
+  const held = leaderRemovalObstacle(snapshot, found);
+  const pending = pendingWork(snapshot, found, waits);
   return reportProgress(snapshot, found.members, { ...known, held, pending });
 }
 

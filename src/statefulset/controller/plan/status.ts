@@ -114,7 +114,8 @@ export function statusDiffers(set: AnySet, status: AnySetStatus): boolean {
   if (conditions && !jsonEqual(conditions, stored?.conditions ?? [])) return true;
   return WRITTEN_FIELDS.some((field) => {
     const absent = field.endsWith('Replicas') || field === 'replicas' ? 0 : '';
-    const [next, last] = [status[field] ?? absent, stored?.[field] ?? absent];
+    const next = status[field] ?? absent;
+    const last = stored?.[field] ?? absent;
     return next !== last && !jsonEqual(next, last);
   });
 }

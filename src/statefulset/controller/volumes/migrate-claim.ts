@@ -255,7 +255,8 @@ async function markCopied(
   const claims = context.client.resource(persistentVolumeClaims);
   if (unowned !== '') context.events.ownersChanged(nameOf(claim), unowned);
   const old = await claims.get(namespacedName(claim));
-  const [from = '', to = ''] = [old.spec?.volumeName, next.spec?.volumeName];
+  const from = old.spec?.volumeName ?? '';
+  const to = next.spec?.volumeName ?? '';
   const annotations = { [COPIED_ANNOTATION]: `${from} ${to}`, ...originMark(old, to) };
   // Remove the owner reference, so that the new PVC is not deleted with the set. From now on, it
   // may be the only PVC that has this data.

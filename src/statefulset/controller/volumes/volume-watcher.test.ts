@@ -115,7 +115,8 @@ it('OS-408: a failure of df in a member is reported only the second time, becaus
 });
 
 it('OS-408: a hung volume is reported and measured less often, and does not delay the others', async () => {
-  [answer, hanging] = [filled(90, 10), []];
+  answer = filled(90, 10);
+  hanging = [];
   await create({ limit: '10Gi' }, 2);
   await provision({ namespace, name: 'data-web-1' });
   await kit.ready('web-1');

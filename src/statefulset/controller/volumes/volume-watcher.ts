@@ -121,7 +121,8 @@ export class VolumeWatcher {
 
   /** No measurement waits for another one. */
   #startRound(set: AnySet, pods: readonly Pod[]): void {
-    const [before, histories] = [this.#histories.get(keyOf(set)), new Map<string, History>()];
+    const before = this.#histories.get(keyOf(set));
+    const histories = new Map<string, History>();
     this.#histories.set(keyOf(set), histories);
     for (const [index, pod] of pods.entries()) {
       const restarts = pod.status?.containerStatuses?.map(({ restartCount }) => restartCount);

@@ -48,7 +48,8 @@ export function judgeRolloutProgress(answers: readonly Answer[], before: Trouble
   const troubles = new Map<string, Trouble>();
   /** The lasting waits that the user should know of, such as `Pod/web-1 NoNodeFits`. */
   const causes: string[] = [];
-  let [isFailing, isStuck] = [false, false];
+  let isFailing = false;
+  let isStuck = false;
   for (const { object, waits } of waiting) {
     const own = waits.filter((wait) => !isIntendedWait(wait) && !isBehindAnotherPod(wait, object));
     if (own.length === 0) continue;

@@ -65,7 +65,8 @@ const ORDER = Object.keys(AUDIT_RULES);
 export function judgeCluster(inventory: Inventory, criteria: AuditCriteria): AuditResult {
   const joined = volumesOf(inventory);
   const backupsOf = backupFinder(inventory, joined, criteria);
-  const [holdingOf, find] = [volumeContentFinder(joined), objectFinder(inventory)];
+  const holdingOf = volumeContentFinder(joined);
+  const find = objectFinder(inventory);
   const manifests = manifestsOf(inventory, joined);
   const stores = auditedDatabasesIn(manifests, dumpFinder(inventory, joined, criteria));
   const ephemeralStoreOf = ephemeralStoreFinder(stores);

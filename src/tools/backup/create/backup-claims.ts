@@ -207,7 +207,8 @@ async function backUpRunning(
 ) {
   const { claims, objects, output, onFailure, hooks, databases } = namespace;
   const classes = snapshotClasses(cluster.client);
-  const [fromSnapshots, direct]: [PersistentVolumeClaim[], PersistentVolumeClaim[]] = [[], []];
+  const fromSnapshots: PersistentVolumeClaim[] = [];
+  const direct: PersistentVolumeClaim[] = [];
   const without: PersistentVolumeClaim[] = [];
   for (const claim of namespace.allowDowntime ? claims : [])
     if (typeof (await classes.ofClaim(claim)) === 'string') without.push(claim);

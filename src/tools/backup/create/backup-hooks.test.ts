@@ -8,7 +8,8 @@ import { operationContextOf } from '../../../core/volume-copy/operation-context.
 import { withHooks } from './backup-hooks.ts';
 
 it('a hook is retried while its exec request fails to connect, but not once it has started', async () => {
-  let [requests, starts] = [0, 0];
+  let requests = 0;
+  let starts = 0;
   const api = new WebSocketServer({
     host: '127.0.0.1',
     port: 0,

@@ -68,7 +68,8 @@ export async function withHooks<T>(
         ? [{ pod, hook, phase, id: systemRandom.uuid(), connection: new AbortController() }]
         : [];
     });
-  const [before, after] = [callsOf('before'), callsOf('after')];
+  const before = callsOf('before');
+  const after = callsOf('after');
   const endIn = async (pod: Pod) => {
     const [first, second] = [before, after].map((calls) => calls.find((call) => call.pod === pod));
     if (!second) {

@@ -100,7 +100,8 @@ async function backUpOnce(cluster: OpenCluster, options: BackupOptions, work: Op
   for (const warning of await readMissingClaimWarnings(cluster.client, objects)) work.warn(warning);
   warnOfExclusions(excluded, options, work);
   const startMs = monotonicMs(systemClock);
-  let [leftOut, stored]: [LeftOutItem[], string[]] = [[], []];
+  let leftOut: LeftOutItem[] = [];
+  let stored: string[] = [];
   const collect = async (output: BackupOutput, mayOmit: boolean): Promise<BackupContent> => {
     const readFacts = () =>
       set && readNamespaceFacts(cluster.client, { namespace: set.namespace, stored: objects });

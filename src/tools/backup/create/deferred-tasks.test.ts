@@ -3,7 +3,8 @@ import { DeferredTasks } from './deferred-tasks.ts';
 
 test('a task runs once, when it is started or when its result is needed', async () => {
   const work = new DeferredTasks();
-  const [early, late] = [vi.fn(() => 1), vi.fn(() => 2)];
+  const early = vi.fn(() => 1);
+  const late = vi.fn(() => 2);
   const ofEarly = work.add(early);
   await Promise.resolve();
   expect(early).not.toHaveBeenCalled();

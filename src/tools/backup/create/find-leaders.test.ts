@@ -79,7 +79,8 @@ it('copies the leader last, and warns if there is none', () => {
   expect(warningsOf(application!, [])[1]).toContain('no leader of StatefulSet shop/db');
 });
 
-const [leader, follower] = [{ role: 'master' }, { role: 'replica' }];
+const leader = { role: 'master' };
+const follower = { role: 'replica' };
 
 async function followed() {
   const list = async () => ({ items: podsOf(leader, follower), metadata: {} });

@@ -107,7 +107,8 @@ export class PartWriter {
   async finish(segments: readonly IndexedSegment[]): Promise<number> {
     await this.#drain();
     const { draft, sums, written } = this.#output;
-    const [file, index] = [indexFile(this.#source.volume), JSON.stringify(segments)];
+    const file = indexFile(this.#source.volume);
+    const index = JSON.stringify(segments);
     await draft.write(file, Buffer.from(index));
     sums.set(file, sha256(index));
     for (const [at, digest] of this.#digests.entries()) sums.set(this.#fileOf(at), digest);
@@ -125,7 +126,8 @@ export class PartWriter {
 
   async #add(part: Buffer): Promise<void> {
     const { draft, earlier, encryption } = this.#output;
-    const [index, digest] = [this.#count++, sha256(part)];
+    const index = this.#count++;
+    const digest = sha256(part);
     const id = this.#source.fingerprint(digest);
     this.#segmentParts.push({ id, bytes: part.length });
     // Without encryption, a part is found by its digest in any volume of the earlier backup, even

@@ -157,7 +157,8 @@ export async function awaitOtherMembers(
   work: OperationContext,
 ): Promise<string[]> {
   if (!pod || runningOrdinalsOf(set).length < 2) return [];
-  const [namespace, isLeader] = [namespaceOf(set), leadership.leaders.includes(nameOf(pod))];
+  const namespace = namespaceOf(set);
+  const isLeader = leadership.leaders.includes(nameOf(pod));
   let isReported = false;
   const look = async () => {
     const budgets = (await client.resource(podDisruptionBudgets).list({ namespace })).items;

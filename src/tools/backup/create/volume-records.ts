@@ -42,7 +42,8 @@ export function volumeRecords({ objects, measures, mayExist }: ReadVolumes): Vol
   const namespaces = new Set(objects.filter((one) => isClaim(one) || isSet(one)).map(namespaceOf));
   return [...namespaces].flatMap((namespace) => {
     const near = objects.filter((object) => namespaceOf(object) === namespace);
-    const [claims, sets] = [near.filter(isClaim), near.filter(isSet)];
+    const claims = near.filter(isClaim);
+    const sets = near.filter(isSet);
     const placeOf = placesIn(namespace, near);
     const records = claims.map((claim): VolumeRecord => {
       const { restore, claims: uids } = dataOriginOf(claim);

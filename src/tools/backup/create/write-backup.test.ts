@@ -211,7 +211,8 @@ describe.skipIf(noGnuPrograms)('incremental backups', () => {
   });
 
   it('reuse encrypted parts with the public key alone, until the recipients change', async () => {
-    const [first, second] = [await newKey('first'), await newKey('second')];
+    const first = await newKey('first');
+    const second = await newKey('second');
     const { recipients } = first;
     await backUp({ ...local, recipients });
     sh('touch volume/large-b; chmod 700 volume/fifo; chmod 644 volume/large-a');
@@ -241,7 +242,8 @@ describe.skipIf(noGnuPrograms)('incremental backups', () => {
 });
 
 it('a wrong or missing key is a clear error, and listing needs none', async () => {
-  const [right, wrong] = [await newKey('right'), await newKey('wrong')];
+  const right = await newKey('right');
+  const wrong = await newKey('wrong');
   const swapped = backUp({ recipientsFiles: right.identityFiles });
   await expect(swapped).rejects.toThrow(/^line 2 of \S+ is not an age public key$/);
   await backUp(right);
@@ -385,7 +387,8 @@ describe('the last backup', () => {
         sha256sum *.yaml *.json >SHA256SUMS`);
       return later;
     };
-    const [old, future] = [await backUp(), await moved('2998', '2998-01-01T00:00:00Z')];
+    const old = await backUp();
+    const future = await moved('2998', '2998-01-01T00:00:00Z');
     const last = await backUp();
     expect((await read()).name).toBe(last.name);
     expect(warnings.at(-1)).toContain(`${future} has a time in the future`);
@@ -397,7 +400,8 @@ describe('the last backup', () => {
   });
 
   it('is not replaced with an older one when it is damaged', async () => {
-    const [older, last] = [await backUp(), await backUp()];
+    const older = await backUp();
+    const last = await backUp();
     sh(`echo x >backups/${last.name}/backup.yaml`);
     await expect(read()).rejects.toMatchObject({ action: expect.stringContaining(older.name) });
   });

@@ -65,7 +65,8 @@ export async function writeSegments(
   const prepared = new Map<PlannedSegment, PreparedSelection>();
   let doneBytes = 0;
   const onRead = (index: number, bytes: number) => {
-    const [segment, next] = [segments[index]!, segments[index + 1]];
+    const segment = segments[index]!;
+    const next = segments[index + 1];
     const size = sizeOf(segment);
     work.onProgress?.({ what, bytes: doneBytes + Math.min(bytes, size), totalBytes });
     const isAlmostRead = prepared.has(segment) && size - bytes <= PREPARE_BYTES;

@@ -85,7 +85,10 @@ class Extraction {
       let first = '';
       for (const path of paths) {
         if (sink) this.#link(path, first);
-        else [sink, first] = [this.add({ ...entry, path }), path];
+        else {
+          sink = this.add({ ...entry, path });
+          first = path;
+        }
       }
       return sink;
     });

@@ -14,7 +14,11 @@ export function sparseWriter(
 ): (piece: Buffer) => void {
   /** The number of regions, and then the position and the length of each. */
   const numbers: number[] = [];
-  let [digits, mapBytes, padding, region, done] = ['', 0, 0, 1, 0];
+  let digits = '';
+  let mapBytes = 0;
+  let padding = 0;
+  let region = 1;
+  let done = 0;
   const hasMap = () => numbers.length === 2 * (numbers[0] ?? Infinity) + 1;
   const invalid = () =>
     new OrdinalError('ORD_BACKUP_DAMAGED', `the sparse file ${name} has an invalid map`);
@@ -32,15 +36,21 @@ export function sparseWriter(
   return (piece) => {
     let rest = hasMap() ? piece : readMap(piece);
     const skipped = Math.min(padding, rest.length);
-    [rest, padding] = [rest.subarray(skipped), padding - skipped];
+    rest = rest.subarray(skipped);
+    padding = padding - skipped;
     while (rest.length > 0) {
-      const [position, length] = [numbers[region], numbers[region + 1]];
+      const position = numbers[region];
+      const length = numbers[region + 1];
       if (position === undefined || length === undefined || position + length > bytes)
         throw invalid();
       const part = rest.subarray(0, length - done);
       writeAt(part, position + done);
-      [rest, done] = [rest.subarray(part.length), done + part.length];
-      if (done === length) [region, done] = [region + 2, 0];
+      rest = rest.subarray(part.length);
+      done = done + part.length;
+      if (done === length) {
+        region = region + 2;
+        done = 0;
+      }
     }
   };
 }

@@ -287,7 +287,8 @@ export class DamagedBackup extends OrdinalError {
     const action =
       'choose another backup from `ordinal backup list SOURCE`; in a folder, older ones may share the damaged file';
     super('ORD_BACKUP_DAMAGED', `the backup ${backup} is damaged: ${file} ${fault}`, { action });
-    [this.backup, this.file] = [backup, file];
+    this.backup = backup;
+    this.file = file;
   }
 }
 

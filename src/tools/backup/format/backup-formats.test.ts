@@ -30,7 +30,8 @@ it.for([
   async (row) => {
     const root = mkdtempSync(join(tmpdir(), 'ordinal-formats-'));
     onTestFinished(() => rmSync(root, { recursive: true }));
-    const [identity, keyFile] = [await generateIdentity(), join(root, 'key.txt')];
+    const identity = await generateIdentity();
+    const keyFile = join(root, 'key.txt');
     writeFileSync(keyFile, identity);
     const place = folderLocation(root, Date.now);
     const wanted = {

@@ -16,7 +16,8 @@ export const piecesOf = (content: FileContent) =>
 
 /** Reads the content once for both digests. */
 export async function digestsOf(content: FileContent) {
-  const [sha256, md5] = [createHash('sha256'), createHash('md5')];
+  const sha256 = createHash('sha256');
+  const md5 = createHash('md5');
   for await (const piece of piecesOf(content)) for (const hash of [sha256, md5]) hash.update(piece);
   return { sha256: sha256.digest('hex'), md5: md5.digest('base64') };
 }

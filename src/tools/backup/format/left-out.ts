@@ -41,9 +41,11 @@ export const namespaceOfLeftOut = (item: LeftOutItem) =>
  */
 export function leftOutFor({ leftOut = [], volumes }: BackupInfo, scope: string): LeftOutItem[] {
   if (scope === 'all') return leftOut.filter((item) => !namespaceOfLeftOut(item));
-  const [namespace, isWorkload] = [namespaceIn(scope), WORKLOAD_SCOPE.test(scope)];
+  const namespace = namespaceIn(scope);
+  const isWorkload = WORKLOAD_SCOPE.test(scope);
   return leftOut.filter((item) => {
-    const [object, kind] = [objectOf(item), kindOf(item)];
+    const object = objectOf(item);
+    const kind = kindOf(item);
     if (kind)
       return kind.exceptIn !== namespace && (!isWorkload || WORKLOAD_GROUPS.test(kind.group));
     if (!object) return (wholeNamespaceOf(item) ?? namespace) === namespace;
@@ -67,7 +69,8 @@ export function mayLackClaimData(info: BackupInfo, claim: string): boolean {
   // break for a deleted PVC if anything was left out.
   if (!contains) return true;
   return leftOut.some((item) => {
-    const [object, kind] = [objectOf(item), kindOf(item)];
+    const object = objectOf(item);
+    const kind = kindOf(item);
     if (kind) return kind.resource === 'persistentvolumeclaims' && kind.exceptIn !== namespace;
     if (!object) return (wholeNamespaceOf(item) ?? namespace) === namespace;
     return (

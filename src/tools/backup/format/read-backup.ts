@@ -308,7 +308,8 @@ async function noBackupError(
   for (const name of names.filter((one) => isNamesake(scopeOf(one))).toReversed()) {
     const { info } = (await readDescription(place, name).catch(ignoreDamaged)) ?? {};
     if (isReplacedDataOfCopy({ info })) continue;
-    const [from, to] = [namespaceIn(scopeOf(name)), target ?? namespaceIn(scope)];
+    const from = namespaceIn(scopeOf(name));
+    const to = target ?? namespaceIn(scope);
     if (from === to) return missing(message, '-n names the source, and --new-namespace the target');
     // With only -n, a restore would replace the data of what may be production.
     return missing(

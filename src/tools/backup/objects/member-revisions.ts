@@ -43,7 +43,8 @@ export function revisionsByOrdinal(set: AnySet, pods: readonly Pod[]): Map<numbe
     for (const ordinal of ordinalsIn(parseOrdinals(entry.members)))
       revisions.set(ordinal, entry.revision);
   for (const pod of pods.filter((one) => isControlledBy(one, set))) {
-    const [ordinal, name] = [ordinalInName(nameOf(pod), nameOf(set)), revisionOfPod(pod)];
+    const ordinal = ordinalInName(nameOf(pod), nameOf(set));
+    const name = revisionOfPod(pod);
     if (ordinal && name) revisions.set(Number(ordinal), name);
   }
   return revisions;

@@ -60,7 +60,8 @@ function withBelongings(near: readonly KubernetesObject[], object: KubernetesObj
 /** The scopes of the applications that can be restored by themselves from these objects. */
 export function coveredScopes(objects: readonly KubernetesObject[]): string[] {
   const keys = objects.flatMap((object) => {
-    const [namespace, name] = [namespaceOf(object), nameOf(object)];
+    const namespace = namespaceOf(object);
+    const name = nameOf(object);
     if (isDeployment(object)) return setKeyOf({ kind: 'Deployment', namespace, name });
     const release = object.metadata.labels?.['name'] ?? '';
     if (isHelmRecordOf(object, release)) {

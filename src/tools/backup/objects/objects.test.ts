@@ -12,7 +12,8 @@ const namespace = 'shop';
 
 function object(type: string, name: string, more: object = {}): KubernetesObject {
   const slash = type.lastIndexOf('/');
-  const [apiVersion, kind] = [type.slice(0, slash), type.slice(slash + 1)];
+  const apiVersion = type.slice(0, slash);
+  const kind = type.slice(slash + 1);
   return { apiVersion, kind, metadata: { name, namespace, uid: `${kind}-${name}` }, ...more };
 }
 

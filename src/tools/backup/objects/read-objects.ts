@@ -164,7 +164,8 @@ export async function readNamespace(
 
 async function keptKinds(client: Client) {
   const { kinds, failures } = await discoverKinds(client);
-  const [leftOut, notes]: [LeftOutItem[], LeftOutItem[]] = [[], []];
+  const leftOut: LeftOutItem[] = [];
+  const notes: LeftOutItem[] = [];
   for (const [version, error] of failures) {
     const entry = { what: `API ${version}`, reason: reasonOf(error) };
     if (!METRICS_GROUPS.test(version)) leftOut.push(entry);

@@ -128,7 +128,8 @@ export async function withoutOutdatedMemberRevisions(
   client: Client,
   objects: readonly KubernetesObject[],
 ): Promise<KubernetesObject[]> {
-  const [revisions, outdated] = [objects.filter(isRevision), new Set<KubernetesObject>()];
+  const revisions = objects.filter(isRevision);
+  const outdated = new Set<KubernetesObject>();
   for (const set of objects.filter(isSet)) {
     const stored = revisions.filter((one) => isControlledBy(one, set));
     if (!memberRevisionsIn(stored)) continue;

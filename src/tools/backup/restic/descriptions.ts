@@ -140,7 +140,8 @@ export class DescriptionSnapshots {
     // If restic cannot load a snapshot, it prints a warning but still exits with 0.
     if (listing.stderr.length > 0) await this.#noteSkipped(all);
     for (const snapshot of all.filter(({ tags }) => tags?.includes(tag)).toReversed()) {
-      const [{ id }, backup] = [snapshot, backupOf(snapshot)];
+      const { id } = snapshot;
+      const backup = backupOf(snapshot);
       if (backup === undefined) continue;
       if (!this.#known.has(id)) this.#known.set(id, await this.#learn(id, backup));
       stored.unshift({ id, backup, contents: this.#known.get(id)! });
@@ -212,10 +213,12 @@ async function* pack(entries: Entries): AsyncIterable<Buffer> {
 /** Leaves out an entry that was cut off. */
 function unpack(archive: Buffer): Files {
   const files = new Map<string, Buffer>();
-  let [name, pieces]: [string, Buffer[]] = ['', []];
+  let name: string = '';
+  let pieces: Buffer[] = [];
   new TarReader({
     entry(entry) {
-      [name, pieces] = [entry.name, []];
+      name = entry.name;
+      pieces = [];
       if (entry.size === 0) files.set(name, Buffer.alloc(0));
     },
     data: (piece) => void pieces.push(piece),

@@ -34,7 +34,9 @@ export class HelperKeys {
   #lifetimeMs: number;
 
   constructor(first: Variables, obtain: () => Promise<Variables>, clock: Clock = systemClock) {
-    [this.#variables, this.#obtain, this.#clock] = [first, obtain, clock];
+    this.#variables = first;
+    this.#obtain = obtain;
+    this.#clock = clock;
     this.#lifetimeMs = this.remainingMs;
   }
 

@@ -57,7 +57,8 @@ export async function requestTemporaryKeys(
     ),
   };
   const form = Object.entries(parameters).map(([name, value]) => `${name}=${encodeS3(value)}`);
-  const [method, body] = ['POST', Buffer.from(form.join('&'))] as const;
+  const method = 'POST';
+  const body = Buffer.from(form.join('&'));
   const type = { 'content-type': 'application/x-www-form-urlencoded' };
   const request = { method, url, headers: type, body, service: 'sts' };
   const dispatcher = await createDispatcher(url, environment, tlsOf(environment));

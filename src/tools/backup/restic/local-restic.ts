@@ -21,7 +21,8 @@ export interface LocalCall {
 }
 
 /** The exit codes of `timeout` for a timeout, and of the shell for a missing program. */
-export const [TIMED_OUT, NOT_FOUND] = [124, 127];
+export const TIMED_OUT = 124;
+const NOT_FOUND = 127;
 /** The limit on buffered output. It is above the size limit for the objects of a backup. */
 const STDOUT_BYTES_MAX = 2 ** 30;
 const STDERR_BYTES_MAX = 16_384;
@@ -36,7 +37,9 @@ async function run(words: readonly string[], call: LocalCall): Promise<ExecOutco
   signal.throwIfAborted();
   const child = spawn('restic', ['--json', ...words], { env: environment, windowsHide: true });
   const pieces: Buffer[] = [];
-  let [stderr, bytes, isLate] = [Buffer.alloc(0), 0, false];
+  let stderr = Buffer.alloc(0);
+  let bytes = 0;
+  let isLate = false;
   // On this signal, restic removes its lock.
   const stop = () => void child.kill('SIGINT');
   const timer = timeoutMs && setTimeout(() => ((isLate = true), stop()), timeoutMs);

@@ -42,7 +42,9 @@ export class Repositories {
   readonly #withOtherPassword = new Set<string>();
 
   constructor(base: string, environment: Environment, work: OperationContext) {
-    [this.base, this.environment, this.work] = [base, environment, work];
+    this.base = base;
+    this.environment = environment;
+    this.work = work;
     this.main = this.#restic(base);
   }
 

@@ -56,7 +56,8 @@ export async function visitSnapshot(source: Source, visit: ArchiveVisitOptions):
   }
   if (!needsData) return;
   for (const node of isWhole ? [{ path: '/', type: 'dir' }] : nodes) {
-    const [entry, path] = [entryOf(node, root), String(node['path'])];
+    const entry = entryOf(node, root);
+    const path = String(node['path']);
     if (entry.type === 'directory') {
       if (!isWhole) begin(entry);
       const reader = archiveVisitor(visit);

@@ -39,7 +39,8 @@ export function resticReader(
   const homeOf = (volume: VolumeFiles) => namespaceOfSnapshot(snapshotOf(volume));
   const judge: Judge = async (outcome, volume, what) => {
     if (outcome.exitCode === 0) return;
-    const [restic, { id }] = [repositories.volumes(homeOf(volume)), snapshotOf(volume)];
+    const restic = repositories.volumes(homeOf(volume));
+    const { id } = snapshotOf(volume);
     const fault = (text: string) => damagedBackupError(name, id, `(PVC ${volume.claim}) ${text}`);
     if (!(await listSnapshots(restic)).some((one) => one.id === id)) throw fault('is missing');
     if (await isDamaged(restic, id)) throw fault('cannot be read; see `restic check`');
@@ -140,7 +141,8 @@ async function write(
   }: WithWritablePath<RestoreDestination> & { readonly mayEmpty: boolean },
   work: OperationContext,
 ): Promise<void> {
-  const [restic, snapshot] = [resticIn(shell), snapshotOf(volume)];
+  const restic = resticIn(shell);
+  const snapshot = snapshotOf(volume);
   const { id, bytes, diskBytes, root } = snapshot;
   const what = `write PVC ${claim}`;
   if (volume.kind === 'raw') {

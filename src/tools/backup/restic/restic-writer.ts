@@ -101,7 +101,8 @@ export class ResticWriter implements VolumeWriter {
   readonly #confirmed = new Set<string>();
 
   constructor(store: ResticStore, wanted: NewBackup) {
-    [this.#store, this.#wanted] = [store, wanted];
+    this.#store = store;
+    this.#wanted = wanted;
     this.helper = resticHelperRequirements(store.repositories);
   }
 
@@ -146,7 +147,8 @@ export class ResticWriter implements VolumeWriter {
    */
   async confirm(claim: string): Promise<void> {
     const { repositories, descriptions } = this.#store;
-    const [id, namespace] = [this.#written.get(claim)?.id, namespaceIn(claim)];
+    const id = this.#written.get(claim)?.id;
+    const namespace = namespaceIn(claim);
     if (id === undefined || this.#confirmed.has(id)) return;
     if (!(await this.#listed(namespace)).some((one) => one.id === id)) {
       const message = `the snapshot of PVC ${claim} is not below ${repositories.base}`;

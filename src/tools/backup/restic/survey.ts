@@ -60,11 +60,9 @@ export function parseFileSurvey(output: string): FileSurvey | undefined {
     valuesOf(kind)
       .map((line) => line.split(' '))
       .map((words) => ({ modified: words[2] ?? '', name: words.slice(7).join(' ') }));
-  const [[blocks], [mode = '', ...owner], [uid, gid]] = [
-    wordsOf('end'),
-    wordsOf('root'),
-    wordsOf('user').map(Number),
-  ];
+  const [blocks] = wordsOf('end');
+  const [mode = '', ...owner] = wordsOf('root');
+  const [uid, gid] = wordsOf('user').map(Number);
   if (blocks === undefined) return undefined;
   const counter = new ContentsCounter();
   for (const { name, modified } of filesOf('marker'))

@@ -28,12 +28,14 @@ export async function warnOfFewerMembers(
     : backup.objects;
   for (const stored of objects.filter(isSet)) {
     const live = await liveSet(client, stored);
-    const [before, now] = [stored.spec?.replicas ?? 1, live?.spec?.replicas ?? 1];
+    const before = stored.spec?.replicas ?? 1;
+    const now = live?.spec?.replicas ?? 1;
     if (!live || now >= before || !stored.spec?.volumeClaimTemplates?.length) continue;
     // No warning is needed for this set, because its operator starts all members of the backup
     // before it scales down again.
     if (dataRecordsOf(live)) continue;
-    const [namespace, set] = [namespaceOf(live), `${live.kind.toLowerCase()}/${nameOf(live)}`];
+    const namespace = namespaceOf(live);
+    const set = `${live.kind.toLowerCase()}/${nameOf(live)}`;
     const absent = ordinalsOf(stored)
       .slice(now)
       .map((ordinal) => `${nameOf(live)}-${ordinal}`);

@@ -36,7 +36,8 @@ test("a cluster without a link gets no other cluster's members of a divided set"
 });
 
 test("a restore annotation on a tenant's pod cannot make a restore of all namespaces use an older backup", async () => {
-  const [older, newest] = ['20261220T020000Z-all', '20261221T020000Z-all'];
+  const older = '20261220T020000Z-all';
+  const newest = '20261221T020000Z-all';
   const from = locationWith({ [older]: 'format: 1', [newest]: 'format: 1' });
   const pod = {
     metadata: { annotations: { [RESTORING_ANNOTATION]: older }, finalizers: [RESTORE_FINALIZER] },

@@ -51,10 +51,8 @@ export function staleBackups(backups: readonly DescribedBackup[], limit: AgeLimi
     ? backupViewsWithScope(backups, 'all').findLast(isUsableBackup)
     : undefined;
   return scopes.flatMap((scope) => {
-    const [last, subject] = [
-      backupViewsWithScope(backups, scope).findLast(isUsableBackup),
-      scopeText(scope),
-    ];
+    const last = backupViewsWithScope(backups, scope).findLast(isUsableBackup);
+    const subject = scopeText(scope);
     const breaks = last && scope !== 'all' ? unresolvedBreaks(last, all, scope) : [];
     const lost = breaks.find(({ state }) => state === 'total');
     if (lost)

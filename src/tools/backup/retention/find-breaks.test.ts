@@ -32,7 +32,8 @@ let unrecorded: Map<string, Map<string, VolumeMeasure>>;
 
 function create(name: string, bytes = 0): Volume {
   nowMs += HOUR_MS;
-  const [uid, creationTimestamp] = [`uid-${nowMs}`, new Date(nowMs).toISOString()];
+  const uid = `uid-${nowMs}`;
+  const creationTimestamp = new Date(nowMs).toISOString();
   const metadata = { namespace: 'shop', name, uid, creationTimestamp };
   const spec = { volumeName: `volume-${nowMs}` };
   volumes.set(name, {
@@ -124,8 +125,12 @@ function expectRefusal(earlier: string, scope?: string) {
 const expectNoBreak = () => expect([held(), restore()]).toEqual([[], []]);
 
 beforeEach(() => {
-  [nowMs, system, replicas] = [Date.parse('2026-12-01T00:00:00Z'), 'first', 3];
-  [volumes, backups, unrecorded] = [new Map(), [], new Map()];
+  nowMs = Date.parse('2026-12-01T00:00:00Z');
+  system = 'first';
+  replicas = 3;
+  volumes = new Map();
+  backups = [];
+  unrecorded = new Map();
   replaceAll(FULL);
 });
 
@@ -229,7 +234,8 @@ describe('there is no break after', () => {
       'two migrations',
       () => {
         for (const ordinal of [0, 1, 2, 0, 1, 2]) {
-          const [old, { claim }] = [member(ordinal).claim, replace(ordinal, FULL)];
+          const old = member(ordinal).claim;
+          const { claim } = replace(ordinal, FULL);
           Object.assign(claim.metadata, { annotations: originMark(old, claim.spec!.volumeName!) });
         }
       },
@@ -284,7 +290,8 @@ describe('a rebuilt cluster', () => {
     const own = new Map(replaceAll().map((one) => [one.claim.metadata.name!, one]));
     refreshStaging(production);
     backUp();
-    [system, volumes] = ['rebuilt', own];
+    system = 'rebuilt';
+    volumes = own;
     const empty = backUp();
     expect(restore).toThrow(candidates(production, empty));
   });
@@ -460,7 +467,8 @@ describe('backups that record no volumes', () => {
     ['emptied', () => resizeAll(0)],
     ['initialized again', () => volumes.forEach((one) => (one.databases = [nowMs / 1000 + 1]))],
   ])('are kept if the volumes were %s between two of these backups', ([, incident]) => {
-    const [first, second] = [backUp(old), backUp(old)];
+    const first = backUp(old);
+    const second = backUp(old);
     incident();
     backUp(old);
     backUp();
@@ -470,7 +478,8 @@ describe('backups that record no volumes', () => {
   });
 
   it('no longer block a restore after the last of them has been restored', () => {
-    const [first, second] = [backUp(old), backUp(old)];
+    const first = backUp(old);
+    const second = backUp(old);
     replaceAll();
     restoreInPlace(second);
     backUp();

@@ -188,12 +188,14 @@ function inheritedFrom(
   history: BackupHistoryInput,
 ): HistoryBreak[] {
   const breaks = (baseline.info.breaks ?? []).filter((one) => one.group === group);
-  const [records, last] = [recordsOf(history.info, group), recordsOf(baseline.info, group)];
+  const records = recordsOf(history.info, group);
+  const last = recordsOf(baseline.info, group);
   return breaks.map((one) => {
     const earlier = recordsOf(infoOf(one.before, history), group);
     const isBack = ({ claim, cause, measure }: VolumeDataLoss) => {
       const isNamed = (record: VolumeRecord) => record.claim === claim;
-      const [now, old] = [records.find(isNamed), earlier.find(isNamed)];
+      const now = records.find(isNamed);
+      const old = earlier.find(isNamed);
       if (!now?.measure) return false;
       if (cause === 'smaller') return hasRegainedSize(measure, now.measure);
       if (isRestoredSince(now, last.find(isNamed) ?? old)) return true;
@@ -347,7 +349,8 @@ function withUnrecorded(group: string, history: BackupHistoryInput): HistoryBrea
     const isOwn = originOf(infoOf(before, history), recordedIdentity(history.info)) !== 'other';
     const compared = records.filter(({ claim }) => measures.has(claim));
     const losses = compared.flatMap((now): VolumeDataLoss[] => {
-      const [{ claim, restore }, measure] = [now, measures.get(now.claim)!];
+      const { claim, restore } = now;
+      const measure = measures.get(now.claim)!;
       const isSame = existedAt(history.createdMs.get(claim) ?? Infinity, before);
       const change = lossSinceLegacyBackup(before, measure, now.measure);
       if (restore?.backup === before || (isSame && !restore)) {

@@ -21,10 +21,8 @@ function departureTest(all: readonly DescribedBackup[]): (namespace: string) => 
   const clusters = groupByCluster(all.filter(({ name }) => scopeOf(name) === 'all'));
   const namespacesOf = (backups: readonly DescribedBackup[]) =>
     new Set(backups.flatMap(scopesIn).map(namespaceIn));
-  const [ever, now] = [
-    namespacesOf(clusters.flat()),
-    namespacesOf(clusters.map((one) => one.at(-1)!)),
-  ];
+  const ever = namespacesOf(clusters.flat());
+  const now = namespacesOf(clusters.map((one) => one.at(-1)!));
   return (namespace) => ever.has(namespace) && !now.has(namespace);
 }
 
@@ -34,7 +32,8 @@ function departureTest(all: readonly DescribedBackup[]): (namespace: string) => 
  */
 export function planRelease(all: readonly DescribedBackup[], pattern: string) {
   const hasDeparted = departureTest(all);
-  const [releases, spared] = [new Map<string, string[]>(), new Set<string>()];
+  const releases = new Map<string, string[]>();
+  const spared = new Set<string>();
   for (const [backup, holds] of heldBackups(all)) {
     for (const namespace of new Set(holds.map(namespaceOfHold))) {
       if (!matchesNamespace(pattern, namespace)) continue;

@@ -45,7 +45,8 @@ test.for(partsOf(6, 150))(
   "other namespaces in the same backups do not affect a namespace's restore points or reported status (%#)",
   async (part) => {
     const property = fc.asyncProperty(story, story, story, policies, async (own, a, z, policy) => {
-      const [alone, together] = [new NightlyLocation(), new NightlyLocation()];
+      const alone = new NightlyLocation();
+      const together = new NightlyLocation();
       const withSameNights = new NightlyLocation();
       const everTaken: NightlyLocation['backups'] = [];
       let lastComplete: string | undefined;
@@ -88,7 +89,8 @@ test.for(partsOf(25, 300))(
       .array(fc.tuple(night, fc.constantFrom(1, 2, 10)), { minLength: 5, maxLength: 9 })
       .map((spans) => spans.flatMap(([one, count]) => Array.from({ length: count }, () => one)));
     const property = fc.asyncProperty(nights, async (all) => {
-      const [location, policy] = [new NightlyLocation(), { keepDaily: KEPT_DAYS }];
+      const location = new NightlyLocation();
+      const policy = { keepDaily: KEPT_DAYS };
       // These lists are written from the story alone, without any code of the product.
       const goodDays = [await location.night({ shop: 'healthy', other: 'healthy' }, policy)];
       const rehearsals: string[] = [];
@@ -118,7 +120,8 @@ test.for(partsOf(25, 300))(
 );
 
 test('a namespace keeps all its restore points after ten nightly backups that could not read it', async () => {
-  const [location, good] = [new NightlyLocation(), [] as string[]];
+  const location = new NightlyLocation();
+  const good: string[] = [];
   for (let night = 0; night < 20; night++) {
     const shop = night < 10 ? 'healthy' : 'unread';
     const name = await location.night({ shop, other: 'healthy' }, { keepDaily: KEPT_DAYS });

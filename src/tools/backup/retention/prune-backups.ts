@@ -34,7 +34,8 @@ export async function pruneBackups(
     throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
   }
   const names = selectedNames(await place.list(), options);
-  const [deleted, refused] = [new Set<string>(), new Set<string>()];
+  const deleted = new Set<string>();
+  const refused = new Set<string>();
   const done: BackupInfo[] = [];
   const described = hasRules(options) ? await describeBackups(place, names) : [];
   const nowMs = systemClock.now();

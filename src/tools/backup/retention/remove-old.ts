@@ -37,7 +37,8 @@ export async function removeBackups(
   { backups, isDryRun }: { backups: readonly DescribedBackup[]; isDryRun?: boolean | undefined },
   work: OperationContext,
 ) {
-  const [deleted, refused]: [string[], string[]] = [[], []];
+  const deleted: string[] = [];
+  const refused: string[] = [];
   for (const { name, info } of backups) {
     try {
       if (!isDryRun) await place.remove(name);

@@ -65,7 +65,8 @@ test("repeated partial backups expire normally, but the last backup with the mis
 });
 
 test('--keep-within counts from the second-newest backup, unless the newest is close to it', () => {
-  const [earlier, policy] = [[on('0101'), on('0102'), on('0103')], { keepWithin: 86_400_000 }];
+  const earlier = [on('0101'), on('0102'), on('0103')];
+  const policy = { keepWithin: 86_400_000 };
   expect(expiredBackups([...earlier, on('1231')], policy)).toEqual([on('0101')]);
   const close = { ...on('0103'), name: on('0103').name.replace('T0200', 'T0201') };
   expect(expiredBackups([...earlier, close], policy)).toEqual([on('0101'), on('0102')]);

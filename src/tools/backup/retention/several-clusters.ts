@@ -54,7 +54,8 @@ function clusterChoices(last: DescribedBackup, listing: Listing): string[] {
   const { exceptions } = chooseForNamespaces({ ...last, info: last.info! }, all, listing);
   const stored = new Set((last.info?.contains ?? scopesIn(last)).map(namespaceIn));
   const except = [...exceptions.keys()].filter((one) => stored.has(one));
-  const [commands, refusals] = [[commandFor(last.name, { except })], [] as string[]];
+  const commands = [commandFor(last.name, { except })];
+  const refusals: string[] = [];
   for (const [only, choice] of exceptions) {
     if (typeof choice === 'string') commands.push(commandFor(choice, { only }));
     else {
@@ -73,7 +74,8 @@ function clusterChoices(last: DescribedBackup, listing: Listing): string[] {
 function heldChoices(last: DescribedBackup, listing: Listing): string[] {
   const { all, scope, excludeNamespace, commandFor = restoreCommandFor } = listing;
   return unresolvedBreaks(last, all, scope).flatMap((one) => {
-    const [[held = one.before], only] = [heldFor(one, all), namespaceIn(one.group)];
+    const [held = one.before] = heldFor(one, all);
+    const only = namespaceIn(one.group);
     // Each cluster's backups are listed under that cluster.
     if (isOfOtherCluster(one, { all, info: last.info })) return [];
     if (matchesAnyNamespace(excludeNamespace, only)) return [];

@@ -92,7 +92,8 @@ export function partChecker(
   const check = async ({ backup, file, digest }: StoredFile) => {
     if (!trusted.has(backup)) trusted.set(backup, checksOf(backup).then(withoutDue));
     const path = join(root, backup, file);
-    const [known, now] = [(await trusted.get(backup))?.get(file), await fileStampOf(path)];
+    const known = (await trusted.get(backup))?.get(file);
+    const now = await fileStampOf(path);
     if (known?.digest === digest && known.stamp === now?.stamp) return known;
     const found = await digestOfFile(path, bytesMaxOf(file)).catch(() => undefined);
     return found === digest ? { bytes: 0, stamp: '', ...now, digest, readMs: nowMs() } : undefined;

@@ -22,7 +22,8 @@ export async function applyCopyQuota(
     'count/ingresses.networking.k8s.io': '0',
     'count/cronjobs.batch': `${cronJobs}`,
   };
-  const [api, name] = [client.resource(resourceQuotas), namespacedName({ metadata })];
+  const api = client.resource(resourceQuotas);
+  const name = namespacedName({ metadata });
   const apply = async () =>
     (await api
       .create({ apiVersion: 'v1', kind: 'ResourceQuota', metadata, spec: { hard } })

@@ -26,7 +26,8 @@ export async function probeFromNewPod(
   { request, target }: { readonly request: HelperRequest; readonly target: ProbeTarget },
   work: OperationContext,
 ): Promise<string | undefined> {
-  const [{ client }, { namespace }] = [cluster, request];
+  const { client } = cluster;
+  const { namespace } = request;
   const readResult = async ({ owner }: Helper) => {
     const labelSelector = `batch.kubernetes.io/job-name=${owner.name}`;
     const [pod = {}] = (await client.resource(pods).list({ namespace, labelSelector })).items;

@@ -97,7 +97,8 @@ async function runIn(
 async function lookAt(client: Client, copy: RestoredCopy) {
   const { original, namespace, workloads, wanted } = copy;
   const objects = wanted.map(({ object }) => object);
-  const [all, nowMs] = [await listPods(client, namespace), systemClock.now()];
+  const all = await listPods(client, namespace);
+  const nowMs = systemClock.now();
   const [recorded, near, originals] = await Promise.all([
     client.resource(events).list({ namespace }).catch(ignoring(isNotFoundOrForbidden)),
     client

@@ -64,7 +64,8 @@ async function planTurn({ client }: OpenCluster, options: VerifyOptions) {
     operationContextOf(options),
   );
   const names = (await place.list()).filter((name) => scopeOf(name) === 'all');
-  const [all, here] = [await describeBackups(place, names), await identityOf(client, undefined)];
+  const all = await describeBackups(place, names);
+  const here = await identityOf(client, undefined);
   const newest = backup
     ? all.find(({ name }) => name === backup)
     : (all.findLast(({ info }) => originOf(info, here) === 'own') ?? all.at(-1));

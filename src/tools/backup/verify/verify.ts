@@ -110,7 +110,8 @@ const isDamage = (error: unknown): error is OrdinalError =>
   error instanceof OrdinalError && error.code === 'ORD_BACKUP_DAMAGED';
 
 async function verifyAndStore(cluster: OpenCluster, options: VerifyOptions, findings: Findings) {
-  const [work, { report }] = [operationContextOf(options), findings];
+  const work = operationContextOf(options);
+  const { report } = findings;
   const source = { ...options, allowFailed: true, isRehearsal: true };
   const opened = await openBackup(cluster, source).catch(async (error: unknown) => {
     if (!(error instanceof DamagedBackup)) throw error;

@@ -18,7 +18,8 @@ export const contentOfDatabase = ({ name }: Database): DataCategory =>
 export function dataCategoryOf(container: {
   readonly image?: string | undefined;
 }): DataCategory | undefined {
-  const [name, database] = [imageNameOf(container), databaseOf(container)];
+  const name = imageNameOf(container);
+  const database = databaseOf(container);
   if (METRICS.test(name)) return 'metrics';
   if (CACHES.test(name)) return 'cache';
   return database && contentOfDatabase(database);

@@ -8,7 +8,8 @@ test.each<[Record<string, string>, string[]]>([
   [{ Cookie: 'lang=en; sid=tok123' }, ['lang=en; sid=tok123', 'tok123']],
   [{ Authorization: 'Bearer $PASSWORD', Accept: 'application/json' }, []],
 ])('in the HTTP headers %j, secretsInRequests() finds the secrets %j', (headers, secrets) => {
-  const [write, read] = [{ request: 'PUT /$ID' }, { request: 'GET /' }];
+  const write = { request: 'PUT /$ID' };
+  const read = { request: 'GET /' };
   expect(secretsInRequests({ write, read, headers })).toEqual(secrets);
   expect(secretsInRequests({ write, read: { ...read, headers } })).toEqual(secrets);
 });

@@ -232,7 +232,8 @@ export function judgeImages(old: Side, next: Side): ImageVerdict | undefined {
  * That happens when a project changes its versioning scheme.
  */
 function judgeUnreadTags(old: Side, next: Side): ImageVerdict | undefined {
-  const [from, to] = [parseImage(old.image), parseImage(next.image)];
+  const from = parseImage(old.image);
+  const to = parseImage(next.image);
   const [first, second] = [from, to].map(({ tag }) => /^v?(\d{1,4})(\.\d|-|$)/.exec(tag)?.[1]);
   if (from.name !== to.name || !first || !second || first === second) return undefined;
   const change = `${next.database.name} changes from the tag ${from.tag} to ${to.tag}`;

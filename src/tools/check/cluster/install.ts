@@ -96,7 +96,8 @@ export async function install(
     );
     if (isHook(pod) && (hasFailed || restartsOf(pod) > 0)) keepLog(pod);
   });
-  const [ended, guardImages] = [new AbortController(), imagePullWatchdog()];
+  const ended = new AbortController();
+  const guardImages = imagePullWatchdog();
   const tools = { ...options, signal: AbortSignal.any([options.signal, ended.signal]) };
   const report = waitReporter(options);
   const guard = () => {

@@ -23,7 +23,8 @@ export async function errorsLoggedDuringStop(
   pod: Pod,
   stop: () => Promise<void>,
 ): Promise<string[]> {
-  const [lines, done] = [[] as string[], new AbortController()];
+  const lines: string[] = [];
+  const done = new AbortController();
   const atMost = (wait: Promise<void>) =>
     Promise.race([wait, sleep(systemClock, TIMEOUT_MS, done.signal)]);
   let onOpen = () => {};

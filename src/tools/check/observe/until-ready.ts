@@ -91,9 +91,14 @@ export async function untilReady(
   options: CheckOptions,
 ): Promise<string[]> {
   const startMs = monotonicMs(systemClock);
-  const [seenReady, guardImages] = [new Set<string>(), imagePullWatchdog()];
-  let [progressMs, activeMs, steadySinceMs, changedMs] = [startMs, startMs, startMs, startMs];
-  let [lastWaits, fingerprint] = ['', ''];
+  const seenReady = new Set<string>();
+  const guardImages = imagePullWatchdog();
+  let progressMs = startMs;
+  let activeMs = startMs;
+  let steadySinceMs = startMs;
+  let changedMs = startMs;
+  let lastWaits = '';
+  let fingerprint = '';
   const isOwnCluster = application.cluster.namespace !== undefined;
   const report = waitReporter(options, wait.scenario);
   for (;;) {
@@ -106,7 +111,10 @@ export async function untilReady(
     ];
     const nowMs = monotonicMs(systemClock);
     const current = `${waits.length}:${fingerprintOf(state)}`;
-    if (current !== fingerprint) [steadySinceMs, fingerprint] = [nowMs, current];
+    if (current !== fingerprint) {
+      steadySinceMs = nowMs;
+      fingerprint = current;
+    }
     if (waits.length === 0 && nowMs - steadySinceMs >= wait.settleMs) return [];
 
     if (waits.length > 0) report(() => [...waits, ...podWaits(state.pods)].join('; '));
@@ -125,7 +133,10 @@ export async function untilReady(
       return waits;
     }
     if (nowMs - progressMs > 2 * limitMs + wait.settleMs) return ['the members keep restarting'];
-    if (waits.join() !== lastWaits) [lastWaits, changedMs] = [waits.join(), nowMs];
+    if (waits.join() !== lastWaits) {
+      lastWaits = waits.join();
+      changedMs = nowMs;
+    }
     await sleep(systemClock, pollDelayMs(waits.length > 0 ? nowMs - changedMs : 0), options.signal);
   }
 }

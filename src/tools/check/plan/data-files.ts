@@ -66,7 +66,8 @@ export function storedFiles(
   { files = [], mounts }: Pick<MemberFiles, 'files' | 'mounts'>,
   notData: readonly string[] = [],
 ): WrittenFile[] {
-  const [excluded, mountOf] = [notData.map(patternOf), mountFinder(mounts)];
+  const excluded = notData.map(patternOf);
+  const mountOf = mountFinder(mounts);
   const isStored = ({ storage, path }: WrittenFile) => {
     const mount = storage === 'claim' ? mountOf(path) : undefined;
     if (!mount || TRANSIENT.test(path) || excluded.some((one) => one.test(path))) return false;

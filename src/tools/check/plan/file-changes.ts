@@ -60,7 +60,8 @@ export const storedCountOf = ({ before, stored }: FileChange): number =>
   stored.length + (before.unchanged?.count ?? 0);
 
 function pairFiles(history: History): FileChange[] {
-  const [first, last] = [filesAt(history, 'before'), filesAt(history, 'after')];
+  const first = filesAt(history, 'before');
+  const last = filesAt(history, 'after');
   if (!first || !last || !history.comparesFiles) return [];
   const damaged = faultStepsOf(history).flatMap(({ fault, members = [] }) =>
     dataDestroyedBy(fault) === 'nothing' ? [] : members,

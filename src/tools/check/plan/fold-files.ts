@@ -15,7 +15,8 @@ const LISTED_UNCHANGED_MAX = 2000;
 const SAME_TIME_MS = 1000;
 
 export function summarizeUnchangedFiles(history: History): History {
-  const [first, last] = [filesAt(history, 'before'), filesAt(history, 'after')];
+  const first = filesAt(history, 'before');
+  const last = filesAt(history, 'after');
   if (!first || !last) return history;
   const folded = new Map<MemberFiles, MemberFiles>();
   for (const before of first.members) {

@@ -30,7 +30,8 @@ export function subtractIds(ids: Ids, removed: Ids): IdRange[] {
 
 /** The index of the first range that ends at `id` or later. */
 function firstReaching(ids: Ids, id: number): number {
-  let [low, high] = [0, ids.length];
+  let low = 0;
+  let high = ids.length;
   while (low < high) {
     const middle = (low + high) >> 1;
     if ((ids[middle]?.[1] ?? 0) < id) low = middle + 1;

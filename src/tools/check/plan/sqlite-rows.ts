@@ -48,7 +48,8 @@ export function tableChanges(old: SqliteState, now: SqliteState): TableChange[] 
     .filter(([table]) => now.rows && Object.hasOwn(now.tables, table) && !isTransient(table))
     .map(([table, before]) => {
       const after = later.get(table) ?? { count: 0, digests: [] };
-      const [known, present] = [new Set(before.digests), new Set(after.digests)];
+      const known = new Set(before.digests);
+      const present = new Set(after.digests);
       const differing = before.digests.filter((digest) => !present.has(digest)).length;
       const fewer = before.count - after.count;
       // In a large table only the first rows have digests. After a deletion, later rows move into

@@ -129,7 +129,8 @@ function storeOf(group: GroupLayout, all: readonly JudgedRun[]): CheckedStore {
 function filesText(store: string, runs: readonly JudgedRun[]): string {
   const most = (what: Parameters<typeof comparedCountOf>[2]) =>
     Math.max(...runs.map(({ result }) => comparedCountOf(result.compared, store, what)));
-  const [databases, rows] = [most('sqlite-databases'), most('sqlite-rows')];
+  const databases = most('sqlite-databases');
+  const rows = most('sqlite-rows');
   const contents =
     rows > 0 ? `integrity, tables and ${countWithNoun(rows, 'row')}` : 'integrity and tables';
   const sqlite =

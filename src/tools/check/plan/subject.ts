@@ -106,7 +106,8 @@ function controlledGroup(controller: AnySet | Deployment, pods: readonly Pod[]):
   }));
   const own = (spec?.volumes ?? []).filter(({ name }) => !claims.some((one) => one.name === name));
   const podSpec = { containers: [], ...spec, volumes: [...claims, ...own] };
-  const [object, name] = [kindAndNameOf(controller), nameOf(controller)];
+  const object = kindAndNameOf(controller);
+  const name = nameOf(controller);
   const members = pods.map((pod, index) => {
     return { name: isSet(controller) ? nameOf(pod) : `${name}#${index}`, group: object, pod };
   });

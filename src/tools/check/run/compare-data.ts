@@ -64,7 +64,8 @@ async function readUntilSettled(run: Run, workload: Workload): Promise<MemberRea
   const acknowledged = acknowledgedOf(workload.writes);
   const known = layout.databases.find(({ name }) => name === workload.database.name)?.members ?? [];
   const excused = excusedMembersIn(run);
-  let [mostRead, progressMs] = [-1, 0];
+  let mostRead = -1;
+  let progressMs = 0;
   const report = waitReporter(options, run.setting.name);
   for (;;) {
     const reads = await workload.read();
@@ -79,7 +80,10 @@ async function readUntilSettled(run: Run, workload: Workload): Promise<MemberRea
     if (!isBehind && lost.length === 0) return reads;
     const nowMs = monotonicMs(systemClock);
     const count = readable.reduce((sum, { ids }) => sum + countOf(ids), 0);
-    if (count > mostRead) [mostRead, progressMs] = [count, nowMs];
+    if (count > mostRead) {
+      mostRead = count;
+      progressMs = nowMs;
+    }
     const hasLeader = readable.some(({ role }) => role === 'leader');
     // Writes that a leader lacks do not come back, so that failure is certain at once.
     const isCertain = lost.length > 0 && hasLeader;

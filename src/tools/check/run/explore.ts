@@ -42,7 +42,9 @@ export async function explore(
   const endMs = monotonicMs(systemClock) + durationMs;
   const random = seededRandom(seed);
   const last: Partial<Record<'failed' | 'passed' | 'skipped' | 'error', History>> = {};
-  let [schedules, errors, skipsInRow] = [0, 0, 0];
+  let schedules = 0;
+  let errors = 0;
+  let skipsInRow = 0;
   await runner.inLanes(async () => {
     do {
       // Each schedule has its own generator, so it does not depend on which cluster draws first.
@@ -112,7 +114,8 @@ async function runAll(
   schedules: readonly Schedule[],
   isEnough?: (history: History) => boolean,
 ) {
-  const [queue, histories] = [[...schedules], [] as History[]];
+  const queue = [...schedules];
+  const histories: History[] = [];
   await runner.inLanes(async () => {
     for (let schedule; (schedule = queue.shift());) {
       const steps = schedule;

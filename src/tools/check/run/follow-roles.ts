@@ -30,13 +30,16 @@ export async function followRoles(run: Run, workload: Workload, signal: AbortSig
     const last = run.events.findLastIndex(({ kind }) => kind === 'step' || kind === 'member');
     return `${last} ${workload.writes.at(-1)?.outcome === 'acknowledged'}`;
   };
-  let [seen, seenMs] = [situation(), monotonicMs(systemClock)];
+  let seen = situation();
+  let seenMs = monotonicMs(systemClock);
   for (;;) {
     await sleep(systemClock, ROLES_MS, signal);
     if (signal.aborted) return;
-    const [current, nowMs] = [situation(), monotonicMs(systemClock)];
+    const current = situation();
+    const nowMs = monotonicMs(systemClock);
     if (!isAlwaysNeeded && current === seen && nowMs - seenMs < QUIET_ROLES_MS) continue;
-    [seen, seenMs] = [current, nowMs];
+    seen = current;
+    seenMs = nowMs;
     await readRoles(run, workload);
   }
 }

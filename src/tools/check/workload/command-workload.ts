@@ -102,7 +102,8 @@ export class CommandWorkload implements Workload {
       this.#setting.signal.throwIfAborted();
       return [{ member, error: errorMessage(error) }];
     }
-    const [output, ids] = [Buffer.concat(pieces).toString(), new IdSet()];
+    const output = Buffer.concat(pieces).toString();
+    const ids = new IdSet();
     this.lastOutput = output.slice(0, 100);
     for (const [digits] of output.matchAll(/\d+/g)) ids.add(Number(digits));
     return [{ member, ids: ids.ranges() }];
@@ -175,7 +176,8 @@ export class CommandWorkload implements Workload {
       command: ['sh', '-c', `: >${PAUSE_FILE}`],
       signal: limited,
     };
-    let [isAsked, problem] = [false, 'a write does not end'];
+    let isAsked = false;
+    let problem = 'a write does not end';
     const look = async () => {
       if (client.log.isPaused || (await whyClientStopped(this.#setting, client.pod))) return true;
       try {

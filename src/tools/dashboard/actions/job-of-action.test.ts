@@ -16,10 +16,8 @@ const workload = workloadOf(
   { pods: [0, 1], claims: [0, 1] },
 );
 const { set } = workload;
-const [pod, claim] = [
-  assertDefined(workload.pods[1], 'a pod'),
-  assertDefined(workload.claims[1], 'a claim'),
-];
+const pod = assertDefined(workload.pods[1], 'a pod');
+const claim = assertDefined(workload.claims[1], 'a claim');
 const advised = [kubectl('delete', pod), kubectl('delete', claim), kubectl('edit', set)];
 
 function jobOf(object: KubernetesObject, action: Omit<Action, 'target'>) {

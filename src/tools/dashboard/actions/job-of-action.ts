@@ -265,7 +265,8 @@ export function editedFields(
   object: KubernetesObject,
   texts: { readonly before: string; readonly after: string },
 ): JsonObject {
-  const [before, after] = [parseYaml(texts.before).value, parseYaml(texts.after).value];
+  const before = parseYaml(texts.before).value;
+  const after = parseYaml(texts.after).value;
   demand(isJsonObject(before) && isJsonObject(after), 'The text is not a YAML object.');
   // Refuse the edit if the object has changed meanwhile. A merge patch replaces whole lists, which
   // would undo concurrent changes to them.

@@ -59,7 +59,8 @@ async function reviewCommand(
   const { spec } = live as AnySet;
   if (!spec?.template) return undefined;
   if (verb === 'scale') {
-    const [from, to] = [spec.replicas ?? 1, Number(optionOf(command, '--replicas'))];
+    const from = spec.replicas ?? 1;
+    const to = Number(optionOf(command, '--replicas'));
     return reviewScaling(cluster, [{ object: live, from, to }], options);
   }
   const patch = command.request?.patch ?? patchOf(command, live, state);

@@ -5,7 +5,8 @@ import { TimelineRecorder } from './timeline-recorder.ts';
 
 test('the timeline keeps the order of changes within one millisecond, and skips unchanged states', () => {
   const { ref, pods } = workloadOf({ replicas: 2 }, { pods: [0, 1], claims: [] });
-  const [first, second] = [assertDefined(pods[0], 'db-0'), assertDefined(pods[1], 'db-1')];
+  const first = assertDefined(pods[0], 'db-0');
+  const second = assertDefined(pods[1], 'db-1');
   const film = new TimelineRecorder();
   film.note(second, { isGone: false, atMs: 1000 });
   film.note(second, { isGone: false, atMs: 1000 });

@@ -6,7 +6,8 @@ const tokenOf = (link: string) => link.split('token=')[1]!;
 
 test('a login link works only once, and only while it is the newest', () => {
   const login = new Login(seededRandom(1));
-  const [older, newer] = [tokenOf(login.invite()), tokenOf(login.invite())];
+  const older = tokenOf(login.invite());
+  const newer = tokenOf(login.invite());
   expect(login.redeem(older)).toBeUndefined();
   const [cookie] = login.redeem(newer)!.split(';');
   expect(login.redeem(newer)).toBeUndefined();

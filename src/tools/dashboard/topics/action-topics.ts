@@ -86,7 +86,8 @@ export function actionTopics(tools: ActionTools): Handlers<Names> {
     async preview(action, channel) {
       const job = jobOf(action, tools);
       const commands = job.commands.map((command) => programs.text(command));
-      const [review, refusal] = [await reviewJob(job, tools), await refusalOf(action)];
+      const review = await reviewJob(job, tools);
+      const refusal = await refusalOf(action);
       await channel.send({ commands, note: job.note, ...review, refusal });
     },
     async run(action, channel) {

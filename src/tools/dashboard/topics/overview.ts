@@ -74,7 +74,8 @@ export class Overview {
     if (!this.#isLookedAt()) this.#forget();
     const untold = new Map([...this.#rows].map(([key, { row }]): [string, Ref] => [key, row]));
     this.#untold.add(untold);
-    let [isFirst, wasComplete] = [true, false];
+    let isFirst = true;
+    let wasComplete = false;
     await runOnEachChange(this.#state, channel.signal, async () => {
       if (!this.#state.cache.hasSynced) return 0;
       const hasMore = this.#work();
@@ -84,7 +85,8 @@ export class Overview {
         const removed = [...untold].filter(([key]) => !this.#rows.has(key)).map(([, ref]) => ref);
         untold.clear();
         await channel.send({ isFirst, isComplete, changed, removed });
-        [isFirst, wasComplete] = [false, isComplete];
+        isFirst = false;
+        wasComplete = isComplete;
       }
       if (hasMore) this.#state.cache.changed();
       return isComplete ? PAUSE_MS : 0;

@@ -65,7 +65,8 @@ export function changeOf(
 ): Change {
   const transition = transitionOf(renders, rulesOf, deployer);
   const { from, to } = transition;
-  const [applied, after] = [from.application, to.application];
+  const applied = from.application;
+  const after = to.application;
   const live = new Map(renders.live?.map((object) => [identityOf(object), object]));
   const present = () => (renders.previous ?? []).map((one) => live.get(identityOf(one)) ?? one);
   const before = live.size === 0 ? applied : applicationOf(present());

@@ -48,7 +48,8 @@ export function changingCredentials(change: Change): ChangingCredential[][] {
   for (const credential of credentials.values()) {
     const user = predecessors.get(identityOf(credential.user.object)) ?? credential.user;
     const installed = inUse(credential) ?? inInstalled({ ...credential, user });
-    const [second, ofUpgrade] = [inRepeated(credential), inUpgraded(credential)];
+    const second = inRepeated(credential);
+    const ofUpgrade = inUpgraded(credential);
     const isOther = (other?: { value: string }) => !!other && other.value !== credential.value;
     if (!installed?.value || !(isOther(installed) || isOther(second))) continue;
     const isLeftAlone = isInstallHook(credential.holder) || (!!upgraded && !ofUpgrade);

@@ -63,7 +63,8 @@ export function isConditional(outcome: ObjectOutcome, change: Change): boolean {
  */
 export function deletionText(outcome: ObjectOutcome, change: Change): string {
   const { object, cause, action } = outcome;
-  const [noun, deleter] = [shortKindOf(object), change.deployer.name];
+  const noun = shortKindOf(object);
+  const deleter = change.deployer.name;
   if (cause?.is === 'dependent') {
     return `The upgrade ${isConditional(outcome, change) ? 'may delete' : 'deletes'} ${kindAndNameOf(cause.of)}, to which this ${noun} belongs, so Kubernetes deletes it`;
   }
@@ -86,7 +87,8 @@ export function deletionText(outcome: ObjectOutcome, change: Change): string {
 }
 
 function whyItLeaves(object: KubernetesObject, { after, renders }: Change): string {
-  const [identity, noun] = [identityOf(object), shortKindOf(object)];
+  const identity = identityOf(object);
+  const noun = shortKindOf(object);
   const isIn = (objects: readonly KubernetesObject[] = []) =>
     objects.some(
       (one) => one.metadata.name === object.metadata.name && identityOf(one) === identity,

@@ -32,7 +32,8 @@ export function refusedByDeployer(
 function foreign(object: KubernetesObject, change: Change): Problem {
   const { deployer, applied, effect, renders } = change;
   const { labels = {}, annotations = {} } = deployer.ownership ?? {};
-  const [identity, noun] = [identityOf(object), shortKindOf(object)];
+  const identity = identityOf(object);
+  const noun = shortKindOf(object);
   const message = (origin: string) =>
     `This ${noun} already exists${origin}, but does not belong to the release. ${deployer.name} refuses the upgrade.`;
   const isInCrds = renders.previousCrds?.some((one) => identityOf(one) === identity);

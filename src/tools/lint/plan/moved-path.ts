@@ -88,7 +88,8 @@ function movesOf(old: View, next: View): MovedPath[] {
 }
 
 function movedSetting(name: string, old: View, next: View): MovedPath | undefined {
-  const [from = '', to = ''] = [old.settings.get(name), next.settings.get(name)];
+  const from = old.settings.get(name) ?? '';
+  const to = next.settings.get(name) ?? '';
   if (next.onDisk(to) === old.onDisk(from)) return undefined;
   return {
     what: `Container ${old.name} has its files ${whereIs(from, old)}, but ${name} (${to}) will be ${whereIs(to, next)}`,

@@ -28,7 +28,8 @@ export const groupKindOf = ({ apiVersion, kind }: KubernetesObject) =>
 export function definedKindOf(object: KubernetesObject): string | undefined {
   const spec = object.kind === 'CustomResourceDefinition' && 'spec' in object && object.spec;
   if (!isJsonObject(spec) || !isJsonObject(spec['names'])) return undefined;
-  const [group, kind] = [spec['group'], spec['names']['kind']];
+  const group = spec['group'];
+  const kind = spec['names']['kind'];
   return typeof group === 'string' && typeof kind === 'string' ? `${group}/${kind}` : undefined;
 }
 

@@ -49,7 +49,8 @@ function pairUp(gone: readonly Workload[], added: readonly Workload[]): Workload
   const free = new Set(added);
   for (const allowsGuess of [false, true]) {
     for (const traitsOf of TRAITS) {
-      const [olds, news] = [new Map<string, Workload[]>(), new Map<string, Workload[]>()];
+      const olds = new Map<string, Workload[]>();
+      const news = new Map<string, Workload[]>();
       for (const old of gone.filter((one) => !pairs.has(one))) {
         for (const trait of new Set(traitsOf(old, containersOn(old, old.disks))))
           append(olds, trait, old);

@@ -46,7 +46,8 @@ function inFolder(root: string, prefix: string, parents: readonly string[]): [st
 
 export function filesInArchive(archive: Buffer): Map<string, Buffer> {
   const files = new Map<string, Buffer>();
-  let [path, parts] = ['', new Array<Buffer>()];
+  let path = '';
+  let parts = new Array<Buffer>();
   const reader = new TarReader({
     entry: ({ name }) => ([path, parts] = [Buffer.from(name, 'latin1').toString(), []]),
     data: (part) => parts.push(part),

@@ -111,7 +111,8 @@ function inManifests({ filename, kustomize, previous, recursive }: ApplicationFl
   const [current = [], old = []] = [filename ?? [kustomize], [previous]].map((paths) =>
     paths.flatMap((path) => (path === undefined ? [] : filesIn(path, isDeep))),
   );
-  const [documents, oldDocuments] = [current.flatMap(documentsIn), old.flatMap(documentsIn)];
+  const documents = current.flatMap(documentsIn);
+  const oldDocuments = old.flatMap(documentsIn);
   const kustomization = current.find((file) => /kustomization\.ya?ml$/.test(file));
   return (object) => {
     const among = (candidates: typeof documents) => {

@@ -54,7 +54,8 @@ export async function lintApply(manifests: Objects, { cluster, accepted }: Setti
   // A manifest with only metadata, such as a label, leaves a spec that no apply has written.
   const withKeptSpec = (manifest: KubernetesObject) => {
     const at = present.live.findIndex((one) => identityOf(one) === identityOf(manifest));
-    const [live, applied] = [present.live[at], previous[at]];
+    const live = present.live[at];
+    const applied = previous[at];
     const isKept = live && applied && 'spec' in live && !('spec' in applied || 'spec' in manifest);
     return isKept ? { ...manifest, spec: live.spec } : manifest;
   };
@@ -146,7 +147,8 @@ async function readPresent(client: Client, objects: Objects) {
   const kinds = new KindFinder(client);
   const live: KubernetesObject[] = [];
   for (const object of objects.filter((one) => nameOf(one) !== '')) {
-    const [kind, namespace] = [await kinds.find(object), namespaceOf(object)];
+    const kind = await kinds.find(object);
+    const namespace = namespaceOf(object);
     if (!kind) continue;
     const scope = kind.namespaced ? `/namespaces/${encodeURIComponent(namespace)}` : '';
     const path = `${kind.root}${scope}/${kind.name}/${encodeURIComponent(nameOf(object))}`;

@@ -67,7 +67,8 @@ test('values that a subchart has renamed are detected when the previous chart is
     byCurrent: ['db.persistent'],
   });
   // Nothing was renamed in a chart that only gains a value.
-  const [plain, richer] = [chart('plain', FACTS), chart('richer', `# {{ .Values.extra }}${FACTS}`)];
+  const plain = chart('plain', FACTS);
+  const richer = chart('richer', `# {{ .Values.extra }}${FACTS}`);
   const gained = await lint({ chart: richer, previous: plain, set: ['extra=1'] }, tools);
   expect(gained.findings).toEqual([]);
 });

@@ -97,7 +97,8 @@ test('missing dependencies are built in a copy, also nested and locked ones', as
 test('values from a pipe or in UTF-16 are saved in a private file', async (context) => {
   skipWithout(context, ['mkfifo']);
   const { tools, chart, write, root } = createChartFixture(context);
-  const [db, pipe] = [chart('db', NAMED), join(root, 'pipe')];
+  const db = chart('db', NAMED);
+  const pipe = join(root, 'pipe');
   execFileSync('mkfifo', [pipe]);
   execFile('sh', ['-c', 'echo "suffix: -piped" >"$0"', pipe]);
   const { current, previous } = await resolveSources(

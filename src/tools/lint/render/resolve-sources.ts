@@ -138,7 +138,8 @@ async function resolveCharts(
     setFile: setFile.map((setting) => resolveSetFile(setting, tools.folder)),
   });
   const own = previousValuesOf(flags);
-  const [values, previousValues] = [settled(flags), own && settled(own)];
+  const values = settled(flags);
+  const previousValues = own && settled(own);
   const common = { kind: 'chart', release, namespace, kubeVersion, apiVersions } as const;
   const current = { ...common, ...values, ...(await locateChart({ chart, version, repo }, tools)) };
   const reference = await previousChart(chart, flags, tools);

@@ -13,7 +13,8 @@ export function unreadValuesOf(
 ): NonNullable<RenderedVersions['unreadValues']> {
   const paths = leavesOf(values, []);
   if (paths.length === 0) return { byPrevious: [], byCurrent: [] };
-  const [old, next] = [readerOf(previous), readerOf(current)];
+  const old = readerOf(previous);
+  const next = readerOf(current);
   const named = (test: (path: Path) => boolean) => paths.filter(test).map((path) => path.join('.'));
   const added = isShared ? named((path) => next(path) && !old(path)) : [];
   // If the new chart dropped no value, the added values cannot be renamed ones.

@@ -81,7 +81,8 @@ function candidatesInFolder(chart: string): string[] {
 
 /** The paths of the values that are texts or null, and those of all other values. */
 function pathsIn(yaml: string) {
-  const [texts, others] = [new Array<string>(), new Set<string>()];
+  const texts = new Array<string>();
+  const others = new Set<string>();
   const visit = (value: Json | undefined, path: string) => {
     if (value === null || typeof value === 'string') texts.push(path);
     else others.add(path);

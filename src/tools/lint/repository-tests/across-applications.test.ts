@@ -176,7 +176,8 @@ test('an unchanged application gets no findings of its own, and is not counted',
 });
 
 test('lint terminates if two applications declare each other', () => {
-  const [a, b] = [kustomization('a', [data]), kustomization('b', [])];
+  const a = kustomization('a', [data]);
+  const b = kustomization('b', []);
   const circle = [
     { ...a, objects: [data, b.declaration!], parent: b.id },
     { ...b, objects: [a.declaration!], parent: a.id },

@@ -110,7 +110,8 @@ test.for([argo, kustomization, helmRelease])(
 );
 
 test('an application that was not rendered is named in each format, and does not pass', () => {
-  const [db, web] = [helmRelease('db', [data]), argo('web', [])];
+  const db = helmRelease('db', [data]);
+  const web = argo('web', []);
   const revisions = { previous: [db, web], current: [failed(db), web] };
   const report = lintApplications(revisions);
   expect(report.findings).toEqual([]);

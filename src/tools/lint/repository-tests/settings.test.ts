@@ -33,7 +33,8 @@ test.for([
 );
 
 test('when pruning is switched on, only Argo CD deletes objects that were removed earlier', () => {
-  const [manual, pruning] = [[argo('db', [], { syncPolicy: {} })], [argo('db', [])]];
+  const manual = [argo('db', [], { syncPolicy: {} })];
+  const pruning = [argo('db', [])];
   expect(verdicts(manual, pruning)).toEqual(['warning pvc-deleted application/db']);
   expect(verdicts(pruning, manual)).toEqual([]);
   expect(verdicts([kustomization('db', [], { prune: false })], [kustomization('db', [])])).toEqual(

@@ -42,7 +42,8 @@ export async function sourcesOfApplication(
   }
   const pair = chosenPair(name, pairApplications(deployments));
   const [previous, current] = SIDES.map((side) => {
-    const [node, deployment] = [pair[side], deployments[side]];
+    const node = pair[side];
+    const deployment = deployments[side];
     return node && deployment && { parts: partsOf(node, deployment), deployment };
   });
   if (!current) throw inputError(`the change removes the application ${name}`);

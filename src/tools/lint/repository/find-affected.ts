@@ -50,7 +50,8 @@ export async function findAffected(
     const changed = new Set(belowAbandonedRoots(pairs));
     for (const pair of pairs) {
       for (const side of SIDES) {
-        const [node, deployment] = [pair[side], deployments[side]];
+        const node = pair[side];
+        const deployment = deployments[side];
         if (!node || !deployment || prints.has(node) || sidesOf(pair).length < 2) continue;
         prints.set(node, await fingerprintOf(node, deployment));
       }

@@ -173,7 +173,9 @@ function commentedOutIn(file: string, { index }: Revision): string[] {
 
 function coverageOf(candidates: ReadonlyMap<string, Candidate>, deployment: ApplicationTree) {
   const { readers } = deployment;
-  const [managed, plain, reached] = [new Set<string>(), new Set<string>(), new Set<string>()];
+  const managed = new Set<string>();
+  const plain = new Set<string>();
+  const reached = new Set<string>();
   const isIn = (path: string, folders: ReadonlySet<string>): boolean =>
     path !== '.' && (folders.has(posix.dirname(path)) || isIn(posix.dirname(path), folders));
   /**

@@ -25,7 +25,8 @@ export function submoduleChangeText(
   { previous, current }: ApplicationTrees,
 ): string | undefined {
   if (!previous) return undefined;
-  const [before, after] = [previous.revision.tree, current.revision.tree];
+  const before = previous.revision.tree;
+  const after = current.revision.tree;
   const unread = sidesOf(pair)
     .flatMap(({ application }) => application.inputs)
     .filter((path) => before.submoduleOf(path) ?? after.submoduleOf(path))
@@ -72,7 +73,8 @@ function branchGap({ previous, current }: ApplicationNodePair): string | undefin
 function digestGap({ previous, current }: ApplicationNodePair): string | undefined {
   const pinOf = ({ result }: Partial<ApplicationNode> = {}) =>
     result && !(result instanceof OrdinalError) && isRelease(result) ? result.pin : undefined;
-  const [from, to] = [pinOf(previous), pinOf(current)];
+  const from = pinOf(previous);
+  const to = pinOf(current);
   if (!from || !to || from.version !== to.version || from.digest === to.digest) return undefined;
   const missing = [from, to].find(({ isPulled }) => !isPulled);
   return missing && `only the digest of its chart changes, and ${missing.digest} cannot be pulled`;

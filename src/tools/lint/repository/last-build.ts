@@ -89,7 +89,8 @@ function repairsIn({ revisions, pairs, deployments }: Comparison): Repair[] {
   const ids = new Set(repairedApplicationIds(revisions));
   const pathsIn = (pair: ApplicationNodePair) =>
     SIDES.flatMap((side) => {
-      const [node, revision] = [pair[side], deployments[side]?.revision];
+      const node = pair[side];
+      const revision = deployments[side]?.revision;
       return node && revision ? [...pathsOf(node, revision), ...referredPaths(node, revision)] : [];
     });
   return pairs
@@ -125,7 +126,8 @@ async function compareWith(
   const [current = first.deployments.current, previous] = await Promise.all(
     revisionsOf([tree, deployed], clone, workspace).map(findApplicationTree),
   );
-  const [deployments, changedFiles] = [{ previous, current }, changedPaths(deployed, tree)];
+  const deployments = { previous, current };
+  const changedFiles = changedPaths(deployed, tree);
   const { pairs, changed } = await findAffected(deployments, changedFiles);
   const own = pairs.filter((pair) => repairs.some(({ id }) => id === pair.id));
   const isOwn = (pair: ApplicationNodePair) => sidesOf(pair).some((node) => isBelow(node, own));

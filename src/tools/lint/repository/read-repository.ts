@@ -121,7 +121,8 @@ export async function renderRepository(
   );
   const isAt = (pair: ApplicationNodePair, place: string) =>
     SIDES.some((side) => {
-      const [node, deployment] = [pair[side], deployments[side]];
+      const node = pair[side];
+      const deployment = deployments[side];
       return (
         node && deployment && pathsOf(node, deployment.revision).some((one) => isWithin(one, place))
       );

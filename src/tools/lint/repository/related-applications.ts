@@ -80,7 +80,8 @@ function changedSecrets({ previous, current }: ObjectsByRevision): string[] {
 
 /** The names of the PVCs of other applications that only one version mounts. */
 function exchangedClaims(versions: ObjectsByRevision): string[] {
-  const [before, after] = [applicationOf(versions.previous), applicationOf(versions.current)];
+  const before = applicationOf(versions.previous);
+  const after = applicationOf(versions.current);
   const own = new Set(
     [...versions.previous, ...versions.current]
       .filter(({ kind }) => kind === 'PersistentVolumeClaim')

@@ -44,7 +44,8 @@ export async function renderPair(
   const error = [current, previous].find((one) => one instanceof OrdinalError);
   const parts = isJudged && error ? await partsOf(pair, error, revision) : undefined;
   if (parts && isEnough(parts, pair)) return parts;
-  const [old, next] = [releaseIn(previous), releaseIn(current)];
+  const old = releaseIn(previous);
+  const next = releaseIn(current);
   const isUpgrade =
     old &&
     next &&

@@ -107,7 +107,9 @@ export async function renderRevisions(
   const list = (side: keyof ApplicationTrees) =>
     [...results].flatMap(([pair, result]): RenderedApplication[] => {
       const written = pair[side] ? side : otherSide(side);
-      const [node, rendered, own] = [pair[written], result[side], deployments[written]?.revision];
+      const node = pair[written];
+      const rendered = result[side];
+      const own = deployments[written]?.revision;
       if (!node || !rendered || !own) return [];
       const { deployer, declaration, generator } = node.application;
       const marked = unknownValuesIn(
@@ -157,11 +159,9 @@ function addUnread(
   for (const [pair, result] of results) {
     const gap = submoduleChangeText(pair, deployments);
     for (const side of SIDES) {
-      const [rendered, deployment, other] = [
-        result[side],
-        deployments[side],
-        pair[otherSide(side)],
-      ];
+      const rendered = result[side];
+      const deployment = deployments[side];
+      const other = pair[otherSide(side)];
       if (rendered && gap !== undefined) result[side] = { ...rendered, gap: rendered.gap ?? gap };
       const blocker =
         !pair[side] &&

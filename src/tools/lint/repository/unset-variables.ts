@@ -31,7 +31,8 @@ export function withoutVariables(
     const others = new Map(other?.objects.map((one) => [identityOf(one), one]));
     const objects = source.objects.map((object) => {
       if (!malformed.has(object)) return object;
-      const [own, opposite] = [object, others.get(identityOf(object))] as unknown as Json[];
+      const own = object as unknown as Json;
+      const opposite = others.get(identityOf(object)) as unknown as Json;
       return filled(own ?? null, opposite, () =>
         onChange(kindAndNameOf(object)),
       ) as unknown as KubernetesObject;

@@ -77,7 +77,8 @@ test('a helmfile runs no hook and no command, and reads nothing outside', async 
   const { edit, lint, root, write } = createRepositoryFixture(context, chartAt('chart'), [
     'helmfile',
   ]);
-  const [ran, outside] = [join(root, 'ran'), write('outside.yaml', 'size: 1Gi')];
+  const ran = join(root, 'ran');
+  const outside = write('outside.yaml', 'size: 1Gi');
   const templates = {
     exec: `{{ exec "touch" (list "${ran}") }}`,
     hidden: `{{ print "}}" (exec "touch" (list "${ran}")) }}`,

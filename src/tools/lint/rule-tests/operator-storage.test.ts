@@ -27,10 +27,8 @@ test.each([
 
 test('the storage of list items is compared by item name', () => {
   const type = 'postgres-operator.crunchydata.com/v1beta1 PostgresCluster';
-  const [a, b] = [
-    { name: 'a', dataVolumeClaimSpec: claim('1Gi') },
-    { name: 'b', dataVolumeClaimSpec: claim('2Gi') },
-  ];
+  const a = { name: 'a', dataVolumeClaimSpec: claim('1Gi') };
+  const b = { name: 'b', dataVolumeClaimSpec: claim('2Gi') };
   expect(change(type, { instances: [a, b] }, { instances: [b, a] })).toBe('');
   expect(change(type, { instances: [a] }, { instances: [b] })).toMatch(
     /^error: .*even the primary/,

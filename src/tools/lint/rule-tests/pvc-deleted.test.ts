@@ -13,7 +13,8 @@ import {
 const found = linesOf('pvc-deleted');
 
 test('removing a PVC from the release is an error, unless it has the keep annotation or is already gone', () => {
-  const [previous, current] = [[claim('db')], [set('db')]];
+  const previous = [claim('db')];
+  const current = [set('db')];
   expect(found({ previous, current })).toMatch(/^error: .*annotate .*resource-policy=keep/);
   const kept = annotated(claim('db'), { 'helm.sh/resource-policy': 'keep' });
   expect(found({ previous: [kept], current })).toBe('');

@@ -38,7 +38,8 @@ test('immutable changes to Services and PVCs are reported, and the fix never del
   expect(found({ previous: service({}), current: service({ clusterIP: 'None' }) })).toMatch(
     /^error: .*clusterIP/,
   );
-  const [named, unnamed] = [[claim('db', { storageClassName: 'fast' })], [claim('db')]];
+  const named = [claim('db', { storageClassName: 'fast' })];
+  const unnamed = [claim('db')];
   expect(found({ previous: named, current: unnamed })).toMatch(
     /^error: [^;]*storageClassName[^;]*$/,
   );

@@ -80,7 +80,8 @@ function startSecondsOf(pod: Pod | undefined): number {
   const ready = findCondition(pod?.status?.conditions, 'Ready');
   const [main] = pod?.status?.containerStatuses ?? [];
   const began = main?.restartCount ? main.state?.running?.startedAt : pod?.status?.startTime;
-  const [fromMs, untilMs] = [parseTime(began), parseTime(ready?.lastTransitionTime)];
+  const fromMs = parseTime(began);
+  const untilMs = parseTime(ready?.lastTransitionTime);
   if (ready?.status !== 'True' || fromMs === undefined || untilMs === undefined) {
     return START_SECONDS;
   }

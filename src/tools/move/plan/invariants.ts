@@ -15,10 +15,8 @@ export function assertKeepsData(view: MoveView, step: MoveStep): void {
     const { whenDeleted, whenScaled } = step.shape.persistentVolumeClaimRetentionPolicy ?? {};
     assert(whenDeleted === 'Retain' && whenScaled === 'Retain', 'PVCs are retained during a move');
     const other = view[otherSide(step.side)];
-    const [before, elsewhere] = [
-      runningOrdinalsOf(view[step.side].set),
-      runningOrdinalsOf(other.set),
-    ];
+    const before = runningOrdinalsOf(view[step.side].set);
+    const elsewhere = runningOrdinalsOf(other.set);
     for (const ordinal of runningOrdinalsOf({ spec: step.shape } as AnySet)) {
       const isFree = !elsewhere.includes(ordinal) && !hasPod(other, ordinal);
       assert(before.includes(ordinal) || isFree, `member ${ordinal} runs in one cluster only`);

@@ -243,7 +243,8 @@ export function moveWarningsOf(survey: PreMoveState, { isAtOnce }: MoveSettings)
   };
   const spareIn = ({ claims }: Pick<SideView, 'claims'>) =>
     claims.map(nameOf).filter((name) => isOfSet(name) && !moving.has(name));
-  const [behind, outdated] = [spareIn(source), spareIn(target)];
+  const behind = spareIn(source);
+  const outdated = spareIn(target);
   const single = source.claims.filter(
     (claim) => moving.has(nameOf(claim)) && isReadWriteOncePod(claim),
   );

@@ -57,7 +57,8 @@ export const overriddenFieldsPatch = (set: AnySet, shape: OverriddenFields) =>
 
 /** A merge patch of the spec after which the named fields are as in `wanted`. */
 export function patchOfFields(set: AnySet, wanted: object, fields: readonly string[]): object {
-  const [before, after] = [{ ...set.spec }, wanted] as Record<string, unknown>[];
+  const before = { ...set.spec } as Record<string, unknown>;
+  const after = wanted as Record<string, unknown>;
   const given = fields.filter((field) => (before?.[field] ?? after?.[field]) !== undefined);
   return Object.fromEntries(given.map((one) => [one, replacing(before?.[one], after?.[one])]));
 }

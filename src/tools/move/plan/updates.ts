@@ -59,7 +59,8 @@ function changesOf({ home, away, record }: MoveView): Changes {
   const differing = fields.filter((field) => now.home[field] !== now.away[field]);
   const changed = (side: MoveSide) =>
     differing.filter((one) => now[side][one] !== noted[side][one]);
-  const [atHome, atTarget] = [changed('home'), changed('away')];
+  const atHome = changed('home');
+  const atTarget = changed('away');
   const onBoth = atHome.filter((field) => atTarget.includes(field));
   const only = (list: string[]) => list.filter((field) => !onBoth.includes(field));
   return { now, onBoth, ahead: { home: only(atHome), away: only(atTarget) } };

@@ -34,7 +34,8 @@ export function ownerMarksOf(object: KubernetesObject): OwnerMark[] {
 
 function fluxMarks({ metadata: { labels = {} } }: KubernetesObject): OwnerMark[] {
   return Object.entries(FLUX_KINDS).flatMap(([kind, { group, labels: prefix }]) => {
-    const [name, namespace] = [labels[`${prefix}/name`], labels[`${prefix}/namespace`]];
+    const name = labels[`${prefix}/name`];
+    const namespace = labels[`${prefix}/namespace`];
     return name ? { tool: 'Flux', group, kind, namespace, name } : [];
   });
 }

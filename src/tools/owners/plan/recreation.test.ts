@@ -34,7 +34,8 @@ const stepsOf = (old: AnySet, wanted: AnySet, allowsLaterSteps: boolean) =>
 test.each([true, false])(
   'replacing an emptyDir with a PVC gives a warning before the step that deletes the set (later steps: %s)',
   (allowsLaterSteps) => {
-    const [old, wanted] = [setWith({ emptyDirs: ['d:/data'] }), setWith({ claims: ['d:/data'] })];
+    const old = setWith({ emptyDirs: ['d:/data'] });
+    const wanted = setWith({ claims: ['d:/data'] });
     const [warning, deletion] = stepsOf(old, wanted, allowsLaterSteps);
     expect(warning?.how).toContain('A PVC replaces the emptyDir at /data');
     expect(deletion?.commands?.[0]?.args[0]).toBe('delete');

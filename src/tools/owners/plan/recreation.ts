@@ -109,7 +109,8 @@ function resizeSteps(template: Template, recreation: Recreation): Step[] {
   const { old, wanted, claimsOf } = recreation;
   const name = nameOf(template);
   const to = sizeOf(templatesOf(wanted).find((one) => nameOf(one) === name));
-  const [from, claims] = [sizeOf(template), claimsOf(name)];
+  const from = sizeOf(template);
+  const claims = claimsOf(name);
   if (!from || !to || claims.length === 0) return [];
   const obstacle = resizeObstacle({ template: name, from, to }, claims[0], recreation.storage);
   if (obstacle !== undefined) return [{ how: obstacle }];

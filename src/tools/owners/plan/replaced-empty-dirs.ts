@@ -5,7 +5,8 @@ import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 
 /** Warns if a PVC takes the place of an emptyDir. It accepts any workload with a pod template. */
 export function emptyDirWarning(old: KubernetesObject, next: KubernetesObject): string | undefined {
-  const [before, after] = [volumesOf(old), volumesOf(next)];
+  const before = volumesOf(old);
+  const after = volumesOf(next);
   const persistent = after.mounts.filter(({ name }) => after.claims.has(name));
   const isKept = (mount: Mount) =>
     after.mounts.some(({ name, path }) => after.emptyDirs.has(name) && path === mount.path);

@@ -104,7 +104,8 @@ export function pausePatchesOf(object: KubernetesObject) {
   if (!found) return undefined;
   const { path, value } = found;
   const present = path.reduce(descend, object as unknown as Json | undefined) ?? null;
-  const [suspend, resume] = [path.reduceRight(wrap, value), path.reduceRight(wrap, present)];
+  const suspend = path.reduceRight(wrap, value);
+  const resume = path.reduceRight(wrap, present);
   return { isPaused: present === value, suspend, resume };
 }
 

@@ -62,7 +62,8 @@ function supportCauses({ status }: Pod): StatusCause[] {
 }
 
 function podLevelCauses({ spec }: Pod, { spec: old }: Pod): StatusCause[] {
-  const [now, before] = [spec?.resources, old?.resources];
+  const now = spec?.resources;
+  const before = old?.resources;
   if (!isSet(now) && !isSet(before)) return [];
   const path = SPEC.child('resources');
   if (before && !now) return [forbidden(path, 'pod-level resources cannot be removed')];
@@ -78,7 +79,8 @@ function isSet(resources: Resources): boolean {
 }
 
 function orderCauses(pod: Pod, old: Pod, list: (typeof LISTS)[number]): StatusCause[] {
-  const [now, before] = [pod.spec?.[list] ?? [], old.spec?.[list] ?? []];
+  const now = pod.spec?.[list] ?? [];
+  const before = old.spec?.[list] ?? [];
   const path = SPEC.child(list);
   if (now.length !== before.length) {
     return [forbidden(path, `${list} may not be added or removed on resize`)];

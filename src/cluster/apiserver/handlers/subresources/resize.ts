@@ -33,7 +33,8 @@ function resizeStrategy(): UpdateStrategy {
       bumpGenerationIfChanged(pod, old as Pod);
     },
     validate(object, old) {
-      const [pod, before] = [object as Pod, old as Pod];
+      const pod = object as Pod;
+      const before = old as Pod;
       const refused = unresizablePodCause(before);
       if (refused) return [refused];
       return [...validateMetadataAndSpec(pod), ...validatePodResize(pod, before)];

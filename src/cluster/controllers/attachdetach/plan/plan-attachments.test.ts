@@ -91,7 +91,8 @@ test('a volume is detached without waiting for an unmount if its node is deleted
 });
 
 test('a ReadWriteOnce volume is never attached to two nodes', () => {
-  const [first, second] = [pod('a'), pod('b')];
+  const first = pod('a');
+  const second = pod('b');
   expect(plan({ pods: [first, second] })).toEqual({
     ...NOTHING,
     attach: ['a'],

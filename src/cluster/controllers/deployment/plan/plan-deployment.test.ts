@@ -202,7 +202,8 @@ class Pods {
     const chosen = sets[this.#random.integer(sets.length)];
     this.#world.sets = sets.map((set) => {
       if (set !== chosen) return set;
-      const [name, size] = [set.metadata.uid ?? '', set.spec?.replicas ?? 0];
+      const name = set.metadata.uid ?? '';
+      const size = set.spec?.replicas ?? 0;
       // It counts first, and then removes those that are not ready before others.
       const before = this.#ready.get(name) ?? 0;
       const counts = { availableReplicas: before, readyReplicas: before };

@@ -198,7 +198,8 @@ function outdated({ spec }: Deployment, { oldSets }: DeploymentReplicaSets): Rep
   const living = oldSets.filter((set) => !isTerminating(set));
   const tooMany = Math.max(living.length - (spec?.revisionHistoryLimit ?? living.length), 0);
   const ordered = living.toSorted((left, right) => {
-    const [a, b] = [revisionOf(left), revisionOf(right)];
+    const a = revisionOf(left);
+    const b = revisionOf(right);
     if (a === undefined || b === undefined || a === b) return byCreation(left, right);
     return a < b ? -1 : 1;
   });

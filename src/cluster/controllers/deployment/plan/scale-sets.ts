@@ -122,7 +122,8 @@ function spareAvailable(deployment: Deployment, sizes: Map<ReplicaSet, number>):
     sum(({ size, serving }) => serving - size),
   );
   if (spared <= 0) return;
-  let [more, less] = [spared, spared];
+  let more = spared;
+  let less = spared;
   for (const { set, size, serving } of all) {
     const change = within(serving - size, serving > size ? more : -less);
     if (change > 0) more -= change;

@@ -29,10 +29,8 @@ function numberOf({ metadata }: Pod, annotation: string): number | undefined {
  * and those that were ignored.
  */
 export function earlierFailures(pod: Pod): { counted: number; ignored: number } {
-  const [counted = 0, ignored = 0] = [
-    numberOf(pod, FAILURE_COUNT_ANNOTATION),
-    numberOf(pod, IGNORED_FAILURE_COUNT_ANNOTATION),
-  ];
+  const counted = numberOf(pod, FAILURE_COUNT_ANNOTATION) ?? 0;
+  const ignored = numberOf(pod, IGNORED_FAILURE_COUNT_ANNOTATION) ?? 0;
   return { counted, ignored };
 }
 

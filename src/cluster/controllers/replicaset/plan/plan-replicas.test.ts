@@ -66,10 +66,8 @@ test('a scale-down deletes unscheduled, unready, young and restarted pods first,
 });
 
 test('a scale-down prefers a pod on a node with more pods of the same owner', () => {
-  const [here, there] = [
-    podOf('here', { readySeconds: 9 }),
-    podOf('there', { readySeconds: 9, node: 'b' }),
-  ];
+  const here = podOf('here', { readySeconds: 9 });
+  const there = podOf('there', { readySeconds: 9, node: 'b' });
   const sibling = podOf('sibling', { node: 'b', readySeconds: 9 });
   expect(removed([here, there], 1, [here, there, sibling])).toEqual(['there']);
 });

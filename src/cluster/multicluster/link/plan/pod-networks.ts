@@ -13,7 +13,8 @@ function bitsOf(range: string): string {
 }
 
 function intersect(one: string, other: string): boolean {
-  const [left, right] = [bitsOf(one), bitsOf(other)];
+  const left = bitsOf(one);
+  const right = bitsOf(other);
   return (
     one.includes(':') === other.includes(':') && (left.startsWith(right) || right.startsWith(left))
   );

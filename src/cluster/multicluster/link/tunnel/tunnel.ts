@@ -82,7 +82,8 @@ export class LinkTunnel implements Tunnel {
     const carriesPods = this.#tools.carriesPods && this.#told?.carriesPods;
     const limit = carriesPods ? undefined : API_ONLY;
     const message = isUp ? limit : (listen ?? dial ?? 'waiting for the other cluster');
-    const [port, peerPort] = [this.#port, this.#peerPort];
+    const port = this.#port;
+    const peerPort = this.#peerPort;
     return {
       isUp,
       ...(message && { message }),
@@ -130,7 +131,10 @@ export class LinkTunnel implements Tunnel {
 
   #changed(): void {
     if (this.#isClosed) return;
-    if (this.state.isUp) [this.#tries, this.#problems.dial] = [0, undefined];
+    if (this.state.isUp) {
+      this.#tries = 0;
+      this.#problems.dial = undefined;
+    }
     this.#options.onState();
     const { listen, dial } = this.#options.settings;
     const lacks = (listen && !this.#listener) || (dial && !(this.#asking && this.#answering));
@@ -174,7 +178,8 @@ export class LinkTunnel implements Tunnel {
 
   async #dial(role: ConnectionRole): Promise<void> {
     const { settings } = this.#options;
-    const [host, port] = [settings.dial?.host, this.#peerPort];
+    const host = settings.dial?.host;
+    const port = this.#peerPort;
     if (host === undefined || port === undefined || this.#isClosed) return;
     try {
       this.#take(await tlsHandshake(await this.#tools.dial(host, port), settings, role), role);
@@ -215,7 +220,8 @@ export class LinkTunnel implements Tunnel {
     news.once('close', () => {
       session.destroy();
       if (this.#asking !== session) return;
-      [this.#asking, this.#told] = [undefined, undefined];
+      this.#asking = undefined;
+      this.#told = undefined;
       this.#changed();
     });
   }

@@ -56,7 +56,8 @@ describe('the records of a Service', () => {
       { name: 'http', port: 80, protocol: 'TCP' },
       { name: '', port: 81, protocol: 'TCP' },
     ];
-    const [name, target] = ['nginx.shop.svc.cluster.local', 'web-0.nginx.shop.svc.cluster.local'];
+    const name = 'nginx.shop.svc.cluster.local';
+    const target = 'web-0.nginx.shop.svc.cluster.local';
     expect(sliceRecords(headless, slice([web0], ports), zone)).toMatchObject([
       { name, serves: { target, ports: [80, 81] } },
       { name: `_http._tcp.${name}`, serves: { target, ports: [80] } },

@@ -25,7 +25,8 @@ export function mergePortRoutes(sites: readonly PortRoutes[]): PortRoutes {
 }
 
 function byPrecedence(one: ProxyRule, other: ProxyRule): number {
-  const [ours, theirs] = [meritsOf(one), meritsOf(other)];
+  const ours = meritsOf(one);
+  const theirs = meritsOf(other);
   const differences = ours.map((merit, index) => (theirs[index] ?? 0) - merit);
   return bySpecificHost(one.hostname, other.hostname) || (differences.find(Boolean) ?? 0);
 }

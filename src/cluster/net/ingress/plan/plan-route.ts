@@ -44,7 +44,8 @@ const PATH_TYPES: Readonly<Record<string, ProxyMatch['pathType']>> = {
 
 export function planRoute(route: Route, facts: RoutingLookups): RoutePlan {
   const source = `${route.kind} ${keyOf(route)}`;
-  const [unresolved, invalid]: [RoutingProblem[], RoutingProblem[]] = [[], []];
+  const unresolved: RoutingProblem[] = [];
+  const invalid: RoutingProblem[] = [];
   const backendOf = (reference: BackendReference): Backend => {
     const found = upstreamOf(route, reference, facts);
     if ('reason' in found) unresolved.push(found);

@@ -18,7 +18,8 @@ const ask = (port: Partial<ContainerPort>, phase = 'Running', hostNetwork = fals
 };
 
 it("a hostPort is opened on the machine, at the pod's hostIP if it has one", () => {
-  const [node, own] = ['10.244.0.1', '127.0.0.9'];
+  const node = '10.244.0.1';
+  const own = '127.0.0.9';
   expect(ask({})).toEqual([{ inside: [node, '127.0.0.1'], outside: ['127.0.0.1'] }]);
   expect(ask({ hostIP: own })).toEqual([{ inside: [own], outside: [own] }]);
   expect(ask({ hostIP: node })).toEqual([{ inside: [node], outside: [] }]);

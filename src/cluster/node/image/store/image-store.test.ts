@@ -131,7 +131,8 @@ test('removing the last name of an image removes the image and its digests', asy
 test('using an image updates its last-used time, which delays its garbage collection', async () => {
   const clock = new ManualClock(1_000_000);
   const { store } = await newBench({ clock });
-  const [old, used] = [await imageWith('old'), await imageWith('used')];
+  const old = await imageWith('old');
+  const used = await imageWith('used');
   await bring(store, old, `${NAME}:old`);
   await bring(store, used, `${NAME}:used`);
   store.touch(old.id);
@@ -180,7 +181,8 @@ test('a partial download is handed to exactly one of two later imports, which ca
   writeFileSync(first.blobFile(digest), 'half');
   await first.close();
   await first.close();
-  const [second, third] = [store.beginImport(), store.beginImport()];
+  const second = store.beginImport();
+  const third = store.beginImport();
   expect(readFileSync(second.blobFile(digest), 'utf8')).toBe('half');
   expect(existsSync(third.blobFile(digest))).toBe(false);
   expect(() => second.blobFile('sha256:../../x')).toThrow('is not a valid digest');

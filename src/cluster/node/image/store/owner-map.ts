@@ -28,7 +28,8 @@ export async function attributeMap(
       code: 'ORD_IMAGE_STORE',
       what: 'cannot enter the user namespace for layers',
     });
-  const [users, groups] = [parseMap(await read('uid_map')), parseMap(await read('gid_map'))];
+  const users = parseMap(await read('uid_map'));
+  const groups = parseMap(await read('gid_map'));
   // Only the machine's root may write trusted attributes.
   const isMachine = users.some(({ first, count }) => first === 0 && count >= 2 ** 32 - 1);
   return (attributes) => {

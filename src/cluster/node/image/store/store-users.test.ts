@@ -39,7 +39,8 @@ function register(name: string): string {
 }
 
 test('an image that a container of any cluster uses is kept until that cluster is removed', async () => {
-  const [here, there] = [register('here'), register('there')];
+  const here = register('here');
+  const there = register('there');
   mkdirSync(here);
   recordContainer(there, image);
   expect(store.users().get(image)).toEqual([{ pod: 'pod', image: 'app:dev' }]);

@@ -61,7 +61,9 @@ test.for([
 
 test('a call list can branch on an error, on zero and on a positive result', () => {
   const list = new SyscallList({ errors: 2 });
-  const [zero, positive, failed] = [list.label(), list.label(), list.label()];
+  const zero = list.label();
+  const positive = list.label();
+  const failed = list.label();
   list.call('chdir', [list.text('/')], { onZero: zero });
   list.exit(1);
   list.place(zero);

@@ -136,7 +136,8 @@ export class SyscallList {
     });
     const next = position + (result === undefined ? 1 : 2);
     const error = onError === 'continue' ? next : (onError ?? this.#failure(failure));
-    const [afterZero, afterPositive] = [onZero ?? next, onPositive ?? next];
+    const afterZero = onZero ?? next;
+    const afterPositive = onPositive ?? next;
     const word =
       result === undefined
         ? this.#entry(error, afterZero, afterPositive)
@@ -174,7 +175,8 @@ export class SyscallList {
 
   /** Ends the program, as a failed call does, unless the low half of `word` is 0. */
   check(word: Word, failure: string): void {
-    const [failed, fine] = [this.label(), this.label()];
+    const failed = this.label();
+    const fine = this.label();
     this.branch(word, { mask: LOW_HALF, set: failed, clear: fine });
     this.place(failed);
     this.compute(this.#lastResult, word, { mask: LOW_HALF, add: -(2 ** 32) });

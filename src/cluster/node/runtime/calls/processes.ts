@@ -15,7 +15,9 @@ const END_OF_TRANSMISSION = '\x04';
  * child's PID.
  */
 export function fork(list: SyscallList, work: () => void, flags = 0): Word {
-  const [child, parent, pid] = [list.label(), list.label(), list.word()];
+  const child = list.label();
+  const parent = list.label();
+  const pid = list.word();
   list.call('clone', [SIGCHLD | flags, 0, 0, 0, 0], {
     result: pid,
     onZero: child,
@@ -52,7 +54,9 @@ export function resetSignalAction(list: SyscallList, signal: number): void {
  * Copies until end of input. Bytes that cannot be written are dropped, so the source never blocks.
  */
 export function copyBytes(list: SyscallList, from: Argument, to: Argument): void {
-  const [next, end, length] = [list.label(), list.label(), list.word()];
+  const next = list.label();
+  const end = list.label();
+  const length = list.word();
   const memory = [PROTECT.READ | PROTECT.WRITE, MAP.PRIVATE | MAP.FIXED | MAP.ANONYMOUS, -1, 0];
   list.call('mmap', [BUFFER_ADDRESS, COPY_BYTES, ...memory], { onError: end });
   list.place(next);
@@ -80,7 +84,9 @@ export function copyInput(list: SyscallList, from: Argument, terminal: Argument)
 
 /** Two ends of a new pipe. */
 export function pipe(list: SyscallList): { reader: Word; writer: Word } {
-  const [both, reader, writer] = [list.word(), list.word(), list.word()];
+  const both = list.word();
+  const reader = list.word();
+  const writer = list.word();
   list.call('pipe2', [both.word, 0], { failure: 'cannot create a pipe' });
   const half = { mask: 0xffff_ffff };
   list.compute(reader, both, half);
@@ -95,7 +101,8 @@ export function writeText(
   { text, optional = false }: { text: string; optional?: boolean },
 ): void {
   const done = list.label();
-  const [file, bytes] = [list.word(), Buffer.from(text)];
+  const file = list.word();
+  const bytes = Buffer.from(text);
   const failure = `cannot write ${path}`;
   const onError = optional ? { onError: done } : { failure };
   list.call('openat', [AT_FDCWD, list.text(path), OPEN.WRONLY], { result: file, ...onError });
@@ -136,7 +143,9 @@ export function openTerminal(list: SyscallList, { master, uid }: { master: numbe
 /** Converts a wait4 status to a shell-style exit code. */
 export function exitCode(list: SyscallList, status: Word): Word {
   const code = list.word();
-  const [killed, exited, done] = [list.label(), list.label(), list.label()];
+  const killed = list.label();
+  const exited = list.label();
+  const done = list.label();
   list.branch(status, { mask: 0x7f, set: killed, clear: exited });
   list.place(exited);
   list.compute(code, status, { rotate: 8, mask: 0xff });

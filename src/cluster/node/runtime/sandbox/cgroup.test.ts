@@ -29,7 +29,8 @@ test('cgroup v2: enables the cpu controller for child cgroups, and writes the li
 });
 
 test("cgroup v1: creates a cgroup with the limits in each controller's hierarchy", () => {
-  const [memory, cpu] = [join(top, 'memory'), join(top, 'cpu')];
+  const memory = join(top, 'memory');
+  const cpu = join(top, 'cpu');
   const dirs = createCgroups({ version: 1, memory, cpu }, 'c', limits);
   expect(dirs).toEqual([join(memory, 'c'), join(cpu, 'c')]);
   const files = ['memory/c/memory.limit_in_bytes', 'cpu/c/cpu.cfs_quota_us', 'cpu/c/cpu.shares'];

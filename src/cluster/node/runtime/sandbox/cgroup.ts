@@ -38,7 +38,8 @@ export function probeCgroups(): CgroupAbility {
     const dir = path === undefined ? undefined : join(mount, path, GROUP_NAME);
     return dir !== undefined && canMakeGroups(dir) ? dir : undefined;
   };
-  const [memory, cpu] = [parent('memory'), parent('cpu')];
+  const memory = parent('memory');
+  const cpu = parent('cpu');
   return { version: memory || cpu ? 1 : undefined, memory, cpu };
 }
 

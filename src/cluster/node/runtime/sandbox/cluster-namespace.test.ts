@@ -83,7 +83,8 @@ describe.skipIf(skip)('cluster namespace', () => {
     const line = command(argv);
     const agent = spawn(line.command, line.args, { stdio: ['ignore', 'pipe', 'pipe', fd] });
     closeSync(fd);
-    let [output, errors] = ['', ''];
+    let output = '';
+    let errors = '';
     agent.stdout?.on('data', (chunk: Buffer) => (output += chunk.toString()));
     agent.stderr?.on('data', (chunk: Buffer) => (errors += chunk.toString()));
     await waitFor('the agent', () => output.includes('\n') || agent.exitCode !== null);

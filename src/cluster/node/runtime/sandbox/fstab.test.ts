@@ -9,9 +9,11 @@ test.each([
 ])(
   'a mount list that takes %i ms to read is cached for %i ms, and excludes the mounts of pods',
   (readMs, keptMs) => {
-    let [nowMs, reads] = [0, 0];
+    let nowMs = 0;
+    let reads = 0;
     const mounts = cachedHostMounts({ now: () => nowMs } as Clock, () => {
-      [nowMs, reads] = [nowMs + readMs, reads + 1];
+      nowMs = nowMs + readMs;
+      reads = reads + 1;
       const paths = ['/opt', '/run', '/run/netns/a', '/run/ordinal/shm/a'];
       return paths.map((path) => ({ path, options: [] }));
     });

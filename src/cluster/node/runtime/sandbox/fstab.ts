@@ -67,7 +67,8 @@ export function hostMounts(): HostMount[] {
   const lines = readTextOrEmpty('/proc/self/mountinfo').split('\n');
   return lines.flatMap((line) => {
     const fields = line.split(' ');
-    const [path, options] = [fields[4], fields[5]];
+    const path = fields[4];
+    const options = fields[5];
     if (path === undefined || options === undefined) return [];
     return { path: unescapeField(path), options: options.split(',') };
   });

@@ -16,7 +16,8 @@ export function identityFiles(
   user: ContainerConfig['user'],
   original: (path: string) => string,
 ): IdentityFile[] {
-  const [passwd, group] = [original('/etc/passwd'), original('/etc/group')];
+  const passwd = original('/etc/passwd');
+  const group = original('/etc/group');
   return [
     { path: '/etc/hosts', content: hostsFile(pod.config, pod.ip, readTextOrEmpty('/etc/hosts')) },
     { path: '/etc/hostname', content: `${pod.config.hostname}\n` },

@@ -76,7 +76,8 @@ function openTree(list: SyscallList, entry: FstabEntry, users: Word | undefined)
 
 function placeTree(list: SyscallList, entry: FstabEntry, tree: Word): void {
   const { target, propagation } = entry;
-  const [place, failure] = [list.text(target), `mount ${target}`];
+  const place = list.text(target);
+  const failure = `mount ${target}`;
   const from = [tree, list.text('')];
   list.call('move_mount', [...from, AT_FDCWD, place, MOVE_MOUNT_F_EMPTY_PATH], { failure });
   close(list, tree);
@@ -115,7 +116,9 @@ function mountOne(list: SyscallList, { source, target, type, options }: FstabEnt
  * `nodev` file system.
  */
 function mountDevice(list: SyscallList, { target }: FstabEntry, device: DeviceFile): void {
-  const [file, place, failure] = [list.text(device.path), list.text(target), `mount ${target}`];
+  const file = list.text(device.path);
+  const place = list.text(target);
+  const failure = `mount ${target}`;
   const mask = list.word();
   list.call('umask', [0], { result: mask });
   list.call('setfsgid', [device.group], { onError: 'continue' });

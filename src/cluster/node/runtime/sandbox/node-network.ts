@@ -38,7 +38,9 @@ END`;
 
 /** The routing rule is added last, so that nothing changes until the namespace is ready. */
 function script(nodeIndex: number, address: string): string {
-  const [file, link, table] = [fileOf(nodeIndex), `node${nodeIndex}`, FIRST_TABLE + nodeIndex];
+  const file = fileOf(nodeIndex);
+  const link = `node${nodeIndex}`;
+  const table = FIRST_TABLE + nodeIndex;
   const mac = macOfAddress(address);
   const toServer = (ports: string) =>
     `rule add pref ${ROUTING_RULE_PRIORITIES.ofTheServer} to ${address} ${ports} lookup local`;

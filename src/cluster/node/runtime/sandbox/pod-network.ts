@@ -126,7 +126,8 @@ function creation(pod: PodRecord): SyscallList {
  * must fail here as it would elsewhere.
  */
 function mountSharedMemory(list: SyscallList, pod: PodRecord): void {
-  const [type, place] = [list.text('tmpfs'), list.text(podSharedMemory(pod))];
+  const type = list.text('tmpfs');
+  const place = list.text(podSharedMemory(pod));
   const flags = MOUNT.NOSUID | MOUNT.NODEV | MOUNT.NOEXEC;
   const failure = "cannot mount the pod's shared memory";
   list.call('mount', [type, place, type, flags, list.text('mode=1777,size=64m')], { failure });

@@ -70,7 +70,9 @@ function inheritNothing(list: SyscallList): void {
   header.writeUInt32LE(CAPABILITY_VERSION);
   const address = list.bytes(header);
   // Two sets of effective, permitted and inheritable, 32 bits each.
-  const [first, second, third] = [list.word(), list.word(), list.word()];
+  const first = list.word();
+  const second = list.word();
+  const third = list.word();
   list.call('capget', [address, first.word]);
   list.compute(second, second, { mask: -(2 ** 32) });
   list.compute(third, third, { mask: 0xffff_ffff });

@@ -317,7 +317,8 @@ class Checker {
       const expected = this.#declarations.fieldType(name, field.name);
       if (!expected) this.#fault(`undefined field '${field.name}'`, field);
       else if (!this.#isAssignable(expected, type)) {
-        const [a, b] = [showType(expected), showType(this.#known(type))];
+        const a = showType(expected);
+        const b = showType(this.#known(type));
         const message = `expected type of field '${field.name}' is '${a}' but provided type is '${b}'`;
         this.#fault(message, field);
       }

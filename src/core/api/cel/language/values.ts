@@ -269,7 +269,8 @@ export function isNumeric(value: unknown): value is Numeric {
 
 /** Compares two numbers, and returns -1, 0 or 1. Returns NaN if either is NaN. */
 export function compareNumbers(left: Numeric, right: Numeric): number {
-  const [a, b] = [plainNumber(left), plainNumber(right)];
+  const a = plainNumber(left);
+  const b = plainNumber(right);
   if (Number.isNaN(a) || Number.isNaN(b)) return Number.NaN;
   return a < b ? -1 : a > b ? 1 : 0;
 }

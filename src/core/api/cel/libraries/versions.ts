@@ -57,7 +57,8 @@ function comparePre(left: readonly string[], right: readonly string[]): number {
     const other = right[index];
     if (other === undefined) return 1;
     if (part === other) continue;
-    const [isNumber, isOther] = [/^\d+$/.test(part), /^\d+$/.test(other)];
+    const isNumber = /^\d+$/.test(part);
+    const isOther = /^\d+$/.test(other);
     if (isNumber !== isOther) return isNumber ? -1 : 1;
     if (isNumber) return BigInt(part) < BigInt(other) ? -1 : 1;
     return part < other ? -1 : 1;

@@ -97,7 +97,8 @@ describe('field sets', () => {
 test('API-642: a set in canonical form is taken as it is', () => {
   const stored = { 'f:a': { '.': {}, 'k:{"name":"c"}': { '.': {}, 'f:q': {} } }, 'f:b': {} };
   expect(parseFieldSet(stored)).toBe(stored);
-  const [leaf, member] = [{ 'f:b': { '.': {} } }, { '.': {}, 'f:b': {} }];
+  const leaf = { 'f:b': { '.': {} } };
+  const member = { '.': {}, 'f:b': {} };
   expect([parseFieldSet(leaf), parseFieldSet(member)]).toEqual([{ 'f:b': {} }, { 'f:b': {} }]);
 });
 

@@ -105,7 +105,8 @@ function combineBranches(left: FieldSet, right: FieldSet, keep: Keep): FieldSet 
 function reused(set: FieldSet, original: FieldSet): FieldSet {
   let count = 0;
   for (const element in set) {
-    const [one, other] = [set[element], original[element]];
+    const one = set[element];
+    const other = original[element];
     const areLeaves = one !== undefined && other !== undefined && isEmptySet(one);
     if (one !== other && !(areLeaves && isEmptySet(other))) return set;
     count += 1;
@@ -189,7 +190,8 @@ export function sameFields(left: FieldSet, right: FieldSet): boolean {
   const elements = Object.keys(left);
   if (elements.length !== Object.keys(right).length) return false;
   return elements.every((element) => {
-    const [one, other] = [left[element], right[element]];
+    const one = left[element];
+    const other = right[element];
     return one !== undefined && other !== undefined && sameFields(one, other);
   });
 }

@@ -68,7 +68,8 @@ export interface ListOrder {
  * item therefore counts as if it had been at the end of that list.
  */
 function withVacanciesFilled(live: readonly Json[], merged: readonly Json[], mergeKey: string) {
-  const [liveAt, mergedAt] = [positions(live, mergeKey), positions(merged, mergeKey)];
+  const liveAt = positions(live, mergeKey);
+  const mergedAt = positions(merged, mergeKey);
   const kept = live.filter((item) => mergedAt.has(mergeKeyValueOf(item, mergeKey)));
   const added = merged.filter((item) => !liveAt.has(mergeKeyValueOf(item, mergeKey)));
   return [...kept, ...added].slice(0, live.length);
@@ -115,7 +116,8 @@ export function checkElementOrder(
     if (mergeKeyValueOf(candidate, mergeKey) === mergeKeyValueOf(item, mergeKey)) matched += 1;
   }
   if (matched === plain.length) return;
-  const [ours, theirs] = [goText([...patchItems]), goText([...wanted])];
+  const ours = goText([...patchItems]);
+  const theirs = goText([...wanted]);
   throw failedPatch(
     `The order in patch list:\n${ours}\n doesn't match ${SET_ELEMENT_ORDER_DIRECTIVE} list:\n${theirs}\n`,
   );

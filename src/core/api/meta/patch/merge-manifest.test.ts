@@ -39,7 +39,8 @@ test('lists take the order of the manifest', () => {
 });
 
 test('a port for both TCP and UDP keeps its node ports when the manifest swaps the two', () => {
-  const [tcp, udp] = [{ port: 53 }, { port: 53, protocol: 'UDP' }];
+  const tcp = { port: 53 };
+  const udp = { port: 53, protocol: 'UDP' };
   const stored = [
     { ...tcp, protocol: 'TCP', nodePort: 30_001 },
     { ...udp, nodePort: 30_002 },

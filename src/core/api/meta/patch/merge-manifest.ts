@@ -86,7 +86,8 @@ function mergeMaps({ applied, wanted, live }: Versions<JsonObject>, field: Field
 }
 
 function mergeScalars({ applied, wanted, live }: Versions<Json[]>): Json[] {
-  const [wasApplied, isWanted] = [new Set(applied), new Set(wanted)];
+  const wasApplied = new Set(applied);
+  const isWanted = new Set(wanted);
   return orderItems([...new Set([...live, ...wanted])], { wanted, live, mergeKey: '' }).filter(
     (item) => isWanted.has(item) || !wasApplied.has(item),
   );

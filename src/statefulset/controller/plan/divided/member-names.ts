@@ -88,7 +88,8 @@ export function slicesFor(observation: ClusterObservation, source: Source): Endp
 /** The address is the one that the kubelet reports, which the users of a namespace cannot write. */
 function endpointOf(pod: Pod, { spec }: Service, family: string) {
   const { ip } = pod.status?.podIPs?.find((one) => isIpv6(one.ip) === (family === 'IPv6')) ?? {};
-  const [serving, terminating] = [isReady(pod), isTerminating(pod)];
+  const serving = isReady(pod);
+  const terminating = isTerminating(pod);
   const ready = spec?.publishNotReadyAddresses === true || (serving && !terminating);
   return ip
     ? { addresses: [ip], hostname: nameOf(pod), conditions: { ready, serving, terminating } }

@@ -39,7 +39,8 @@ export function specOfCopies({ spec }: AnySet, { home }: ClusterAssignment): Any
 /** A copy of an earlier release has no record, and one that a user has created has no division. */
 function isEdited(copy: AnySet): boolean {
   const { annotations = {}, generation } = copy.metadata;
-  const [last, isNew] = [annotations[LAST_COPIED], !copy.status?.division];
+  const last = annotations[LAST_COPIED];
+  const isNew = !copy.status?.division;
   if (isNew && annotations[AWAITS_RESTORE] !== undefined) return false;
   return last === undefined ? isNew : last !== versionOf(generation, copy);
 }
@@ -82,7 +83,8 @@ export function withOutsideChange(
   division: ClusterAssignment,
 ): AnySetStatus {
   const { home } = division;
-  const [copy, source] = [seen.get(self)?.set, seen.get(home)?.set];
+  const copy = seen.get(self)?.set;
+  const source = seen.get(home)?.set;
   // Fencing the home is the one change that belongs in a copy.
   const isPending =
     copy &&

@@ -160,7 +160,9 @@ function verdictOf(
 ): Pick<AnySetCondition, 'status' | 'reason' | 'message'> {
   const named = (wanted: ClusterReport['state']) =>
     clusters.filter(({ state }) => state === wanted).map(({ context }) => context);
-  const [lost, refusing, fenced] = [named('Lost'), named('Refuses'), named('Fenced')];
+  const lost = named('Lost');
+  const refusing = named('Refuses');
+  const fenced = named('Fenced');
   if (lost.length > 0) {
     const reason = division && lost.includes(division.home) ? 'HomeLost' : 'ClusterLost';
     const then = division

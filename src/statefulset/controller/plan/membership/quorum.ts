@@ -190,9 +190,11 @@ function quorumWait(
   { healthy, outgoing }: { healthy: number; outgoing: readonly Pod[] },
 ): Wait {
   const { set } = snapshot;
-  const [object, sinceMs] = [podWaitKey(nameOf(pod)), undefined];
+  const object = podWaitKey(nameOf(pod));
+  const sinceMs = undefined;
   if (noSpareMemberMessage(set) !== undefined && !outgoing.includes(pod)) {
-    const [first, last] = [ordinalOf(pod), ordinalOf(pod)];
+    const first = ordinalOf(pod);
+    const last = ordinalOf(pod);
     const waitsFor = targetOf('QuorumOfAll', `${set.kind}/${nameOf(set)}`);
     return { object, ordinals: { first, last }, gate: 'QuorumOfAll', waitsFor, sinceMs };
   }

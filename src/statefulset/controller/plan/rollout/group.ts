@@ -40,7 +40,8 @@ export function isGroupAwaitingUpdate({ group = [] }: Snapshot): boolean {
 
 /** True if `other` is updated before `set`. Sets are sorted by their `order`, and then by name. */
 function comesBefore(other: AnySet, set: AnySet): boolean {
-  const [first = 0, second = 0] = [groupOf(other)?.order, groupOf(set)?.order];
+  const first = groupOf(other)?.order ?? 0;
+  const second = groupOf(set)?.order ?? 0;
   return first === second ? nameOf(other) < nameOf(set) : first < second;
 }
 

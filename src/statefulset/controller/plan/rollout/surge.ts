@@ -92,7 +92,10 @@ function extraMembers(snapshot: Snapshot, most: number): number {
   const { indexOf: indexWithExtra } = desiredOrdinals(withExtra(set, most));
   const update = internedNameOf(revisions.update);
   const availability = { minReadySeconds: set.spec?.minReadySeconds ?? 0, nowMs };
-  let [isBegun, isScaledDown, extra, done] = [false, true, 0, 0];
+  let isBegun = false;
+  let isScaledDown = true;
+  let extra = 0;
+  let done = 0;
   for (const facts of podSummariesOf(pods)) {
     const { ordinal, pod } = facts;
     if (indexOf(ordinal) < 0) {

@@ -462,7 +462,8 @@ describe('hooks', () => {
 
   it('OS-309: the hand-over hook runs in the leader before its update, and in no other member', () => {
     const set = buildOrdinalSet({ hooks, leader, replicas: 2 });
-    const [pod, other] = [buildMember(set, 0, { revision: 'web-old' }), buildMember(set, 1)];
+    const pod = buildMember(set, 0, { revision: 'web-old' });
+    const other = buildMember(set, 1);
     expect(plannedActionTexts(set, [pod, other])).toEqual(['delete web-0 (update)']);
     expect(plannedActionTexts(set, [primary(pod), other])).toEqual(['hook hand-over 1 in web-0']);
     const done = marked(primary(pod), { [HOOK_DONE]: 'hand-over 1' });

@@ -145,7 +145,8 @@ describe('the update revision', () => {
   });
 
   it('SS-530: reuses the old revision with a new number when the template is reverted', () => {
-    const [a, b] = [stored(withImage('a'), 1), stored(withImage('b'), 2)];
+    const a = stored(withImage('a'), 1);
+    const b = stored(withImage('b'), 2);
     const decision = decideUpdateRevision(withImage('a'), [a, b], 0);
     expect(decision).toEqual({ type: 'raise', revision: a, to: 3 });
   });

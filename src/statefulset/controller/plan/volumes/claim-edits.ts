@@ -121,7 +121,8 @@ const isMutable = (field: string) =>
  * nothing to a PVC that exists.
  */
 function differs(field: string, present: ClaimFields, wanted: ClaimFields): boolean {
-  const [from, to] = [present.get(field), wanted.get(field)];
+  const from = present.get(field);
+  const to = wanted.get(field);
   if (field === SIZE) return isSmallerSize(to as string | undefined, from as string | undefined);
   if (isMutable(field)) return from !== to;
   return (to !== undefined || field === STORAGE_CLASS) && !semanticEqual(from, to);

@@ -106,7 +106,8 @@ describe('OS-410: volumes that grow only when their pods are recreated', () => {
 
   it('all PVCs are expanded first, and then the members are replaced as in an update', () => {
     const set = buildOrdinalSet();
-    const [first, second] = [held(0), held(1)];
+    const first = held(0);
+    const second = held(1);
     const begun = grown(set, old(set), { claims: [first, claimOf(1, '1Gi'), claimOf(2, '1Gi')] });
     expect(begun.actions).toContain('grow-claims web-1');
     const all = { claims: [first, second, held(2)] };

@@ -37,7 +37,9 @@ export function planGrowth(
   const { set } = snapshot;
   if (set.kind !== 'OrdinalSet' || !set.spec?.volumeClaimTemplates?.length) return NONE;
   const growth: Pick<ExpansionPlan, 'tasks' | 'waits'> = { tasks: [], waits: [] };
-  let [isUnderWay, isHeldUp, dueAtMs] = [false, false, Infinity];
+  let isUnderWay = false;
+  let isHeldUp = false;
+  let dueAtMs = Infinity;
   for (const member of members) {
     const { ordinal, podName, pod } = member;
     const claims = claimsToExpand(snapshot, member);

@@ -31,7 +31,8 @@ function restartMs(claim: PersistentVolumeClaim, pod: Pod, nowMs: number): numbe
   if (heldMs === undefined || startMs === undefined) return undefined;
   // A timestamp that lies in the future was written before the clock was set back, so it is older
   // than any timestamp in the past.
-  const [isHeldOld, isPodOld] = [isFutureTime(heldMs, nowMs), isFutureTime(startMs, nowMs)];
+  const isHeldOld = isFutureTime(heldMs, nowMs);
+  const isPodOld = isFutureTime(startMs, nowMs);
   if (isHeldOld === isPodOld ? startMs > heldMs : isHeldOld) return undefined;
   if (isHeldOld) return nowMs;
   const isOurs = claim.metadata.annotations?.[PROVISIONER] === LOCAL_PROVISIONER;

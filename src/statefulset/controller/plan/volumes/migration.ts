@@ -88,7 +88,8 @@ function stepOf(
   const { set, claim } = snapshot;
   const { pod } = member;
   const name = nameOf(wanted);
-  const [old, next] = [claim(name), nextOf(snapshot, name)];
+  const old = claim(name);
+  const next = nextOf(snapshot, name);
   const isAsked = needsStorageClassChange(set, old, wanted);
   if (!next) return hasOldVolume(old) && isStable(snapshot, member) ? 'finish' : undefined;
   const copied = copiedVolumes(next);

@@ -61,7 +61,8 @@ function relabel(snapshot: Snapshot, pod: Pod): MemberTask[] {
 }
 
 function markPod({ set }: Snapshot, pod: Pod): MemberTask[] {
-  const [ordinal, mark] = [ordinalOf(pod), pod.metadata.annotations?.[OVERRIDE_ANNOTATION]];
+  const ordinal = ordinalOf(pod);
+  const mark = pod.metadata.annotations?.[OVERRIDE_ANNOTATION];
   if (mark === undefined || isTerminating(pod)) return [];
   const wanted = overrideMark(set, ordinal);
   if (mark === wanted || mark !== legacyOverrideMark(set, ordinal)) return [];

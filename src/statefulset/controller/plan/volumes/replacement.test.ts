@@ -66,7 +66,8 @@ it('OS-413: when the user removes the replace annotation, the controller removes
     const [action] = replacement && 'actions' in replacement ? replacement.actions : [];
     return action?.type === 'update-claims' ? action.claims.update : [];
   };
-  const [data, logs] = [storedClaim('data-web-0'), storedClaim('logs-web-0', { annotations: {} })];
+  const data = storedClaim('data-web-0');
+  const logs = storedClaim('logs-web-0', { annotations: {} });
   const marked = written([
     storedClaim('data-web-0', { annotations: { [REPLACE_VOLUME_ANNOTATION]: 'true' } }),
     logs,

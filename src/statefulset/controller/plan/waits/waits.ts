@@ -140,7 +140,8 @@ export function waitsOfBlockedRanges(
     const next = blocked[at + 1];
     start ??= index;
     if (next !== undefined && (next === index + 1 || areTogether(row, index, next))) continue;
-    const [first, last] = [row.members[start] as Member, row.members[index] as Member];
+    const first = row.members[start] as Member;
+    const last = row.members[index] as Member;
     const ordinals = { first: first.ordinal, last: last.ordinal };
     waits.push({ object: podWaitKey(first.podName), ordinals, gate, waitsFor, sinceMs, ...opens });
     start = undefined;

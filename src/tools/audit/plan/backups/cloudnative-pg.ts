@@ -21,7 +21,8 @@ import {
 } from './source.ts';
 
 const KIND = OPERATED_KINDS.cloudNativePg;
-const [BACKUPS, SCHEDULES] = ['backups.postgresql.cnpg.io', 'scheduledbackups.postgresql.cnpg.io'];
+const BACKUPS = 'backups.postgresql.cnpg.io';
+const SCHEDULES = 'scheduledbackups.postgresql.cnpg.io';
 const DETACHED =
   "This PVC was detached from its CloudNativePG Cluster, so the Cluster's backups lack it.";
 const EDITED =
@@ -47,7 +48,8 @@ export const cloudNativePg: BackupSource = {
     objectsOf(inventory, KIND.resource).length > 0 ? [SCHEDULES] : [],
   index(inventory) {
     const clusters = new Map(objectsOf(inventory, KIND.resource).map((one) => [keyOf(one), one]));
-    const [bases, schedules] = [new EvidenceByClaim<BaseBackup>(), new EvidenceByClaim<string>()];
+    const bases = new EvidenceByClaim<BaseBackup>();
+    const schedules = new EvidenceByClaim<string>();
     for (const backup of objectsOf(inventory, BACKUPS)) {
       bases.add(namespaceOf(backup), fieldOf(backup, 'spec.cluster.name'), baseOf(backup));
     }
@@ -65,7 +67,8 @@ export const cloudNativePg: BackupSource = {
     }
     return (volume) => {
       if (isDetached(volume.claim)) return [{ doubt: DETACHED }];
-      const [namespace, name] = [namespaceOf(volume.claim), operatorResourceOf(KIND, volume)?.name];
+      const namespace = namespaceOf(volume.claim);
+      const name = operatorResourceOf(KIND, volume)?.name;
       const cluster = clusters.get(`${namespace}/${name}`);
       const failure = cluster && archivingFailure(cluster);
       const isArchiving = conditionOf(cluster, 'ContinuousArchiving')?.status === 'True';

@@ -109,7 +109,8 @@ export function backupFinder(
   }));
   const doubtOf = copyChecker(inventory, nowMs);
   return (volume) => {
-    const [copies, doubts]: [AcceptedCopy[], DoubtfulBackup[]] = [[], []];
+    const copies: AcceptedCopy[] = [];
+    const doubts: DoubtfulBackup[] = [];
     let isTarget = false;
     for (const { by, find } of indexes) {
       for (const trace of find(volume)) {

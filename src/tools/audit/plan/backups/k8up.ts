@@ -8,7 +8,8 @@ import { intervalOf } from './interval.ts';
 import { ADDRESS_RESOURCES } from './own-storage.ts';
 import { copyEvidenceAt, EvidenceByClaim, type BackupSource } from './source.ts';
 
-const [SNAPSHOTS, SCHEDULES] = ['snapshots.k8up.io', 'schedules.k8up.io'];
+const SNAPSHOTS = 'snapshots.k8up.io';
+const SCHEDULES = 'schedules.k8up.io';
 const IN_FOLDER =
   'K8up writes to a folder of its pod, and it is unknown which disks have that folder.';
 
@@ -18,7 +19,8 @@ export const k8up: BackupSource = {
   furtherResources: (inventory) =>
     objectsOf(inventory, SNAPSHOTS).length > 0 ? [SCHEDULES, ...ADDRESS_RESOURCES] : [],
   index(inventory) {
-    const [traces, schedules] = [new EvidenceByClaim(), new Map<string, string[]>()];
+    const traces = new EvidenceByClaim();
+    const schedules = new Map<string, string[]>();
     for (const one of objectsOf(inventory, SCHEDULES)) {
       // `@daily-random` is daily, at a time that K8up chooses.
       const schedule = String(fieldOf(one, 'spec.backup.schedule')).replace(/-random$/, '');

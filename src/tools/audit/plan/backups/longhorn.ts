@@ -8,7 +8,8 @@ import { intervalOf } from './interval.ts';
 import { EvidenceByClaim, type BackupSource, type DoubtfulBackup } from './source.ts';
 
 const VOLUMES = 'volumes.longhorn.io';
-const [JOBS, TARGETS] = ['recurringjobs.longhorn.io', 'backuptargets.longhorn.io'];
+const JOBS = 'recurringjobs.longhorn.io';
+const TARGETS = 'backuptargets.longhorn.io';
 const DRIVER = 'driver.longhorn.io';
 const TOOL = { name: 'Longhorn', resource: VOLUMES, usualNamespaces: ['longhorn-system'] };
 
@@ -22,7 +23,8 @@ export const longhorn: BackupSource = {
   ],
   index(inventory) {
     const doubtOfPlace = toolNamespaceChecker(TOOL, inventory);
-    const [byHandle, byVolumeName] = [new EvidenceByClaim(), new EvidenceByClaim()];
+    const byHandle = new EvidenceByClaim();
+    const byVolumeName = new EvidenceByClaim();
     for (const volume of objectsOf(inventory, VOLUMES)) {
       const atMs = timeOf(fieldOf(volume, 'status.lastBackupAt'));
       if (atMs === undefined) continue;

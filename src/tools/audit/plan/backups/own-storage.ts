@@ -6,7 +6,8 @@ import { fieldOf } from '../../../lint/plan/effect/fields.ts';
 import { objectsOf, type Inventory } from '../inventory.ts';
 import type { Volume } from '../volume.ts';
 
-const [SERVICES, INGRESSES] = ['services', 'ingresses.networking.k8s.io'];
+const SERVICES = 'services';
+const INGRESSES = 'ingresses.networking.k8s.io';
 export const ADDRESS_RESOURCES = [SERVICES, INGRESSES];
 
 export const hostsIn = (text: string) =>

@@ -5,12 +5,10 @@ import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { allowsAction } from '../../../../core/api/rbac/policy-rule.ts';
 import { objectsOf, type Inventory } from '../inventory.ts';
 
-const [CLUSTER_ROLES, CLUSTER_BINDINGS, ROLES, BINDINGS] = [
-  'clusterroles.rbac.authorization.k8s.io',
-  'clusterrolebindings.rbac.authorization.k8s.io',
-  'roles.rbac.authorization.k8s.io',
-  'rolebindings.rbac.authorization.k8s.io',
-];
+const CLUSTER_ROLES = 'clusterroles.rbac.authorization.k8s.io';
+const CLUSTER_BINDINGS = 'clusterrolebindings.rbac.authorization.k8s.io';
+const ROLES = 'roles.rbac.authorization.k8s.io';
+const BINDINGS = 'rolebindings.rbac.authorization.k8s.io';
 export const CLUSTER_RBAC = [CLUSTER_ROLES, CLUSTER_BINDINGS];
 export const ALL_RBAC = [...CLUSTER_RBAC, ROLES, BINDINGS];
 

@@ -18,7 +18,8 @@ export const volsync: BackupSource = {
   name: 'VolSync',
   resources: [SOURCES],
   index(inventory) {
-    const [traces, repositories] = [new EvidenceByClaim(), new EvidenceByClaim()];
+    const traces = new EvidenceByClaim();
+    const repositories = new EvidenceByClaim();
     for (const source of objectsOf(inventory, SOURCES)) {
       for (const name of moverClaimsOf(source)) {
         repositories.add(namespaceOf(source), name, [{ isTarget: true }]);

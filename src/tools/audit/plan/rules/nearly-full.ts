@@ -14,7 +14,8 @@ import { listOf, type Inventory } from '../inventory.ts';
 import type { Volume } from '../volume.ts';
 import { resizedClaims } from '../../../owners/plan/resized-claims.ts';
 
-const [WARNING_PERCENT, ERROR_PERCENT] = [85, 95];
+const WARNING_PERCENT = 85;
+const ERROR_PERCENT = 95;
 const MIB = 2 ** 20;
 
 export const nearlyFullRule: AuditRule = ({ volumes, inventory }) =>

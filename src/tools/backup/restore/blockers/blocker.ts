@@ -89,7 +89,8 @@ export async function createBlocker(
   work: OperationContext,
 ): Promise<Pod> {
   const { workload } = wanted;
-  const [namespace, name] = [namespaceOf(workload.object), blockerNameOf(workload)];
+  const namespace = namespaceOf(workload.object);
+  const name = blockerNameOf(workload);
   const exempted = new Map<string, Pod>();
   const exemptRunning = async (all: readonly Pod[]) => {
     for (const pod of all.filter((one) => occupiesNode(one) && isPodOf(workload, one))) {

@@ -64,7 +64,9 @@ export class Blockers {
   #ended = new Set<string>();
 
   constructor(client: Client, scope: BlockerScope, work: OperationContext) {
-    [this.#client, this.#scope, this.#work] = [client, scope, work];
+    this.#client = client;
+    this.#scope = scope;
+    this.#work = work;
   }
 
   /** A dry run of `raise`: throws if a workload's pod template would make `raise` fail. */

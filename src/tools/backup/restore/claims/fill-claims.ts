@@ -333,7 +333,8 @@ async function fill(
       // The helper mounts PVCs by name, so this checks that the PVC is still the one that was
       // created.
       await checkUnused();
-      const [bound, path] = [(await rereadClaim(client, own)) ?? own, mountPathOf(index)];
+      const bound = (await rereadClaim(client, own)) ?? own;
+      const path = mountPathOf(index);
       if (volumeUse === 'none' && !isProvisioned(bound))
         throw handWrittenVolumeError(bound, bound.spec?.volumeName);
       // After a lost answer, `own` was read again, when Kubernetes may have bound any volume to it.

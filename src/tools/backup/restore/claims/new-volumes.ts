@@ -95,7 +95,8 @@ export async function pointVolumeAt(
   own: PersistentVolume,
   { claim, keepsMark }: { readonly claim: PersistentVolumeClaim; readonly keepsMark: boolean },
 ): Promise<void> {
-  const [formerUid, uid] = [own.spec?.claimRef?.uid, uidOf(claim)];
+  const formerUid = own.spec?.claimRef?.uid;
+  const uid = uidOf(claim);
   if (!formerUid) return;
   await retryOnConflict(VOLUME_TRIES_MAX, async () => {
     const volume = await client.resource(persistentVolumes).get({ name: nameOf(own) });

@@ -87,7 +87,8 @@ async function chooseVolume(
   const { spec = {} } = claim;
   const grown = withSizeOf(spec, template);
   const { storageClassName: name, selector: _selector, ...rest } = grown;
-  const [named, volumes] = [namedVolumeOf(claim), await listVolumes(client)];
+  const named = namedVolumeOf(claim);
+  const volumes = await listVolumes(client);
   await refuseTwoReservations(client, claim, volumes);
   const candidates = (volumes ?? []).filter((one) => ownVolumeOf(claim, [one]));
   const own = ownVolumeOf(claim, await withoutLostVolumes(client, candidates));

@@ -135,10 +135,12 @@ function withDataOfLeader(backup: ReadBackup, set: AnySet): ReadBackup {
     Number(ordinalInName(pod, nameOf(set))),
   );
   const running = activeOrdinalsOf(set);
-  const [[leader], [first]] = [current, running];
+  const [leader] = current;
+  const [first] = running;
   if (!record || leader === undefined || first === undefined) return backup;
   if (current.some((one) => running.includes(one))) return backup;
-  const [from, to] = [claimNames(set, leader), claimNames(set, first)];
+  const from = claimNames(set, leader);
+  const to = claimNames(set, first);
   const given = backup.volumes.flatMap((one) => {
     const claim = to[from.indexOf(one.claim)];
     return claim ? { ...one, claim } : [];

@@ -73,7 +73,8 @@ export async function resetRecordsOfCopy(
   client: Client,
   { sets, stored }: { sets: readonly AnySet[]; stored: readonly KubernetesObject[] },
 ): Promise<string[]> {
-  const [api, old] = [client.resource(configMaps), await coordinationRecords(client, sets)];
+  const api = client.resource(configMaps);
+  const old = await coordinationRecords(client, sets);
   const body = { metadata: { annotations: { initialize: null, history: null } } };
   for (const record of old) {
     const name = namespacedName(record);

@@ -43,7 +43,8 @@ export function mountsOtherPart(
   pod: KubernetesObject,
   { claim, workloads }: { readonly claim: string; readonly workloads: readonly KubernetesObject[] },
 ): boolean {
-  const [own, others] = [subPathsOf(claim, workloads), subPathsOf(claim, [pod])];
+  const own = subPathsOf(claim, workloads);
+  const others = subPathsOf(claim, [pod]);
   const isOwn = (path: readonly string[]) =>
     own.some((one) => one.every((segment, index) => segment === path[index]));
   return own.length > 0 && (others.length === 0 || !others.every(isOwn));

@@ -137,7 +137,8 @@ async function presentWorkloads(
   }: { stored: KubernetesObject[]; claims: string[]; refuse: Refuse; isCopy: boolean },
 ) {
   const live = await listWorkloads(client, namespaceOf(stored[0]!));
-  const [workloads, missing]: [KubernetesObject[], KubernetesObject[]] = [[], []];
+  const workloads: KubernetesObject[] = [];
+  const missing: KubernetesObject[] = [];
   const users = claimWorkloads(claims, { live: [], stored, pods: [] });
   for (const { object, claims: own } of users.filter((one) => one.object.kind !== 'Pod')) {
     const present = isSet(object)
@@ -191,7 +192,8 @@ function refuseNewerData(
   { warn }: OperationContext,
 ): void {
   const { workloads, view, refuse } = plan;
-  const [sets, restored] = [workloads.filter(isSet), restoredNames(plan)];
+  const sets = workloads.filter(isSet);
+  const restored = restoredNames(plan);
   const rest = view.claims.filter((claim) => !restored.includes(nameOf(claim)));
   // These PVCs were created by the restore that is now being undone, so they had no previous data
   // to store.
@@ -291,7 +293,8 @@ async function warnOfSecrets(
   { stored, decision }: { stored: KubernetesObject[]; decision: RestoreDecision | undefined },
   { warn }: OperationContext,
 ) {
-  const [changed, absent] = [new Set<string>(), new Set<string>()];
+  const changed = new Set<string>();
+  const absent = new Set<string>();
   for (const secret of stored.filter((one): one is Secret => groupKindOf(one) === '/Secret')) {
     const name = namespacedName(secret);
     if (isHelmRecord(secret)) continue;

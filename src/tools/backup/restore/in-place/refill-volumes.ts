@@ -58,7 +58,8 @@ export class VolumeRefill {
   #helper: Helper | undefined;
 
   constructor(options: RefillOptions, work: OperationContext) {
-    [this.#options, this.#work] = [options, work];
+    this.#options = options;
+    this.#work = work;
     this.#volumes = options.target.volumes.filter(({ loss }) => !loss);
   }
 

@@ -116,7 +116,8 @@ export async function missingMembers(
   { client }: OpenCluster,
   { backup, wanted }: { backup: ReadBackup; wanted: readonly ObjectToRestore[] },
 ): Promise<MissingMembers> {
-  const [members, claims]: [RestoredMember[], string[]] = [[], []];
+  const members: RestoredMember[] = [];
+  const claims: string[] = [];
   const kept: PersistentVolumeClaim[] = [];
   const sets = wanted.map(({ object }) => object).filter(isSet);
   // Sets in several namespaces mean a whole-cluster restore, which assumes an empty cluster, so

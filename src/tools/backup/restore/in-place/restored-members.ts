@@ -100,7 +100,8 @@ export async function restoredMembers(
     const volumes: RestoredVolume[] = [];
     for (const claim of claims) {
       const facts = claimFacts(nameOf(claim), view);
-      const [{ live }, files] = [facts, filesOf(claim)!];
+      const { live } = facts;
+      const files = filesOf(claim)!;
       const isLost = await isVolumeLost(client, live, member.pod);
       const state = claimState({ ...facts, isVolumeLost: isLost }, backup.name);
       const { loss } = treatmentOf(state);

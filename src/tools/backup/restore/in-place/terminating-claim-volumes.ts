@@ -31,7 +31,9 @@ export class TerminatingClaimVolumes {
   readonly #kept = new Set<string>();
 
   constructor(client: Client, volumes: readonly RestoredVolume[], work: OperationContext) {
-    [this.#client, this.#volumes, this.#work] = [client, volumes, work];
+    this.#client = client;
+    this.#volumes = volumes;
+    this.#work = work;
   }
 
   /**

@@ -31,7 +31,8 @@ export function userAdditionsPatch(
     const isMissing = ([key]: [string, string]) => live.metadata[field]?.[key] === undefined;
     return Object.fromEntries(Object.entries(wanted.metadata[field] ?? {}).filter(isMissing));
   };
-  const [present, account] = [live, wanted] as [ServiceAccount, ServiceAccount];
+  const present = live as ServiceAccount;
+  const account = wanted as ServiceAccount;
   const { imagePullSecrets: known = [] } = present;
   const added = (account.imagePullSecrets ?? []).filter(
     ({ name }) => !known.some((one) => one.name === name),

@@ -14,10 +14,8 @@ const defaultClass = (name: string, provisioner: string): StorageClass => ({
   metadata: { name, annotations },
   provisioner,
 });
-const [old, fast] = [
-  defaultClass('old', 'disk.old.example'),
-  defaultClass('fast', 'disk.new.example'),
-];
+const old = defaultClass('old', 'disk.old.example');
+const fast = defaultClass('fast', 'disk.new.example');
 const claim = (mode: string) =>
   ({
     metadata: { namespace: 'shop', name: 'data' },

@@ -61,7 +61,8 @@ export function swapVolumeAdvice(
   one: ReleasedVolume,
   objects: readonly KubernetesObject[],
 ): string {
-  const [name, namespace] = [nameOf(one.claim), namespaceOf(one.claim)];
+  const name = nameOf(one.claim);
+  const namespace = namespaceOf(one.claim);
   const stored = objects.filter((object) => namespaceOf(object) === namespace);
   const users = claimWorkloads([name], { live: [], stored, pods: [] }).map(({ object }) => object);
   const isScalable = (user: KubernetesObject) =>

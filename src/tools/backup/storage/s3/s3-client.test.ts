@@ -31,7 +31,8 @@ it.each([503, 404])(
     const bucket = `away-${code}`;
     const server = await startS3Server(bucket);
     onTestFinished(() => server.stop());
-    const [clock, warnings] = [new ManualClock(0), [] as string[]];
+    const clock = new ManualClock(0);
+    const warnings: string[] = [];
     const patience = {
       clock,
       signal: new AbortController().signal,

@@ -86,7 +86,8 @@ export class S3Refusal extends OrdinalError {
     const [reason] = xmlValuesOf(text, 'Code');
     const why = [reason, xmlValuesOf(text, 'Message')[0]].filter(Boolean).join(': ');
     super('ORD_S3', `${what}: ${why.slice(0, 1000) || `HTTP status ${code}`}`);
-    [this.status, this.reason] = [code, reason];
+    this.status = code;
+    this.reason = reason;
   }
 }
 
@@ -180,7 +181,8 @@ type Caller = (wanted: Call) => Promise<Answer>;
 
 /** The contents of the elements named `element` on all pages of a listing. */
 async function* listing(call: Caller, query: Record<string, string>, element: string) {
-  let [token, bytes] = ['', 0];
+  let token = '';
+  let bytes = 0;
   for (let page = 0; page < PAGES_MAX && bytes < LISTING_BYTES_MAX; page++) {
     const next: Record<string, string> = token === '' ? {} : { 'continuation-token': token };
     const all = { 'list-type': '2', 'encoding-type': 'url', ...query, ...next };

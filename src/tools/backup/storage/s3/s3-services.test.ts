@@ -10,7 +10,8 @@ import { s3Location } from './s3-location.ts';
 import { s3Settings } from './s3-settings.ts';
 import { startS3Server, type S3Server } from '../../testing/s3-server.ts';
 
-const [OLD, NEW] = ['20261220T010000.000Z-shop.web', '20261221T010000.000Z-shop.web'];
+const OLD = '20261220T010000.000Z-shop.web';
+const NEW = '20261221T010000.000Z-shop.web';
 const FILES = { 'backup.yaml': 'format: 1\ncluster: a\n', 'objects.yaml': '' };
 let server: S3Server;
 let place: BackupLocation;

@@ -56,10 +56,8 @@ export async function s3Settings(environment: Environment): Promise<S3Settings> 
 
   const endpoint = endpointFor('STS');
   const clientConfig = { region, requestHandler: STS_TIMEOUTS, ...(endpoint && { endpoint }) };
-  const [webIdentityTokenFile, roleArn] = [
-    variable('AWS_WEB_IDENTITY_TOKEN_FILE'),
-    variable('AWS_ROLE_ARN'),
-  ];
+  const webIdentityTokenFile = variable('AWS_WEB_IDENTITY_TOKEN_FILE');
+  const roleArn = variable('AWS_ROLE_ARN');
   if (webIdentityTokenFile && roleArn && !variable('AWS_PROFILE')) {
     const { fromTokenFile } = await import('./aws-providers.ts');
     const roleSessionName = variable('AWS_ROLE_SESSION_NAME') ?? 'ordinal-backup';

@@ -70,7 +70,8 @@ export const driver: Driver = {
     return {
       async role() {
         const status = await ask('Maintenance/Status', {});
-        const [[own], [leader]] = [fieldsOf(bytesOf(status, 1)[0], 2), fieldsOf(status, 4)];
+        const [own] = fieldsOf(bytesOf(status, 1)[0], 2);
+        const [leader] = fieldsOf(status, 4);
         return own && isDeepStrictEqual(own.value, leader?.value) ? 'leader' : 'follower';
       },
       async write(id) {

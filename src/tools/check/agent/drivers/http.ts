@@ -7,7 +7,9 @@ import { httpClient, type HttpAnswer } from '../http-client.ts';
 
 const VARIABLE = /\$(?:(ID|USER|PASSWORD)\b|\{(ID|USER|PASSWORD)\})/g;
 const PASSWORD = /\$\{?PASSWORD\b/;
-const [BAD_REQUEST, NOT_FOUND, CONFLICT] = [400, 404, 409];
+const BAD_REQUEST = 400;
+const NOT_FOUND = 404;
+const CONFLICT = 409;
 const DENIED = [401, 403];
 const UNSUPPORTED = [NOT_FOUND, 405, 501];
 

@@ -23,7 +23,8 @@ const FAILOVER_MS = 2000;
  * The downtime of a single server above which a note is added: during a whole restart, and while
  * its pod is ready.
  */
-const [RESTART_MS, WHILE_READY_MS] = [30_000, 10_000];
+const RESTART_MS = 30_000;
+const WHILE_READY_MS = 10_000;
 
 /** The scenarios in which no application could stay available. */
 const OUTAGES: readonly RunName[] = [

@@ -35,7 +35,8 @@ function verdictOn(history: History, database: string, final: ReadComparison): V
     const note = `${members} had different data at first, and agreed only later: ${earlyLines.join('; ')}.`;
     return { findings: [], compared, notes: early.length > 0 ? [note] : [] };
   }
-  const [names, evidence] = [differing.join(', '), differencesIn(final)];
+  const names = differing.join(', ');
+  const evidence = differencesIn(final);
   const finding = early.some(({ member }) => differing.includes(member))
     ? {
         message: `${members} had different data before any fault, and ${names} did not catch up.`,

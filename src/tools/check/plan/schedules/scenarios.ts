@@ -15,7 +15,9 @@ const inject = (fault: FaultName, target?: FaultTarget): Step => ({
   fault,
   ...(target && { target }),
 });
-const [REACT, HEAL, RECOVER] = [{ do: 'react' }, { do: 'heal' }, { do: 'recover' }] as const;
+const REACT = { do: 'react' } as const;
+const HEAL = { do: 'heal' } as const;
+const RECOVER = { do: 'recover' } as const;
 const OUTAGE = [REACT, HEAL, RECOVER];
 /**
  * Lets the workload write before a power loss. The volumes were flushed when their files were

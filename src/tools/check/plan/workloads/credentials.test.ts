@@ -85,7 +85,8 @@ test('a given password is the only one that is tried', () => {
 
 test('TLS is tried first if it is enabled, and uses the mounted certificate', () => {
   const pem = (type: string, text: string) => `-----BEGIN ${type}-----\n${text}\n`;
-  const [cert, key] = [pem('CERTIFICATE', 'own'), pem('PRIVATE KEY', 'own')];
+  const cert = pem('CERTIFICATE', 'own');
+  const key = pem('PRIVATE KEY', 'own');
   const files = { 'ca.crt': pem('CERTIFICATE', 'ca'), 'tls.crt': cert, 'tls.key': key };
   const transportsOf = (more: Partial<Container>) =>
     credentialsOf({ image: 'redis', ...more }, files).transports;

@@ -9,7 +9,8 @@ export class IdSet {
   /** Ignores values that are not valid IDs. */
   add(id: number): void {
     if (!Number.isSafeInteger(id) || id <= 0) return;
-    const [number, bit] = [Math.floor(id / PAGE_BITS), id % PAGE_BITS];
+    const number = Math.floor(id / PAGE_BITS);
+    const bit = id % PAGE_BITS;
     const page = this.#pages.get(number) ?? new Uint8Array(PAGE_BITS / 8);
     this.#pages.set(number, page);
     page[bit >> 3] = (page[bit >> 3] ?? 0) | (1 << (bit & 7));
@@ -20,7 +21,8 @@ export class IdSet {
     for (const [number, page] of [...this.#pages].sort(([left], [right]) => left - right)) {
       for (let bit = 0; bit < PAGE_BITS; bit++) {
         if (((page[bit >> 3] ?? 0) & (1 << (bit & 7))) === 0) continue;
-        const [id, last] = [number * PAGE_BITS + bit, ranges.at(-1)];
+        const id = number * PAGE_BITS + bit;
+        const last = ranges.at(-1);
         if (last?.[1] === id - 1) last[1] = id;
         else ranges.push([id, id]);
       }

@@ -51,7 +51,8 @@ export class WriteLog {
   take(line: string): WriteRun[] {
     const [, time, event, digits, error = ''] =
       /^(\S+) (sent|ok|failed|paused) ?(\d*) ?(.*)$/.exec(line) ?? [];
-    const [endMs, id] = [parseTime(time), Number(digits)];
+    const endMs = parseTime(time);
+    const id = Number(digits);
     if (endMs === undefined || this.isPaused) return [];
     if (event === 'paused') {
       this.isPaused = true;

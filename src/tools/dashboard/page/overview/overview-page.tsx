@@ -61,7 +61,8 @@ export function OverviewPage() {
 
 function headline(rows: readonly OverviewRow[], isComplete: boolean): string {
   const count = (tone: string) => rows.filter((row) => row.tone === tone).length;
-  const [bad, waiting] = [count('bad'), count('wait')];
+  const bad = count('bad');
+  const waiting = count('wait');
   if (!isComplete) return 'Reading the cluster…';
   if (bad > 0) return bad === 1 ? '1 workload needs attention' : `${bad} workloads need attention`;
   if (waiting > 0)

@@ -5,7 +5,8 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 export function Modal(props: { title: string; onClose: () => void; children: ComponentChildren }) {
   const dialog = useRef<HTMLDialogElement>(null);
   useLayoutEffect(() => {
-    const [element, before] = [dialog.current, document.activeElement];
+    const element = dialog.current;
+    const before = document.activeElement;
     element?.showModal();
     return () => {
       element?.close();

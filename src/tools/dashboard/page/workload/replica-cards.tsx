@@ -50,7 +50,8 @@ function arrowsOf(members: readonly MemberView[], boxes: readonly Element[]): st
   const paths = members.map((member, at) => {
     const other = members.findIndex(({ name }) => name === awaited(member));
     if (other < 0 || other === at) return '';
-    const [[x, y], [toX, toY]] = [topOf(at, other < at ? 0.25 : 0.75), topOf(other, 0.5)];
+    const [x, y] = topOf(at, other < at ? 0.25 : 0.75);
+    const [toX, toY] = topOf(other, 0.5);
     const head = `M${toX - 4},${toY - 7}L${toX},${toY - 1}L${toX + 4},${toY - 7}`;
     const bend = Math.sign(toX - x) * 8;
     const way = `V${y - 10}q0,-8 ${bend},-8H${toX - bend}q${bend},0 ${bend},8V${toY - 1}`;

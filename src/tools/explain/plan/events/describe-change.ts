@@ -73,7 +73,8 @@ function tellDeletion(before: KubernetesObject | undefined, after: KubernetesObj
 function tellPod(before: types.Pod | undefined, pod: types.Pod, facts: ClusterFacts): Change[] {
   if (isTerminating(pod)) return [];
   const node = pod.spec?.nodeName ?? '';
-  const [was, is] = [before !== undefined && isReady(before), isReady(pod)];
+  const was = before !== undefined && isReady(before);
+  const is = isReady(pod);
   const { phase, message, podIP } = pod.status ?? {};
   const isNew = phase !== before?.status?.phase;
   const crashes = newCrashes(before, pod).map((status) => ({
@@ -128,7 +129,8 @@ export function newCrashes(before: types.Pod | undefined, pod: types.Pod): types
     (pod.spec?.restartPolicy ?? 'Always') === 'Always' &&
     pod.status?.containerStatuses?.includes(status);
   return containerStatusesOf(pod).filter((status) => {
-    const [end, known] = [lastEndOf(status), lastEndOf(statusNamed(before, status.name))];
+    const end = lastEndOf(status);
+    const known = lastEndOf(statusNamed(before, status.name));
     if (!end || (end.exitCode === 0 && !isToStay(status))) return false;
     return !known || end.containerID !== known.containerID || end.finishedAt !== known.finishedAt;
   });
@@ -165,7 +167,8 @@ function isOtherTemplate(before: Workload, workload: Workload): boolean {
 }
 
 function tellWorkload(before: Workload | undefined, workload: Workload): Change[] {
-  const [had, has] = [before?.spec?.replicas, workload.spec?.replicas];
+  const had = before?.spec?.replicas;
+  const has = workload.spec?.replicas;
   const isChanged = before !== undefined && isOtherTemplate(before, workload);
   const count = doneWith(workload);
   const isDone =

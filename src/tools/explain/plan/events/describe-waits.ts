@@ -38,7 +38,8 @@ export function describeNextMember(set: AnySet, facts: ClusterFacts): Map<string
     const turn = TURNS[gate];
     if (!turn || !waitsFor.object.startsWith('Pod/')) continue;
     const ordinal = ordinals?.[turn.next] ?? parsePodName(objectDisplayName(object)).ordinal;
-    const [name, other] = [podNameOf(set, ordinal), objectDisplayName(waitsFor.object)];
+    const name = podNameOf(set, ordinal);
+    const other = objectDisplayName(waitsFor.object);
     const key = `${turn.what} ${other}`;
     if (name === other || going.has(ordinal) || told.has(key)) continue;
     told.set(key, {

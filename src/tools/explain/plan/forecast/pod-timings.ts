@@ -25,7 +25,8 @@ export function timingsOf(
   facts: ClusterFacts,
 ): PodTimings {
   const starts = pods.filter(isSinceItsStart(facts)).flatMap((pod) => {
-    const [createdMs, readyMs] = [parseTime(pod.metadata.creationTimestamp), readySinceMs(pod)];
+    const createdMs = parseTime(pod.metadata.creationTimestamp);
+    const readyMs = readySinceMs(pod);
     return createdMs === undefined || readyMs === undefined ? [] : [readyMs - createdMs];
   });
   const stops = pods.flatMap((pod) => stopBefore(pod, facts) ?? []);

@@ -157,7 +157,8 @@ class World {
   }
 
   result(): SimulatedRollout {
-    const [pods, claims] = [this.#pods, this.#claims];
+    const pods = this.#pods;
+    const claims = this.#claims;
     return {
       steps: pods.steps.map((step) => ({ ...step })),
       leastAvailable: this.#leastAvailable,
@@ -294,7 +295,8 @@ class World {
   }
 
   #act(action: Action): boolean {
-    const [pods, claims] = [this.#pods, this.#claims];
+    const pods = this.#pods;
+    const claims = this.#claims;
     switch (action.type) {
       case 'delete-pod':
         return pods.delete(action.name, action.why === 'condemned' ? 'end' : 'restart');

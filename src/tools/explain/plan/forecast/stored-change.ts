@@ -69,7 +69,8 @@ function withGeneration(wanted: AnySet, live: AnySet): AnySet {
 /** The controller of version 0.1.0 does not record the spec that it goes by. */
 function withAcceptedSpec(live: AnySet, status: AnySetStatus): AnySetStatus {
   if (live.kind !== 'OrdinalSet' || status.accepted || !isAccepted(live)) return status;
-  const [{ generation = 0 }, revision = ''] = [live.metadata, status.updateRevision];
+  const { generation = 0 } = live.metadata;
+  const revision = status.updateRevision ?? '';
   return { ...status, accepted: { generation, revision, spec: withoutTemplate(live.spec) } };
 }
 

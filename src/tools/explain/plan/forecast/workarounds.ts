@@ -64,7 +64,8 @@ function claimsOf(set: AnySet, template: string, { claims = [] }: ClusterFacts) 
 
 /** A manifest without `replicas` keeps the size of an existing set, but a new set gets one pod. */
 function replicasWarning(live: AnySet, wanted: AnySet): Step[] {
-  const [before, after] = [desiredOrdinals(live).count, desiredOrdinals(wanted).count];
+  const before = desiredOrdinals(live).count;
+  const after = desiredOrdinals(wanted).count;
   const how = `The next steps scale the set from ${before} to ${after}. To keep its members, first set replicas to ${before} in the manifest`;
   return after < before ? [{ how, commands: [] }] : [];
 }
@@ -74,7 +75,8 @@ function renameWarning(changes: readonly FieldChange[]): Step[] {
     changes.flatMap((change) =>
       change[side] === undefined ? (TEMPLATE.exec(change.field)?.[1] ?? []) : [],
     );
-  const [[added], [removed]] = [templatesWithout('from'), templatesWithout('to')];
+  const [added] = templatesWithout('from');
+  const [removed] = templatesWithout('to');
   if (added === undefined || removed === undefined) return [];
   const how =
     `The next steps start every member on an empty volume ${added}, and leave the PVCs of ${removed} unused. ` +
@@ -87,7 +89,8 @@ function renameWarning(changes: readonly FieldChange[]): Step[] {
  * claim template, and must be in ascending order.
  */
 export function replacementSteps(set: AnySet, lacking: readonly Pod[]): Step[] {
-  const [first, last] = [lacking[0], lacking.at(-1)];
+  const first = lacking[0];
+  const last = lacking.at(-1);
   if (!first || !last) return [];
   const pod = [`pod/${nameOf(set)}-$i`, '-n', namespaceOf(set)];
   // The timeout is long, so that the loop does not delete the next pod merely because this one is

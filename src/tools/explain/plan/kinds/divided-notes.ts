@@ -50,7 +50,8 @@ export function notesOnDividedSet(live: AnySet | undefined, wanted: AnySet): str
   const targetOf = (ordinal: number) => destinationOf(wanted, { ...division, clusters }, ordinal);
   const moves = new Map<string, string[]>();
   for (const ordinal of ordinalsOf(wanted)) {
-    const [from, to] = [clusterByOrdinal(division).get(ordinal), targetOf(ordinal)];
+    const from = clusterByOrdinal(division).get(ordinal);
+    const to = targetOf(ordinal);
     if (from === undefined || from === to) continue;
     const way = `from ${from} to ${to}`;
     moves.set(way, [...(moves.get(way) ?? []), podNameOf(wanted, ordinal)]);

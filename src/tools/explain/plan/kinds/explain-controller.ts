@@ -55,7 +55,8 @@ export function explainUnobservedSpec(object: KubernetesObject, { nowMs }: Clust
 export function explainFailedCreate(workload: KubernetesObject, facts: ClusterFacts): Reason[] {
   const newest = (wanted: string) =>
     newestEvent(facts, workload, ({ reason }) => reason === wanted);
-  const [failed, made] = [newest('FailedCreate'), newest('SuccessfulCreate')];
+  const failed = newest('FailedCreate');
+  const made = newest('SuccessfulCreate');
   // A tie counts as a failure, because a batch can have successes and failures in the same second.
   if (!failed || (made?.lastTimestamp ?? '') > (failed.lastTimestamp ?? '')) return [];
   return [explainRefusal(workload, failed.message ?? '', failed.firstTimestamp)];

@@ -233,7 +233,8 @@ function likeness(one: string, other: string | undefined): number {
   if (other === undefined) return 0;
   if (one === other) return 1;
   const shorter = Math.min(one.length, other.length);
-  let [head, tail] = [0, 0];
+  let head = 0;
+  let tail = 0;
   while (head < shorter && one[head] === other[head]) head++;
   while (head + tail < shorter && one.at(-1 - tail) === other.at(-1 - tail)) tail++;
   return (head + tail) / Math.max(one.length, other.length);
@@ -248,7 +249,8 @@ function explainPort(service: Service, port: ServicePort, pods: readonly Pod[]):
   const isNumber = typeof target === 'number';
   const protocol = port.protocol ?? 'TCP';
   const leadsThere = (pod: Pod) => {
-    const [number, named] = [targetPortOf(port, pod), containerAndSidecarPorts(pod)];
+    const number = targetPortOf(port, pod);
+    const named = containerAndSidecarPorts(pod);
     if (!isNumber) return number !== undefined;
     const isIt = named.some(
       (one) => one.containerPort === number && (one.protocol ?? 'TCP') === protocol,

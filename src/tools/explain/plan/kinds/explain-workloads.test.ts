@@ -139,7 +139,8 @@ describe('a CronJob', () => {
     });
 
   test('is healthy or failed according to its last Job', () => {
-    const [failed, complete] = [ended('Failed'), ended('Complete')];
+    const failed = ended('Failed');
+    const complete = ended('Complete');
     expect(verdictOn(cronJob(), { jobs: [run('n-1', failed), run('n-2', complete)] })).toBe('well');
     const jobs = [run('n-1', complete), run('n-2', failed)];
     expect(verdictOn(cronJob(), { jobs })).toBe('down: JobFailed');

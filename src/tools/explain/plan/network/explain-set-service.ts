@@ -51,7 +51,8 @@ function creationOf(service: string, set: AnySet): Command[] {
   const selector = Object.entries(labels)
     .map((pair) => pair.join('='))
     .join(',');
-  const [name, place] = [safeNameArgument(service), ['-n', namespaceOf(set)]];
+  const name = safeNameArgument(service);
+  const place = ['-n', namespaceOf(set)];
   const manifest = {
     apiVersion: 'v1',
     kind: 'Service',

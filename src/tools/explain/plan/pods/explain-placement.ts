@@ -202,7 +202,8 @@ function explainNodes(pod: Pod, facts: ClusterFacts): Reason {
 function lastingCauses(pod: Pod, unfit: readonly UnfitNode[], view: ClusterView): UnfitNode[] {
   const spec = { containers: [], ...pod.spec, tolerations: [{ operator: 'Exists' }] };
   const tolerant = schedulerPodInfo({ ...pod, spec });
-  const [same, others]: [UnfitNode[], UnfitNode[]] = [[], []];
+  const same: UnfitNode[] = [];
+  const others: UnfitNode[] = [];
   for (const one of unfit) {
     const decision = one.reasons.some((reason) => TOLERABLE_REASONS.includes(reason))
       ? chooseNode(tolerant, { ...view, nodes: [one.node] })

@@ -62,7 +62,8 @@ it('OS-308: why reports a failed leave hook, what happens to the data, and the c
 });
 
 it("OS-308: plan reports that restoring replicas does not cancel a member's leave hook", () => {
-  const [live, wanted] = [setOf({ ...LEAVES, replicas: 2 }), setOf(LEAVES)];
+  const live = setOf({ ...LEAVES, replicas: 2 });
+  const wanted = setOf(LEAVES);
   const forecast = (marks: Record<string, string>) =>
     forecastSet({ live, wanted }, buildFacts({ ...factsWith(live, marks), revisions: undefined }));
   const { rollout } = forecast(FAILED);

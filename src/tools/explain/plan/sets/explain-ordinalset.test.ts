@@ -38,7 +38,8 @@ const marked = (pod: Pod, marks: Partial<Pod['metadata']>): Pod => ({
 
 it("OS-328: why names the member whose verify hook is pending, and reports the hook's failure", () => {
   const set = setOf({ replicas: 2, hooks: { verify: hook } }, { currentRevision: 'web-old' });
-  const [old, updated] = [memberOf(set, 0, { revision: 'web-old' }), memberOf(set, 1)];
+  const old = memberOf(set, 0, { revision: 'web-old' });
+  const updated = memberOf(set, 1);
   expect(memberSummaryLines(set, { pods: [old, updated] })).toEqual([
     'web-0 ready: UpdateOrder',
     'web-1 ready: MemberVerifies',
@@ -131,7 +132,8 @@ it('why advises deleting a newer StatefulSet of the same name, and never the ado
     metadata: { ...set.metadata, uid: year, creationTimestamp: `${year}-01-01T00:00:00Z` },
   });
   const set = createdIn(setOf({ replicas: 1 }), '2020');
-  const [older, newer] = [createdIn(buildSet(), '2019'), createdIn(buildSet(), '2021')];
+  const older = createdIn(buildSet(), '2019');
+  const newer = createdIn(buildSet(), '2021');
   const deleted = (other: StatefulSet, owner: StatefulSet) => {
     const facts = buildFacts({ sets: [set, other], pods: [memberOf(owner, 0)] });
     return [...new Set(JSON.stringify(explainSet(set, facts)).match(/(?<="delete",")\w+/g))];

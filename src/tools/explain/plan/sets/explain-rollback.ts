@@ -80,7 +80,8 @@ function newerVersion(pod: Pod, container: string, { set, revisions }: Snapshot)
     const { containers = [], initContainers = [] } = templateAtRevision(set, one).spec ?? {};
     return [...containers, ...initContainers].find(({ name }) => name === container)?.image;
   };
-  const [own, other] = [imageAt(update), imageAt(revision)];
+  const own = imageAt(update);
+  const other = imageAt(revision);
   // If the tags do not decide, compare creation times: a rollback gives an old ControllerRevision a
   // new number, but not a new creation time.
   const order = compareTags(other, own) || createdMs(revision) - createdMs(update);
@@ -93,7 +94,8 @@ function newerVersion(pod: Pod, container: string, { set, revisions }: Snapshot)
  * Compares the versions in two image tags. Returns 0 unless both are versions of the same image.
  */
 function compareTags(left: string | undefined, right: string | undefined): number {
-  const [one, other] = [parseImage(left), parseImage(right)];
+  const one = parseImage(left);
+  const other = parseImage(right);
   const [a, b] = [one, other].map(({ tag }) => /^v?(\d+(\.\d+)*)/.exec(tag)?.[1]);
   if (one.name !== other.name || a === undefined || b === undefined) return 0;
   return a.localeCompare(b, 'en', { numeric: true });
@@ -103,7 +105,8 @@ function forwardStep(pod: Pod, { revision }: ControllerRevision, snapshot: Snaps
   const { set } = snapshot;
   const deletion = needsDeletion(pod, snapshot) ? [kubectl('delete', pod)] : [];
   const how = 'go forward to that version again, which keeps the data';
-  const [release, owner] = [helmReleaseOf(set), controllerOf(set)];
+  const release = helmReleaseOf(set);
+  const owner = controllerOf(set);
   // Helm or an operator would revert a direct change.
   const source = release
     ? `the Helm release ${release}`

@@ -25,10 +25,8 @@ export function objectsNeededForUndo(
     (one) => isControlledBy(one, set) && nameOf(one) !== set.status?.updateRevision,
   );
   if (!previous) return [];
-  const [old, now] = [
-    referencesOf(podTemplateOfRevision(previous)),
-    referencesOf(set.spec?.template),
-  ];
+  const old = referencesOf(podTemplateOfRevision(previous));
+  const now = referencesOf(set.spec?.template);
   const dropped = (kind: NeededObject['kind'], list: 'secrets' | 'configMaps') =>
     [...old[list]]
       .filter((name) => !now[list].has(name))
@@ -45,7 +43,8 @@ export function undoStep(set: AnySet, facts: ClusterFacts): Step {
         .filter((one) => facts.exists?.get(neededObjectKey(one)) === exists)
         .map(({ kind, name }) => `${kind} ${name}`),
     );
-  const [missing, unknown] = [named(false), named(undefined)];
+  const missing = named(false);
+  const unknown = named(undefined);
   if (missing) {
     return {
       how: `a rollback would not help until you recreate ${missing}, which the previous template needs`,

@@ -96,7 +96,9 @@ function fieldText({ field, value }: Lack): string {
 
 function unreachedText(set: AnySet, lack: Lack): string {
   const { field, value, claims } = lack;
-  const [what, where, key] = [fieldText(lack), claimsText(claims), metadataKeyOf(field)];
+  const what = fieldText(lack);
+  const where = claimsText(claims);
+  const key = metadataKeyOf(field);
   if (key !== undefined) {
     const verb = field.startsWith(LABEL) ? 'label' : 'annotate';
     // The `--` keeps kubectl from reading a key with a leading dash as an option.

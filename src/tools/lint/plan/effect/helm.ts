@@ -89,7 +89,8 @@ function refuseUndefinedKinds({ cluster, to }: Run, from: ApplicationVersion): v
 }
 
 function refuseForeignObjects({ cluster, release, to }: Run, from: ApplicationVersion): void {
-  const [old, { labels, annotations }] = [managedOf(from), ownershipOf(release)];
+  const old = managedOf(from);
+  const { labels, annotations } = ownershipOf(release);
   const hasAll = (wanted: object, present: Readonly<Record<string, string>> = {}) =>
     Object.entries(wanted).every(([key, value]) => present[key] === value);
   for (const [identity, object] of managedOf(to)) {
@@ -102,7 +103,8 @@ function refuseForeignObjects({ cluster, release, to }: Run, from: ApplicationVe
 
 function change(operation: 'upgrade' | 'rollback', run: Run, from: ApplicationVersion): void {
   const { cluster, release, to } = run;
-  const [old, next] = [managedOf(from), managedOf(to)];
+  const old = managedOf(from);
+  const next = managedOf(to);
   const adopts = operation === 'upgrade' || canRollBackKeptObjects(release.helmVersion);
   runHooks(`pre-${operation}`, run, old);
   if (cluster.hasFailed) return;

@@ -34,7 +34,8 @@ export const kubectlDeployer: Deployer = {
 };
 
 export function fateUnderAnyTool(object: KubernetesObject): DeletionOutcome {
-  const [ofFlux, fate] = [fluxFate(object), argoFateOnPrune(object)];
+  const ofFlux = fluxFate(object);
+  const fate = argoFateOnPrune(object);
   if (isHook(object) || ofFlux.is === 'kept') return KEPT;
   if (fate.is === 'deleted' && ofFlux.condition) return ofFlux;
   // Helm's annotation does not prove that Helm deploys the object, because charts have it under any

@@ -20,7 +20,8 @@ export function changedLines(
     (files) => new Map(files.map(({ path, text }) => [path, text])),
   );
   return [...new Set([...current, ...previous].map(({ path }) => path))].flatMap((file) => {
-    const [old, next] = [olds?.get(file), news?.get(file)];
+    const old = olds?.get(file);
+    const next = news?.get(file);
     if (old === next) return [];
     const lines =
       old === undefined || next === undefined
@@ -43,7 +44,8 @@ const SEARCH_MAX = 200;
 /** A simple line diff, which resumes at the nearest pair of equal lines after each difference. */
 function difference(old: readonly string[], next: readonly string[]): Omit<ChangedLine, 'file'>[] {
   const result: Omit<ChangedLine, 'file'>[] = [];
-  let [from, to] = [0, 0];
+  let from = 0;
+  let to = 0;
   while (from < old.length || to < next.length) {
     const [removed, added] = gapAt(
       old.slice(from, from + SEARCH_MAX),
@@ -56,7 +58,8 @@ function difference(old: readonly string[], next: readonly string[]): Omit<Chang
     for (const text of old.slice(from, from + removed))
       result.push({ text, line, isRemoved: true });
     const isEqual = Number(removed + added === 0);
-    [from, to] = [from + removed + isEqual, to + added + isEqual];
+    from = from + removed + isEqual;
+    to = to + added + isEqual;
   }
   return result;
 }

@@ -38,7 +38,8 @@ export const unreadValuesCheck: SettingCheck = ({ old, next }) => {
   // A release of a helmfile has no declaration.
   const object = next && (next.declaration ?? objectsWithData(next)[0]);
   if (!old || !next || !object) return undefined;
-  const [before, after] = [sourcesOf(old), sourcesOf(next)];
+  const before = sourcesOf(old);
+  const after = sourcesOf(next);
   const finding = { rule: 'value-ignored', severity: 'warning', object } as const;
   const lost = after.filter(
     ({ name, isExternal }) =>
@@ -51,7 +52,8 @@ export const unreadValuesCheck: SettingCheck = ({ old, next }) => {
       how: 'Make the name in valuesFrom match again, or make sure that something else creates the object. A generator of kustomize appends a hash to the name, unless it has disableNameSuffixHash.',
     };
   }
-  const [gone, added] = [withOwnUnknowns(before, after), withOwnUnknowns(after, before)];
+  const gone = withOwnUnknowns(before, after);
+  const added = withOwnUnknowns(after, before);
   // A replaced single value matters only for a release with data. A wholly unknown source always
   // matters, because the render then does not show whether the release has data.
   const replacesValue = gone.length > 0 && objectsWithData(old).length > 0;

@@ -44,7 +44,8 @@ export function pairsOf({ previous, current }: ApplicationsByRevision): Rendered
   const olds = previous ? byId(previous) : news;
   const pairs = [...new Map([...olds, ...news])].map(
     ([id, application]): RenderedApplicationPair => {
-      const [old, next] = [olds.get(id), news.get(id)];
+      const old = olds.get(id);
+      const next = news.get(id);
       const isChanged = [old, next].some((one) => one && one.isContext !== true);
       const failureOf = (one?: RenderedApplication, other?: RenderedApplication) =>
         one?.failure ?? (one && isChanged ? invalidObject(one, previous && other) : undefined);
@@ -91,7 +92,8 @@ export function repairedApplicationIds({
     if (next?.failure !== undefined && !old.isBroken) return false;
     if (old.failure !== undefined) return old.cannotBeBuilt === true;
     if (applicationOf(old.objects).malformed.size === 0) return false;
-    const [before, after] = [withoutUnreadableFields(old), next && withoutUnreadableFields(next)];
+    const before = withoutUnreadableFields(old);
+    const after = next && withoutUnreadableFields(next);
     return invalidObject(before, after) !== undefined && !(after && invalidObject(after, before));
   };
   return previous.filter((old) => !old.isContext && isRepaired(old)).map(({ id }) => id);

@@ -146,7 +146,8 @@ const ownDocument = ({ finding, pair }: FindingContext) =>
  * above it, or in an overlay with that folder's name.
  */
 function concerns(place: SourceLocation, own: SourceLocation): boolean {
-  const [folders, ownFolders] = [foldersOf(place), foldersOf(own)];
+  const folders = foldersOf(place);
+  const ownFolders = foldersOf(own);
   const name = ownFolders.findLast((one) => !/^(apps?|bases?|manifests|resources)$/.test(one));
   return folders.every((one, index) => one === ownFolders[index]) || folders.includes(name ?? '');
 }

@@ -10,7 +10,9 @@ import { titleOf, toolNameOf } from './tools.ts';
 export function removalText(removal: Removal): string {
   const { object, pair, reason, newOwner } = removal;
   const { application } = pair;
-  const [noun, title, tool] = [shortKindOf(object), titleOf(application), toolNameOf(application)];
+  const noun = shortKindOf(object);
+  const title = titleOf(application);
+  const tool = toolNameOf(application);
   const moves =
     newOwner && `This ${noun} moves to ${titleOf(newOwner.application)}, which may come too late. `;
   switch (reason.is) {

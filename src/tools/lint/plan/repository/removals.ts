@@ -75,7 +75,8 @@ export class Removals {
   #removalOf(object: KubernetesObject, pair: RenderedApplicationPair): Removal | undefined {
     const { old, next } = pair;
     if (!old) return undefined;
-    const [ending, change] = [this.#endingOf(pair), retargetingOf(pair)];
+    const ending = this.#endingOf(pair);
+    const change = retargetingOf(pair);
     const ways: Ending[] = [];
     const consider = (fate: DeletionOutcome, { reason, condition }: Ending) => {
       if (fate.is === 'deleted') ways.push({ reason, condition: condition ?? fate.condition });

@@ -13,7 +13,8 @@ export function possibleLossFinder({
 }: ApplicationsByRevision): (id: string) => boolean {
   const byId = (list: readonly RenderedApplication[]) =>
     new Map(list.map((one) => [one.id, { ...one, objects: [...one.objects, claimOf(one)] }]));
-  const [olds, news] = [byId(previous), byId(current)];
+  const olds = byId(previous);
+  const news = byId(current);
   const pairs = new Map<string, RenderedApplicationPair>();
   for (const [id, application] of [...olds, ...news]) {
     pairs.set(id, { application, old: olds.get(id), next: news.get(id), isChanged: true });
@@ -41,7 +42,8 @@ export function possibleLossFinder({
  * Occurrences are counted, because two sources may name the same release.
  */
 function losesTarget(old: RenderedApplication, next: RenderedApplication): boolean {
-  const [before, after] = [old.targets?.() ?? [], next.targets?.() ?? []];
+  const before = old.targets?.() ?? [];
+  const after = next.targets?.() ?? [];
   const count = (target: string, list: readonly string[]) =>
     list.filter((one) => one === target).length;
   return before.some((target) => count(target, after) < count(target, before));

@@ -15,7 +15,8 @@ import { allContainers } from '../../../catalog/plan/data/workload.ts';
 export const backendChanged: Rule = ({ before, after }) =>
   [...before.workloads].flatMap(([identity, workload]) => {
     const successor = after.workloads.get(identity);
-    const [old, next] = [serverIn(workload, before), successor && serverIn(successor, after)];
+    const old = serverIn(workload, before);
+    const next = successor && serverIn(successor, after);
     return (old && next && (otherBackend(old, next) ?? otherDirectory(old, next))) ?? [];
   });
 
@@ -43,7 +44,8 @@ function otherBackend(old: DatabaseContainer, next: DatabaseContainer): Problem 
 function otherDirectory(old: DatabaseContainer, next: DatabaseContainer): Problem | undefined {
   const [from, to] = [old, next].map((one) => backendOf(one, 'directory'));
   if (!from || !to || from === to) return undefined;
-  const [before, after] = [locateContainerPath(from, old), locateContainerPath(to, next)];
+  const before = locateContainerPath(from, old);
+  const after = locateContainerPath(to, next);
   // A directory with a `source`, such as a host path, is judged by `dataLeftOnNodes` instead.
   if (!outlivesPod(before) || before.source !== undefined) return undefined;
   if (before.volume === after.volume && before.inner === after.inner) return undefined;

@@ -19,7 +19,8 @@ interface Source {
 }
 
 export const backupRenamed: Rule = ({ before, after }) => {
-  const [olds, news] = [sourcesIn(before), sourcesIn(after)];
+  const olds = sourcesIn(before);
+  const news = sourcesIn(after);
   const ofSameClaim = (sources: readonly Source[], { object, claim }: Source) =>
     sources.filter((one) => one.claim === claim && namespaceOf(one.object) === namespaceOf(object));
   const isIn = (sources: readonly Source[], source: Source) =>

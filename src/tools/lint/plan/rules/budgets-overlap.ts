@@ -36,10 +36,8 @@ function weakerThanQuorum({ object, replicas }: Workload, budget: PodDisruptionB
   // are being removed, and gives the leader a separate PDB.
   const isOwn = budget.metadata.annotations?.['apps.ordinal.dev/made-for'] === nameOf(object);
   if (asked === undefined || isOwn) return [];
-  const [quorum, kept] = [
-    quorumSize(asked, replicas),
-    Math.max(requiredReadyCount(budget, replicas), 0),
-  ];
+  const quorum = quorumSize(asked, replicas);
+  const kept = Math.max(requiredReadyCount(budget, replicas), 0);
   if (!(kept < quorum)) return [];
   const message = `The PodDisruptionBudget ${nameOf(budget)} selects its pods, so the set creates none of its own. That budget keeps ${kept} of ${replicas} pods ready, but minAvailable requires ${quorum}, so a node drain can take the quorum.`;
   const how = `Remove the PodDisruptionBudget ${nameOf(budget)}, or give it minAvailable: ${quorum}.`;

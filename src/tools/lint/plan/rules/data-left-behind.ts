@@ -104,7 +104,8 @@ function renumbered({ old, next, disk, change }: Case, kept: PvcVolume): Problem
     const others = new Set(other.claims);
     return claims.filter((claim) => !others.has(claim));
   };
-  const [left, fresh] = [without(disk, kept), without(kept, disk)];
+  const left = without(disk, kept);
+  const fresh = without(kept, disk);
   if (!disk.template || !kept.template || left.length === 0 || fresh.length === 0) return undefined;
   const exists = isInCluster(next, { ...kept, claims: fresh }, change) === true;
   return {
@@ -119,7 +120,8 @@ function renumbered({ old, next, disk, change }: Case, kept: PvcVolume): Problem
 function replaced(found: Case, replacement: PvcVolume): Problem {
   const { old, next, isGuess, disk, change } = found;
   const { object } = next;
-  const [from, to] = [listText(disk.claims), listText(replacement.claims)];
+  const from = listText(disk.claims);
+  const to = listText(replacement.claims);
   const whose =
     kindAndNameOf(old.object) === kindAndNameOf(object) ? '' : ` of ${kindAndNameOf(old.object)}`;
   const claim = objectInNamespaceOf<PersistentVolumeClaim>(change.after, next, [
@@ -201,8 +203,10 @@ function misfitsOf(claim: PersistentVolumeClaim, { old, disk, change }: Case): s
   const source =
     disk.template ??
     objectInNamespaceOf<PersistentVolumeClaim>(change.before, old, [KIND, disk.claims[0]]);
-  const [spec = {}, present] = [claim.spec, source?.spec];
-  const [from, to] = [listText(disk.claims), nameOf(claim)];
+  const spec = claim.spec ?? {};
+  const present = source?.spec;
+  const from = listText(disk.claims);
+  const to = nameOf(claim);
   if (!present) return [`Give ${to} the storage class, access modes and size of ${from}.`];
   const sizeOf = ({ resources }: typeof spec) =>
     parseQuantity(resources?.requests?.['storage'] ?? 0);

@@ -31,7 +31,8 @@ export const imageReplaced: Rule = (change) =>
   );
 
 function problemOf(pair: ContainerPair): Problem | undefined {
-  const [old, next] = [pair.old.container, pair.next.container];
+  const old = pair.old.container;
+  const next = pair.next.container;
   const database = databaseOf(old);
   // A change to a different database is reported by the rule `major-version`.
   if (!database || databaseOf(next) !== database || losesClaims(pair)) return undefined;

@@ -15,7 +15,8 @@ export const dataLeftOnNodes: Rule = ({ before, after }) =>
     const successor = after.workloads.get(identity);
     if (!successor || !workload.pod.volumes?.some(({ hostPath, nfs }) => hostPath ?? nfs))
       return [];
-    const [old, next] = [serverIn(workload, before), serverIn(successor, after)];
+    const old = serverIn(workload, before);
+    const next = serverIn(successor, after);
     return (old && next && problemOf(old, next)) ?? [];
   });
 

@@ -66,7 +66,8 @@ function containersIn(
 }
 
 function problemOf({ old, next }: ContainerPair): Problem[] {
-  const [source, target] = [catalogEntryOf(old.container), catalogEntryOf(next.container)];
+  const source = catalogEntryOf(old.container);
+  const target = catalogEntryOf(next.container);
   if (!source || !target) return [];
   const found = judgeImages(
     { database: source, image: old.container.image },

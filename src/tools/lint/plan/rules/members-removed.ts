@@ -30,7 +30,8 @@ const autoscaledIn = (application: Application) =>
   );
 
 function problemOf(old: Workload, next: Workload, change: Change): Problem | undefined {
-  const [from, to] = [old.replicas, next.replicas];
+  const from = old.replicas;
+  const to = next.replicas;
   const specIn = ({ manifests }: Application) =>
     (manifests.get(identityOf(next.object)) as AnySet | undefined)?.spec;
   // If neither manifest sets `replicas`, the cluster keeps its current value.

@@ -27,7 +27,8 @@ export const customResourceVersionRule: Rule = (change) =>
 function problemOf(pair: OperatedChange, change: Change): Problem | undefined {
   const { database, operator, old, next } = pair;
   const { versions } = database;
-  const [from, to] = [operatedVersionOf(old, pair), operatedVersionOf(next, pair)];
+  const from = operatedVersionOf(old, pair);
+  const to = operatedVersionOf(next, pair);
   if (versions && from && leavesVersionOpen(pair))
     return unpinned(pair, versionTexts(versions, from, from)[0]);
   const verdict = versions && from && to && judgeVersions(versions, from, to);

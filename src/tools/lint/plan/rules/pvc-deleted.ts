@@ -123,7 +123,8 @@ function deletedByPolicy(
     const object = change.after.objects.get(identityOf(old.object)) ?? old.object;
     return scaleDownProblem(object, names, change);
   }
-  const [claims, retention] = [listText(names), retentionText(outcomes)];
+  const claims = listText(names);
+  const retention = retentionText(outcomes);
   const message = `${deletionText(ofSet, change)}. Its retention policy (whenDeleted: Delete) deletes ${claims} with it.${retention}`;
   const severity = retention ? 'warning' : severityOf(ofSet, change);
   const problem = { severity, object: old.object, message };

@@ -203,7 +203,8 @@ function wayThrough(
   const emptied = old && next && emptyDirWarning(old.object, next.object);
   const dump = old && next && !emptied && losesDirectory(old, next, before) ? [DUMP_NOW] : [];
   if (old && next && object.kind === 'StatefulSet') {
-    const [from, to] = [old.object as AnySet, next.object as AnySet];
+    const from = old.object as AnySet;
+    const to = next.object as AnySet;
     const stops = (one: AnySet, wanted: AnySet) =>
       needsNewPods({ old: one, wanted, allowsLaterSteps: false });
     // After a failed upgrade, the pods may be those of either version, or may not exist.

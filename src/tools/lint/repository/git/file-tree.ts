@@ -134,7 +134,8 @@ const OUTSIDE = { path: '/', problem: 'is outside the repository, and is therefo
 function destinationOf(path: string, entries: FileTree['entries'], read: Reader): Destination {
   if (entries.get(path)?.type === 'file') return { path };
   if (posix.isAbsolute(path)) return OUTSIDE;
-  const [done, rest] = [new Array<string>(), path.split('/')];
+  const done = new Array<string>();
+  const rest = path.split('/');
   for (let links = 0, name = rest.shift(); name !== undefined; name = rest.shift()) {
     if (name === '..' && done.pop() === undefined) return OUTSIDE;
     if (['', '.', '..'].includes(name)) continue;

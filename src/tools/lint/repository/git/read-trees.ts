@@ -130,7 +130,8 @@ function readBlobs(ids: readonly string[], git: Git): Map<string, Buffer> {
 /** The files that were added, removed or edited, or that have another mode. */
 export function changedPaths(previous: FileTree, current: FileTree): string[] {
   return [...new Set([...previous.entries.keys(), ...current.entries.keys()])].filter((path) => {
-    const [old, next] = [previous.entries.get(path), current.entries.get(path)];
+    const old = previous.entries.get(path);
+    const next = current.entries.get(path);
     return old?.id !== next?.id || old?.isExecutable !== next?.isExecutable;
   });
 }

@@ -75,7 +75,9 @@ export async function startBuild(kustomization: Kustomization, revision: Revisio
   };
   const copy = await copyOf(kustomization, local, []).catch(() => undefined);
   if (!copy) return undefined;
-  const [{ workspace }, { folder }, key] = [revision, kustomization, digestOfFiles(copy.files)];
+  const { workspace } = revision;
+  const { folder } = kustomization;
+  const key = digestOfFiles(copy.files);
   const version = versionOf(workspace).catch(() => undefined);
   const text = sharedText(key, workspace, () =>
     cachedBuild({ folder, key, version, run: () => run(copy, folder, workspace) }, revision),
@@ -97,7 +99,8 @@ async function buildText(
   parents: readonly Kustomization[],
 ) {
   const copy = await copyOf(kustomization, revision, parents);
-  const [{ workspace }, key] = [revision, digestOfFiles(copy.files)];
+  const { workspace } = revision;
+  const key = digestOfFiles(copy.files);
   const text = await sharedText(key, workspace, () => run(copy, kustomization.folder, workspace));
   return { text, key };
 }

@@ -32,7 +32,8 @@ const excerpt = (text: string) => jsonText(text.slice(0, QUOTED_LENGTH_MAX));
 
 /** Flux refuses all that is not in its grammar, such as `${a.b}` or `${list[@]}` in a script. */
 function substituteText(text: string, variables: Variables): string {
-  let [position, start] = [0, 0];
+  let position = 0;
+  let start = 0;
   const take = (pattern: RegExp) => {
     pattern.lastIndex = position;
     const found = pattern.exec(text)?.[0];
@@ -63,7 +64,8 @@ function substituteText(text: string, variables: Variables): string {
     return found;
   };
   const expression = (): string => {
-    const [isLength, name] = [take(/#/y), need(NAME)];
+    const isLength = take(/#/y);
+    const name = need(NAME);
     const operator = isLength ? '' : (take(OPERATOR) ?? '');
     const given = argumentsOf(operator);
     need(/\}/y);
@@ -106,7 +108,8 @@ function trimmed(operator: string, value: string, pattern: string): string {
   );
   const cut = (count: number) => (operator[0] === '#' ? count : value.length - count);
   const parts = (count: number) => {
-    const [start, end] = [value.slice(0, cut(count)), value.slice(cut(count))];
+    const start = value.slice(0, cut(count));
+    const end = value.slice(cut(count));
     return operator[0] === '#' ? { removed: start, kept: end } : { removed: end, kept: start };
   };
   const matches = (count: number) =>

@@ -207,7 +207,8 @@ function pathParameters(
   file: string | undefined,
   isGoTemplate: boolean,
 ): JsonObject {
-  const [basename, filename] = [posix.basename(folder), file && posix.basename(file)];
+  const basename = posix.basename(folder);
+  const filename = file && posix.basename(file);
   const names = {
     basename,
     basenameNormalized: normalized(basename),
@@ -268,7 +269,8 @@ async function matrix(fields: JsonObject, context: GeneratorContext) {
 }
 
 async function merge(fields: JsonObject, context: GeneratorContext) {
-  const [keys, generators] = [textsAt(fields, 'mergeKeys'), mappingsAt(fields, 'generators')];
+  const keys = textsAt(fields, 'mergeKeys');
+  const generators = mappingsAt(fields, 'generators');
   if (keys.length === 0 || generators.length < 2) {
     throw buildError('its merge generator must have mergeKeys and at least two generators');
   }

@@ -55,10 +55,8 @@ function applicationOf(declaration: KubernetesObject, scope: RenderScope): Appli
       `chart ${namedChart(declaration, scope)}`,
     ],
     async render() {
-      const [{ locate }, { values, set, setString, unknown, sources }] = [
-        await chart(),
-        await given(),
-      ];
+      const { locate } = await chart();
+      const { values, set, setString, unknown, sources } = await given();
       const checksValues =
         unknown.length === 0 && !hasPlaceholder(jsonText([values, set, setString]));
       const { place, versioned, pin, defaults } = await locate();

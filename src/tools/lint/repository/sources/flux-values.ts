@@ -26,14 +26,16 @@ interface Setting {
 }
 
 export async function valuesOf(declaration: KubernetesObject, scope: RenderScope) {
-  const [settings, unknown] = [new Array<Setting>(), new Array<UnknownValue>()];
+  const settings = new Array<Setting>();
+  const unknown = new Array<UnknownValue>();
   const sources: ValuesSource[] = [];
   const given = mappingAt(declaration, 'spec', 'values');
   const inline = structuredClone(given);
   let values: JsonObject = {};
   for (const entry of mappingsAt(declaration, 'spec', 'valuesFrom')) {
     const reference = referenceOf(entry, declaration);
-    const [key, path] = [textAt(entry, 'valuesKey') ?? 'values.yaml', textAt(entry, 'targetPath')];
+    const key = textAt(entry, 'valuesKey') ?? 'values.yaml';
+    const path = textAt(entry, 'targetPath');
     const where = `${reference.kind.toLowerCase()}/${reference.name}`;
     const source = await scope.find(reference);
     const text = source && dataOf(source).get(key);

@@ -256,7 +256,8 @@ function chartPlaceOf(
 function settingsOf(release: JsonObject, { state, reading }: ReleaseContext) {
   const escaped = (text = '') => text.replaceAll(/[\\,{}]/g, '\\$&');
   const settingOf = (entry: JsonObject) => {
-    const [name, file] = [textAt(entry, 'name'), textAt(entry, 'file')];
+    const name = textAt(entry, 'name');
+    const file = textAt(entry, 'file');
     if (file !== undefined) {
       return `${name}=${escaped(reading.revision.tree.text(pathFrom(posix.dirname(state.file), file)))}`;
     }

@@ -27,7 +27,8 @@ export const plainFolder: FileSource = {
   inputs,
   variants(file, revision) {
     const { tree, workspace } = revision;
-    const [folder, files] = [posix.dirname(file), inputs(file, revision)];
+    const folder = posix.dirname(file);
+    const files = inputs(file, revision);
     const render = () => {
       // Each declaration is a root by itself.
       const objects = files

@@ -114,7 +114,8 @@ export function imageTests(context: SandboxTestContext): void {
   });
 
   test('an image can be mounted as a read-only volume', async () => {
-    const [hostPath, containerPath] = ['', '/image'];
+    const hostPath = '';
+    const containerPath = '/image';
     const mounts = [{ hostPath, containerPath, layers: layers(), readOnly: true }];
     const script = 'cat /image/etc/motd; ls /image/bin/id; echo x >/image/x';
     expect(await scriptOutput(context, script, { layers: layers(), mounts })).toMatch(

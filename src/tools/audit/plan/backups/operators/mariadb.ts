@@ -25,10 +25,8 @@ export const mariaDb = operatorSource({
     const cronJobs = new Map(
       listOf<CronJob>(inventory, 'cronjobs.batch').map((one) => [keyOf(one), one]),
     );
-    const [traces, repositories] = [
-      new EvidenceByClaim<DatabaseBackup | DoubtfulBackup>(),
-      new Set<string>(),
-    ];
+    const traces = new EvidenceByClaim<DatabaseBackup | DoubtfulBackup>();
+    const repositories = new Set<string>();
     for (const backup of objectsOf(inventory, ...BACKUPS)) {
       const cronJob = backup.kind === 'Backup' ? cronJobs.get(keyOf(backup)) : undefined;
       const run = cronJob ? lastRunOf(cronJob) : runOf(backup);

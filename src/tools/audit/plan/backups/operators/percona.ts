@@ -18,11 +18,13 @@ const claimOf = (backup: KubernetesObject) =>
 export const percona = operatorSource({
   kinds: KINDS,
   index(inventory) {
-    const [byDatabase, repositories] = [new EvidenceByClaim<KubernetesObject>(), new Set<string>()];
+    const byDatabase = new EvidenceByClaim<KubernetesObject>();
+    const repositories = new Set<string>();
     const keyOf = ({ kind }: OperatedKind, name: unknown) => `${kind}/${String(name)}`;
     for (const kind of KINDS) {
       for (const backup of objectsOf(inventory, kind.backups.resource)) {
-        const [namespace, claim] = [namespaceOf(backup), claimOf(backup)];
+        const namespace = namespaceOf(backup);
+        const claim = claimOf(backup);
         byDatabase.add(namespace, keyOf(kind, fieldOf(backup, kind.backups.clusterField)), [
           backup,
         ]);

@@ -31,7 +31,8 @@ import { whyTargetIsUnsafe, targetVolumeOf, evidenceOfTargetVolume } from './tar
 import { EXCLUDE_ANNOTATION, isExcluded } from '../../../../backup/plan/excluded-claims.ts';
 import { matchesAnyNamespace } from '../../../../backup/plan/namespace-patterns.ts';
 
-const [CRON_JOBS, JOBS] = ['cronjobs.batch', 'jobs.batch'];
+const CRON_JOBS = 'cronjobs.batch';
+const JOBS = 'jobs.batch';
 /** The permissions that a backup needs to find PVCs and to read them through helper pods. */
 const TO_READ_VOLUMES = [
   ['list', 'persistentvolumeclaims'],
@@ -54,10 +55,8 @@ export const ordinalSchedules: BackupSource = {
   index(inventory, { volumes }) {
     const { runs, targets } = schedulesIn(inventory);
     const byKey = new Map(volumes.map((volume) => [keyOf(volume.claim), volume]));
-    const [doubtOfAccess, doubtOfMount] = [
-      accessChecker(inventory),
-      earlierMountChecker(inventory),
-    ];
+    const doubtOfAccess = accessChecker(inventory);
+    const doubtOfMount = earlierMountChecker(inventory);
     const traceOf = (
       run: ScheduledBackupRun,
       volume: Volume,
@@ -117,7 +116,8 @@ function schedulesIn(inventory: Inventory) {
   for (const job of objectsOf<Job>(inventory, JOBS)) {
     append(jobs, `${namespaceOf(job)}/${controllerOf(job)?.uid}`, job);
   }
-  const [runs, targets] = [new EvidenceByClaim<ScheduledBackupRun>(), new Set<string>()];
+  const runs = new EvidenceByClaim<ScheduledBackupRun>();
+  const targets = new Set<string>();
   for (const cronJob of objectsOf<CronJob>(inventory, CRON_JOBS)) {
     const namespace = namespaceOf(cronJob);
     for (const run of runsOf(cronJob, jobs.get(`${namespace}/${uidOf(cronJob)}`) ?? [])) {

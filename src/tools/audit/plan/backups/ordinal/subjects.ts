@@ -49,7 +49,8 @@ function operatorOf(workload: KubernetesObject): string[] {
  * in another namespace gets none, because the same name there means a different release.
  */
 function releasesOf(object: KubernetesObject): string[] {
-  const [name, own] = [releaseNameOf(object), namespaceOf(object)];
+  const name = releaseNameOf(object);
+  const own = namespaceOf(object);
   const namespace = releaseNamespaceOf(object) ?? own;
   return name !== undefined && namespace === own ? [`release/${name}`] : [];
 }

@@ -27,7 +27,8 @@ import { hasFilesOnOtherClaim } from '../../companions.ts';
 
 const BACKUPS = 'backups.velero.io';
 const COPIES = ['podvolumebackups.velero.io', 'datauploads.velero.io'];
-const [SCHEDULES, LOCATIONS] = ['schedules.velero.io', 'backupstoragelocations.velero.io'];
+const SCHEDULES = 'schedules.velero.io';
+const LOCATIONS = 'backupstoragelocations.velero.io';
 const TOOL = { name: 'Velero', resource: BACKUPS, usualNamespaces: ['velero', 'openshift-adp'] };
 
 interface Backup {

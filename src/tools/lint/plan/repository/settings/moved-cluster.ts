@@ -17,7 +17,8 @@ export function movedClusterCheck(pairs: readonly RenderedApplicationPair[]): Se
     const { next } = pair;
     const old = next && (pair.old ?? removed.get(titleOf(next)));
     if (!old || !next || addressOf(old) === addressOf(next)) return undefined;
-    const [left, [object]] = [objectsWithData(old), objectsWithData(next)];
+    const left = objectsWithData(old);
+    const [object] = objectsWithData(next);
     if (left.length === 0 || !object) return undefined;
     const isCertain = !mayBeSame(old, next);
     const outcome = `the data of ${listText(left.map(kindAndNameOf))} stays behind, and the application starts without it`;

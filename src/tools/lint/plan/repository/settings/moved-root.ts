@@ -11,7 +11,8 @@ import type { SettingCheck } from './setting-check.ts';
 
 export const movedRootCheck: SettingCheck = ({ old, next }) => {
   if (!old?.declaration || !next?.declaration || old.parent !== undefined) return undefined;
-  const [from, to] = [folderOf(old), folderOf(next)];
+  const from = folderOf(old);
+  const to = folderOf(next);
   if (from === undefined || from === to) return undefined;
   const isInside = ({ place }: RenderedApplication) => place?.file.startsWith(from) === true;
   const declaresItself = applicationOf(old.objects).objects.has(identityOf(old.declaration));

@@ -16,7 +16,8 @@ export function newlyProtectedObjects(
   old: RenderedApplication,
   next: RenderedApplication,
 ): KubernetesObject[] {
-  const [before, after] = [applicationOf(old.objects), applicationOf(next.objects)];
+  const before = applicationOf(old.objects);
+  const after = applicationOf(next.objects);
   const isKept = (object: KubernetesObject) =>
     (applyingToolOf(next) === 'helm' ? fateOnUninstall(object) : fluxFate(object, next.declaration))
       .is === 'kept';

@@ -10,7 +10,8 @@ import type { SettingCheck } from './setting-check.ts';
 
 export const undeployedChart: SettingCheck = (pair) => {
   const { old, next } = pair;
-  const [from, to] = [old?.chart?.versioned, next?.chart?.versioned];
+  const from = old?.chart?.versioned;
+  const to = next?.chart?.versioned;
   if (!old || !next?.declaration || !from || !to) return undefined;
   const isStale =
     from.file === to.file && from.version === to.version && from.content !== to.content;
