@@ -74,6 +74,21 @@ interface StartedControlPlane extends ControlPlane {
 /**
  * Starts an API server and the controllers on a free port of loopback. Throws OrdinalError if this
  * machine cannot run the requested nodes: `ordinal doctor` tells what is missing.
+ *
+ * @example
+ * ```ts
+ * import { statefulSets } from 'ordinalset';
+ * import { startControlPlane } from 'ordinalset/testing';
+ *
+ * const plane = await startControlPlane({ nodes: 1, manifests: ['deploy/web.yaml'] });
+ * try {
+ *   const sets = plane.client.resource(statefulSets);
+ *   const web = await sets.get({ namespace: 'default', name: 'web' });
+ *   console.log(web.spec?.replicas);
+ * } finally {
+ *   await plane.stop();
+ * }
+ * ```
  */
 export async function startControlPlane(
   options: ControlPlaneOptions = {},
@@ -163,6 +178,23 @@ const complainers = new WeakMap<Client, Set<() => string[]>>();
 /**
  * Applies the CRDs of an operator and runs it in this process, with the permissions that its
  * manifests give it and no others. Stop it before the control plane.
+ *
+ * @example
+ * ```ts
+ * import { configMaps, controllerFor, defineOperator } from 'ordinalset';
+ * import { startControlPlane, startOperator } from 'ordinalset/testing';
+ *
+ * const controller = controllerFor(configMaps, {
+ *   reconcile: async ({ metadata }) => console.log(metadata.namespace, metadata.name),
+ * });
+ * const operator = defineOperator({ name: 'audit', controllers: [controller] });
+ *
+ * const plane = await startControlPlane();
+ * const started = await startOperator(plane, operator);
+ * // Create objects with plane.client here, and check the results with waitFor.
+ * await started.stop(); // throws if the operator lacked a permission
+ * await plane.stop();
+ * ```
  */
 export async function startOperator(
   plane: Pick<ControlPlane, 'client' | 'connection'>,
@@ -182,6 +214,20 @@ export async function startOperator(
  * `kind` and `metadata` may be left out. It needs no server. Throws OrdinalError `ORD_INVALID` with
  * all that the schema and its rules refuse, with unknown fields, or with what is wrong with the
  * definition itself.
+ *
+ * @example
+ * ```ts
+ * import { defineCustomKind, field } from 'ordinalset';
+ * import { admit } from 'ordinalset/testing';
+ *
+ * const spec = field.object({ keys: field.integer({ default: 1000, minimum: 1 }) });
+ * const names = { group: 'example.com', version: 'v1', kind: 'Cache', plural: 'caches' };
+ * const caches = defineCustomKind({ ...names, spec });
+ *
+ * const cache = await admit(caches, { spec: {} });
+ * console.log(cache.spec.keys); // 1000
+ * await admit(caches, { spec: { keys: 0 } }); // throws ORD_INVALID
+ * ```
  */
 export async function admit<T extends CustomObject<unknown, unknown>>(
   kind: DefinedKind<T>,
@@ -193,10 +239,24 @@ export async function admit<T extends CustomObject<unknown, unknown>>(
 }
 
 /**
- * The object, once `until` says that it is as awaited:
- * `waitFor(plane, { resource: statefulSets, name: 'web', until: (set) => … })`. Throws OrdinalError
- * `ORD_TIMEOUT` that says why it is not: what a set waits for, conditions, warnings, and the
- * errors of what `startOperator` runs.
+ * Returns the object once `until` is true for it. Throws OrdinalError `ORD_TIMEOUT` with the
+ * reasons why it is not: what a set waits for, conditions, warnings, and the errors of what
+ * `startOperator` runs.
+ *
+ * @example
+ * ```ts
+ * import { statefulSets } from 'ordinalset';
+ * import { startControlPlane, waitFor } from 'ordinalset/testing';
+ *
+ * const plane = await startControlPlane({ nodes: 1, manifests: ['deploy/web.yaml'] });
+ * await waitFor(plane, {
+ *   resource: statefulSets,
+ *   name: 'web',
+ *   until: (set) => set?.status?.readyReplicas === 3,
+ *   timeoutMs: 60_000,
+ * });
+ * await plane.stop();
+ * ```
  */
 export async function waitFor<T extends KubernetesObject>(
   { client }: Pick<ControlPlane, 'client'>,

@@ -25,6 +25,19 @@ import { announceChange } from '../chosen-cluster.ts';
 /**
  * The entry point of an operator: runs its `run`, `manifests`, `chart` or `image` command, and then
  * exits the process.
+ *
+ * @example
+ * ```ts
+ * import { controllerFor, defineOperator, statefulSets } from 'ordinalset';
+ * import { runOperator } from 'ordinalset/program';
+ *
+ * const controller = controllerFor(statefulSets, {
+ *   reconcile: async (set) => console.log(set.metadata.name, set.status?.readyReplicas),
+ * });
+ *
+ * // `node main.js` runs it, and `node main.js manifests --image IMAGE` prints its manifests.
+ * await runOperator(defineOperator({ name: 'readiness-log', controllers: [controller] }));
+ * ```
  */
 export async function runOperator(operator: OperatorDefinition): Promise<never> {
   const program = new Command(operator.name)

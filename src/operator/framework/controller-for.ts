@@ -73,7 +73,23 @@ export interface ControllerForOptions<T extends KubernetesObject> {
   readonly finalizers?: Finalizers<T>;
 }
 
-/** Defines a controller for one resource. Pass the result to defineOperator or createOperator. */
+/**
+ * Defines a controller for one resource. Pass the result to defineOperator or createOperator.
+ *
+ * @example
+ * ```ts
+ * import { configMaps, controllerFor, statefulSets } from 'ordinalset';
+ *
+ * // Keeps a ConfigMap with the size of each StatefulSet, which is deleted with the set.
+ * export const controller = controllerFor(statefulSets, {
+ *   owns: [configMaps],
+ *   async reconcile(set, { own }) {
+ *     const metadata = { name: `${set.metadata.name}-size` };
+ *     await own(configMaps, { metadata, data: { replicas: String(set.spec?.replicas) } });
+ *   },
+ * });
+ * ```
+ */
 export function controllerFor<T extends KubernetesObject>(
   resource: ResourceDefinition<T>,
   options: ControllerForOptions<T>,

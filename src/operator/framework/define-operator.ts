@@ -36,7 +36,35 @@ export interface OperatorDefinition {
  */
 const NAME = /^[a-z]([-a-z0-9]{0,48}[a-z0-9])?$/;
 
-/** Throws TypeError for a name that a Service can't have. */
+/**
+ * Defines an operator, for `runOperator` or for `startOperator` in a test. Throws TypeError for a
+ * name that a Service can't have.
+ *
+ * @example
+ * ```ts
+ * import { controllerFor, defineCustomKind, defineOperator, field } from 'ordinalset';
+ *
+ * const greetings = defineCustomKind({
+ *   group: 'example.com',
+ *   version: 'v1',
+ *   kind: 'Greeting',
+ *   plural: 'greetings',
+ *   spec: field.object({ name: field.string({ default: 'world' }) }),
+ *   status: field.object({ text: field.string() }),
+ * });
+ * const controller = controllerFor(greetings, {
+ *   async reconcile({ spec }, { writeStatus }) {
+ *     await writeStatus({ text: `Hello, ${spec.name}` });
+ *   },
+ * });
+ *
+ * export const operator = defineOperator({
+ *   name: 'greeter',
+ *   kinds: [greetings],
+ *   controllers: [controller],
+ * });
+ * ```
+ */
 export function defineOperator(definition: OperatorDefinition): OperatorDefinition {
   if (NAME.test(definition.name)) return definition;
   const rule = 'use up to 50 lower-case letters, digits and dashes, beginning with a letter';

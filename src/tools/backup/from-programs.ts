@@ -5,7 +5,18 @@ import { keepAlive, systemClock } from '../../core/base/clock.ts';
 import type { RestoreOptions } from './restore/restore-options.ts';
 import type { RestoreResult } from './restore/restore-result.ts';
 
-/** Backs up a set or the whole cluster. Throws OrdinalError; see `leftOut` for a partial backup. */
+/**
+ * Backs up a set or the whole cluster. Throws OrdinalError; see `leftOut` for a partial backup.
+ *
+ * @example
+ * ```ts
+ * import { backup, openCluster } from 'ordinalset';
+ *
+ * const cluster = openCluster({ namespace: 'default' });
+ * const { name, leftOut } = await backup(cluster, { set: 'sts/web', to: 'backups', keep: 7 });
+ * if (leftOut.length > 0) console.warn(`the backup ${name} is partial`, leftOut);
+ * ```
+ */
 export async function backup(cluster: OpenCluster, options: BackupOptions): Promise<BackupResult> {
   const module = await import('./create/backup.ts');
   return await keepAlive(systemClock, module.backup(cluster, options));
@@ -14,6 +25,16 @@ export async function backup(cluster: OpenCluster, options: BackupOptions): Prom
 /**
  * Restores the objects and volumes that the cluster lacks. Throws OrdinalError; calling it again
  * resumes the restore.
+ *
+ * @example
+ * ```ts
+ * import { openCluster, restore } from 'ordinalset';
+ *
+ * // Restores the latest backup in the folder as an isolated copy, beside the original.
+ * const options = { from: 'backups', newNamespace: 'rehearsal', isolated: true };
+ * const { backup, volumes } = await restore(openCluster(), options);
+ * console.log(`restored ${volumes} volumes from ${backup}`);
+ * ```
  */
 export async function restore(
   cluster: OpenCluster,

@@ -27,6 +27,8 @@ import { until } from '../support/until.ts';
 const folder = mkdtempSync(join(tmpdir(), 'ordinal-package-'));
 const modules = join(folder, 'node_modules');
 const CONSUMERS = at('test/e2e/package/consumers');
+/** The compiler options of a user's program. */
+const AS_USER = '--strict --noEmit --module nodenext --types node --target es2023'.split(' ');
 
 async function run(cwd: string, command: readonly string[], env: Record<string, string> = {}) {
   const own = { NODE_OPTIONS: '', ...env };
@@ -125,6 +127,34 @@ describe('ordinalset/api', () => {
   });
 });
 
+/** The functions that programs use most. */
+const WITH_EXAMPLES = [
+  'admit',
+  'backup',
+  'controllerFor',
+  'defineCustomKind',
+  'defineOperator',
+  'openCluster',
+  'restore',
+  'runOperator',
+  'startControlPlane',
+  'startOperator',
+  'waitFor',
+];
+
+/** The code of each `@example` in the package's declarations, with the name that it documents. */
+function declaredExamples(): { name: string; code: string }[] {
+  const types = join(modules, 'ordinalset/dist/types');
+  const documented = /@example\n((?: *\*(?!\/).*\n)*) *\*\/\n.*?(\w+)[(<:]/g;
+  return readdirSync(types, { recursive: true, encoding: 'utf8' })
+    .filter((path) => path.endsWith('.d.ts'))
+    .flatMap((path) => [...readFileSync(join(types, path), 'utf8').matchAll(documented)])
+    .map(([, comment = '', name = '']) => ({
+      name: name === 'openClusterAsController' ? 'openCluster' : name,
+      code: /```ts\n([^]*?)```/.exec(comment.replaceAll(/^ *\* ?/gm, ''))?.[1] ?? '!',
+    }));
+}
+
 describe('programs for Node.js: the example operator, that of the guide, and those of users', () => {
   const cwd = join(folder, 'operator');
 
@@ -145,8 +175,21 @@ describe('programs for Node.js: the example operator, that of the guide, and tho
 
   test.each(readdirSync(CONSUMERS))('the consumer %s still compiles', async (name) => {
     cpSync(join(CONSUMERS, name), join(folder, 'consumer.mts'));
-    const options = ['--strict', '--noEmit', '--module', 'nodenext', '--types', 'node'];
-    await compile(folder, ...options, '--target', 'es2023', 'consumer.mts');
+    await compile(folder, ...AS_USER, 'consumer.mts');
+  });
+
+  test('the declarations have an example of each function that programs use most', () => {
+    const shown = declaredExamples().filter(({ name, code }) => code.includes(`${name}(`));
+    expect(shown.map(({ name }) => name)).toEqual(expect.arrayContaining(WITH_EXAMPLES));
+  });
+
+  test('the examples in the declarations compile', async () => {
+    const files = declaredExamples().map(({ name, code }, index) => {
+      const file = `example-${index}-${name}.mts`;
+      writeFileSync(join(folder, file), code);
+      return file;
+    });
+    await compile(folder, ...AS_USER, ...files);
   });
 
   test('the example passes its test without pods', async () => {

@@ -19,6 +19,15 @@ export function openCluster(options: ClusterOptions = {}): OpenedCluster {
 /**
  * For controllers and other programs: in a pod, its ServiceAccount comes before `~/.kube/config`.
  * Throws OrdinalError `ORD_KUBECONFIG`.
+ *
+ * @example
+ * ```ts
+ * import { openCluster, pods } from 'ordinalset';
+ *
+ * const { client, namespace } = openCluster();
+ * const { items } = await client.resource(pods).list({ namespace, labelSelector: 'app=nginx' });
+ * for (const pod of items) console.log(pod.metadata.name, pod.status?.phase);
+ * ```
  */
 export function openClusterAsController(
   options: ClusterOptions = {},

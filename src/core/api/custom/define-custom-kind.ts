@@ -81,7 +81,27 @@ export interface DefinedKind<
   ): DefinedKind<T, Written>;
 }
 
-/** Throws TypeError for an invalid plural; `admit` of ordinalset/testing checks the rest. */
+/**
+ * Defines a custom kind: its CRD, its resource for clients, and the type of its objects. Throws
+ * TypeError for an invalid plural; `admit` of ordinalset/testing checks the rest.
+ *
+ * @example
+ * ```ts
+ * import { defineCustomKind, field } from 'ordinalset';
+ *
+ * const caches = defineCustomKind({
+ *   group: 'example.com',
+ *   version: 'v1',
+ *   kind: 'Cache',
+ *   plural: 'caches',
+ *   spec: field.object({ keys: field.integer({ default: 1000, minimum: 1 }) }),
+ *   status: field.object({ usedKeys: field.integer() }),
+ * });
+ *
+ * console.log(caches.definition.metadata.name); // caches.example.com
+ * console.log(caches.object({ name: 'sessions' }, {}).spec.keys); // 1000
+ * ```
+ */
 export function defineCustomKind<Spec extends Field, Status extends Field = Field<never>>(
   options: CustomKindOptions<Spec, Status>,
 ): DefinedKind<ObjectFor<Spec, Status>, WrittenOf<Spec>> {
