@@ -1,5 +1,3 @@
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
 
 /** Each needs a process of its own. */
@@ -91,10 +89,9 @@ export default defineConfig({
     // Tests with pods mostly wait, so three workers suit two cores.
     maxWorkers: 3,
     experimental: { viteModuleRunner: needsVite, nodeLoader: false },
+    globalSetup: ['test/support/run-folder/global-setup.ts'],
     setupFiles: ['test/support/seed-properties.ts'],
-    // Servers of tests leave the images of whoever runs the tests alone.
     env: {
-      XDG_DATA_HOME: join(tmpdir(), 'ordinal-tests'),
       // Only the tests of this period wait for it.
       ORDINAL_MIN_READY: '1ms',
     },

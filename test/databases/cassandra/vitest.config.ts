@@ -4,6 +4,7 @@ export default defineConfig({
   json: { namedExports: false },
   test: {
     include: ['test/databases/cassandra/*.test.ts'],
+    globalSetup: ['test/support/run-folder/global-setup.ts'],
     fileParallelism: false,
     // Each step builds on the one before, and starts several JVMs.
     bail: 1,

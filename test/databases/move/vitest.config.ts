@@ -4,6 +4,7 @@ export default defineConfig({
   json: { namedExports: false },
   test: {
     include: ['test/databases/move/real.test.ts'],
+    globalSetup: ['test/support/run-folder/global-setup.ts'],
     expect: { poll: { timeout: 20_000 } },
     testTimeout: 1_800_000,
     hookTimeout: 120_000,

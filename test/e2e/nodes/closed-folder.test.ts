@@ -1,11 +1,12 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
+import { makeFolderIn } from '../../support/run-folder/folder-in.ts';
 import { pod, shell } from '../support/manifests.ts';
 import { describeUnless, noPods, TestServer } from '../support/server.ts';
 
 describeUnless(noPods, 'images in a folder that is closed to others, outside of any home', () => {
   test('do not prevent a pod with `image: host` from starting, and are hidden from that pod', async () => {
-    const closed = mkdtempSync('/var/tmp/ordinal-closed-');
+    const closed = makeFolderIn('/var/tmp');
     const server = new TestServer();
     server.serverPrefix = ['env', `XDG_DATA_HOME=${closed}`];
     onTestFinished(async () => {

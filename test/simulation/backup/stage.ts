@@ -15,6 +15,7 @@ import { fnv32 } from '../../../src/core/api/meta/fnv.ts';
 import { nameOf } from '../../../src/core/api/meta/object.ts';
 import { errorMessage } from '../../../src/core/base/errors.ts';
 import { seededRandom, type Random, systemRandom } from '../../../src/core/base/random.ts';
+import { makeFolderIn } from '../../support/run-folder/folder-in.ts';
 import { backedUpFiles } from '../../support/ledger/backed-up-files.ts';
 import {
   filesIn,
@@ -63,9 +64,9 @@ export class Violated extends Error {
 export class Stage extends Dice {
   readonly time = new VirtualTime();
   // Restores flush their volumes, which costs nothing in memory.
-  readonly directory = mkdtempSync(
-    join(existsSync('/dev/shm') ? '/dev/shm' : tmpdir(), 'ordinal-sim-'),
-  );
+  readonly directory = existsSync('/dev/shm')
+    ? makeFolderIn('/dev/shm')
+    : mkdtempSync(join(tmpdir(), 'ordinal-sim-'));
   readonly trace: string[] = [];
   readonly killed = new Map<Command, Promise<unknown>>();
   /** Whether the last command has met an outage. */
