@@ -34,6 +34,8 @@ const entryPoints = [
   'scripts/complete-lockfile.mjs',
   'scripts/generate-fact-tables.mjs',
   'scripts/generate-type-model.mjs',
+  'scripts/mutate.mjs',
+  'scripts/mutate/bundle-tests.mjs',
   'scripts/prepare.mjs',
   'scripts/screenshots.mjs',
   'scripts/shipped-lockfile.mjs',

@@ -1,0 +1,1 @@
+export function reportText(report: { readonly files: object }): string;
