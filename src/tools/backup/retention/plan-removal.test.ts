@@ -1,5 +1,5 @@
 // Each reason for which retention keeps a backup that `--keep 1` would delete.
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { DescribedBackup } from '../format/backup-description.ts';
 import { planRemoval } from './plan-removal.ts';
 import { expiredBackups } from './retention.ts';
@@ -12,16 +12,24 @@ const backupOf = (day: number, more: object = {}): DescribedBackup => ({
 });
 const PARTIAL = { leftOut: [{ what: 'secrets of shop', reason: 'forbidden' }] };
 
-/** The days of the backups that are deleted after the one of the 20th. */
-async function deleted(related: readonly DescribedBackup[], damaged: readonly number[] = []) {
-  const { name, info } = related.find((one) => one.name === nameOf(20))!;
-  const isIntact = async (backup: string) => !damaged.map(nameOf).includes(backup);
-  const { removable } = await planRemoval(
+type IsIntact = Parameters<typeof planRemoval>[1]['isIntact'];
+const dayOf = (name: string) => Number(name.slice(6, 8));
+
+/** What follows the backup of the 20th, with the days of the backups that are deleted. */
+async function planned(related: readonly DescribedBackup[], isIntact: IsIntact = async () => true) {
+  const { name, info } = related.find((one) => dayOf(one.name) === 20)!;
+  const { removable, remarks } = await planRemoval(
     { name, info: info!, here, policy: { keep: 1 } },
     { related, nowMs: Date.UTC(2026, 11, 22), isIntact },
   );
-  return removable.map((one) => Number(one.name.slice(6, 8)));
+  return { days: removable.map((one) => dayOf(one.name)), remarks };
 }
+
+const deleted = async (related: readonly DescribedBackup[], damaged: readonly number[] = []) =>
+  (await planned(related, async (backup) => !damaged.includes(dayOf(backup)))).days;
+
+const keptBecause = (day: number, reason: string) =>
+  expect.stringMatching(new RegExp(`^the backup 202612${day}\\S+ is kept, because ${reason}$`));
 
 test('the last good and intact backup stays if the new one is partial', async () => {
   const all = [backupOf(17), backupOf(18), backupOf(19), backupOf(20, PARTIAL)];
@@ -59,9 +67,149 @@ test('backups that have failed their verification do not count for --keep', () =
 
 test('a backup from the future expires no others', async () => {
   const related = [backupOf(19), backupOf(20), backupOf(31)];
-  const { removable } = await planRemoval(
+  const plan = await planRemoval(
     { name: nameOf(31), info: related[2]!.info!, here, policy: { keep: 1 } },
     { related, nowMs: Date.UTC(2026, 11, 22), isIntact: async () => true },
   );
-  expect(removable).toEqual([]);
+  expect(plan).toEqual({ removable: [], remarks: [] });
+});
+
+test.for<[string, DescribedBackup]>([
+  ['of another cluster', backupOf(18, { identity: { system: 'other' } })],
+  ['of another set with a name like it', backupOf(18, { set: 'shop.db' })],
+  ['of another kind of object', backupOf(18, { setKind: 'example.com/Database' })],
+  ['of another application', { ...backupOf(18), name: nameOf(18).replace('db', 'web') }],
+  ['of data that a restore has replaced', backupOf(18, { previous: { isKept: true } })],
+  ['that was taken in the meantime', backupOf(21)],
+])('a backup %s is neither deleted nor counted', async ([, other]) => {
+  const all = [backupOf(17), other, backupOf(20)].toSorted((a, b) => dayOf(a.name) - dayOf(b.name));
+  expect(await planned(all)).toEqual({ days: [17], remarks: [] });
+});
+
+test('backups that do not tell their cluster are left to the user', async () => {
+  const unknown = [{ name: nameOf(17), info: undefined }, backupOf(18, { identity: {} })];
+  expect(await planned([...unknown, backupOf(19), backupOf(20)])).toEqual({
+    days: [19],
+    remarks: [expect.stringMatching(`delete them yourself .*: ${nameOf(17)}, ${nameOf(18)}$`)],
+  });
+});
+
+test('a backup that cannot be read now stays, but is not trusted as the last complete one', async () => {
+  const all = [backupOf(17), backupOf(18), backupOf(19), backupOf(20, PARTIAL)];
+  expect(await planned(all, async (name) => (name === nameOf(19) ? undefined : true))).toEqual({
+    days: [17],
+    remarks: [
+      keptBecause(19, 'it may be the last complete one'),
+      keptBecause(18, 'it is the last complete one'),
+    ],
+  });
+});
+
+test('no backup is read if the new one is good, or if no good one would be deleted', async () => {
+  const unread = () => Promise.reject(new Error('a backup was read'));
+  expect((await planned([backupOf(19), backupOf(20)], unread)).days).toEqual([19]);
+  expect((await planned([backupOf(19, PARTIAL), backupOf(20, PARTIAL)], unread)).days).toEqual([
+    19,
+  ]);
+});
+
+test('if the good backup that --keep keeps is damaged, the one before it stays', async () => {
+  const failed = { ...backupOf(20), verifications: [{ scope: 'shop.db', time: '', failure: 'x' }] };
+  expect(await planned([backupOf(18), backupOf(19), failed])).toEqual({ days: [18], remarks: [] });
+  expect(await deleted([backupOf(18), backupOf(19), failed], [19])).toEqual([]);
+});
+
+test('a partial backup stays if it is the last one with the data of a PVC', async () => {
+  const volumes = [{ claim: 'shop/data', scopes: ['shop.db'], measure: {} }];
+  const lacking = { leftOut: [{ what: 'data of PVC shop/data' }] };
+  expect(await planned([backupOf(19, { ...PARTIAL, volumes }), backupOf(20, lacking)])).toEqual({
+    days: [],
+    remarks: [keptBecause(19, 'it is the last one of PVC shop/data')],
+  });
+});
+
+test('a restore holds its backup only until the next backup, and a refresh of a copy not at all', async () => {
+  const previous = { replacedBy: nameOf(18), isKept: true };
+  const ofCopy = backupOf(21, { previous: { ...previous, isOfCopy: true } });
+  expect(await deleted([backupOf(18), backupOf(19, { previous }), backupOf(20)])).toEqual([18]);
+  expect(await deleted([backupOf(18), backupOf(20), ofCopy])).toEqual([18]);
+});
+
+describe('in the backups of a whole cluster', () => {
+  const scope = (namespace: string) => `${namespace}.namespace.${namespace}`;
+  const ofCluster = (day: number, namespaces: string[] | undefined, more: object = {}) => ({
+    ...backupOf(day, { contains: namespaces?.map(scope), ...more }),
+    name: nameOf(day).replace('shop.db', 'all'),
+  });
+  const BOTH = ['shop', 'blog'];
+  const NO_SHOP = { leftOut: [{ what: 'all objects of the namespace shop' }] };
+  const EXCLUDED = { excluded: ['shop'] };
+
+  test('a namespace that keeps failing keeps its last complete backup', async () => {
+    const failing = [19, 20].map((day) => ofCluster(day, ['blog'], NO_SHOP));
+    expect(await planned([ofCluster(17, BOTH), ofCluster(18, BOTH), ...failing])).toEqual({
+      days: [17, 19],
+      remarks: [keptBecause(18, 'it is the last complete one of namespace shop')],
+    });
+  });
+
+  test('a backup from before a namespace existed is no backup of it, unless it does not tell', async () => {
+    const failing = ofCluster(20, ['blog'], NO_SHOP);
+    expect(await deleted([ofCluster(19, ['blog']), failing])).toEqual([19]);
+    expect(await deleted([ofCluster(19, undefined), failing])).toEqual([]);
+  });
+
+  test('an excluded namespace keeps its last backup, and a deleted one does not', async () => {
+    const before = [ofCluster(17, ['blog']), ofCluster(18, BOTH), ofCluster(19, BOTH)];
+    expect(await deleted([...before, ofCluster(20, ['blog'], EXCLUDED)])).toEqual([17, 18]);
+    expect(await deleted([...before, ofCluster(20, ['blog'])])).toEqual([17, 18, 19]);
+    expect(await deleted([before[0]!, ofCluster(20, ['blog'], EXCLUDED)])).toEqual([17]);
+  });
+
+  test.for<[string, string[] | undefined, object, number[]]>([
+    ['exists', BOTH, {}, [19]],
+    ['could not be read', ['blog'], NO_SHOP, []],
+    ['is excluded', ['blog'], EXCLUDED, []],
+    ['may exist', undefined, {}, [19]],
+    ['was deleted', ['blog'], {}, [18, 19]],
+  ])(
+    'the last verified backup of a namespace that %s stays only while that may exist',
+    async ([, namespaces, more, days]) => {
+      const verifications = [{ scope: scope('shop'), time: '' }];
+      const all = [{ ...ofCluster(18, BOTH), verifications }, ofCluster(19, BOTH)];
+      expect(await deleted([...all, ofCluster(20, namespaces, more)])).toEqual(days);
+    },
+  );
+
+  const breakOf = (namespace: string, cause: string, day = 18) => ({
+    before: ofCluster(day, []).name,
+    after: ofCluster(day + 1, []).name,
+    group: `${namespace}/data`,
+    scopes: [scope(namespace)],
+    losses: [{ claim: `${namespace}/data`, cause }],
+    state: 'partial',
+  });
+  const after = (...breaks: object[]) =>
+    planned([...[17, 18, 19].map((day) => ofCluster(day, BOTH)), ofCluster(20, BOTH, { breaks })]);
+
+  test('the last backup before a loss stays, and the user learns how to release it', async () => {
+    const release = 'run `ordinal backup release SOURCE/20261218\\S+ -n shop`';
+    const reason = `PVC shop/data has lost most of its data after it; .* ${release}`;
+    expect(await after(breakOf('blog', 'smaller'), breakOf('shop', 'shrunk'))).toEqual({
+      days: [17, 19],
+      remarks: [keptBecause(18, reason)],
+    });
+    expect((await after(breakOf('shop', 'shrunk'), breakOf('blog', 'gone'))).remarks).toEqual([
+      keptBecause(18, `${reason}; other namespaces hold it too`),
+    ]);
+    expect((await after(breakOf('blog', 'smaller'))).remarks).toEqual([
+      keptBecause(18, 'PVC blog/data has shrunk .* held only until 30 days .*'),
+    ]);
+  });
+
+  test('a warning says when most backups stay only for a loss', async () => {
+    const { days, remarks } = await after(breakOf('shop', 'shrunk'), breakOf('blog', 'gone', 19));
+    expect(days).toEqual([17]);
+    expect(remarks.at(-1)).toContain('2 backups are held, and only 1 is kept otherwise');
+  });
 });

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Pod, PodDisruptionBudget } from '../../../core/api/generated/types.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { staysUnready } from './other-members.ts';
 import type { StopFacts } from './stop-facts.ts';
 import { reasonsAgainstStop } from './stop-reasons.ts';
 
@@ -60,5 +61,64 @@ describe('stopping db-0', () => {
     expect(obstacle({ leader }, [true])).toBeUndefined();
     expect(obstacle({ minAvailable: 0 }, [true, false])).toBeUndefined();
     expect(obstacle({ leader, minAvailable: 0 }, [true, false])).toContain('db-1');
+  });
+
+  it('may leave no ready member only if it does not lead', () => {
+    const pods = [podOf(0, true), podOf(1, false)];
+    const set = setWith({ replicas: 2, minAvailable: 0 });
+    expect(obstacleOf({ set, pod: pods[0]!, pods })).toBeUndefined();
+    expect(obstacle({ leader: {}, minAvailable: 1 }, [true, false, true])).toBeUndefined();
+  });
+
+  it("relies only on a PDB that the user has written for this pod, and not on the set's own", () => {
+    const budgetOf = (role: string, metadata = {}) =>
+      ({
+        metadata,
+        spec: { selector: { matchLabels: { role } } },
+      }) as unknown as PodDisruptionBudget;
+    const set = { ...setWith({ replicas: 2 }), metadata: { ...named('db'), uid: 'db' } };
+    const pods = [podOf(0, true), podOf(1, false)];
+    const others = [
+      budgetOf('replica'),
+      budgetOf('primary', { ownerReferences: [{ uid: 'db', controller: true }] }),
+      { metadata: {}, spec: {} } as PodDisruptionBudget,
+    ];
+    const obstacleWith = (budgets: PodDisruptionBudget[]) =>
+      obstacleOf({ set, pod: pods[0]!, pods, budgets });
+    expect(obstacleWith(others)).toBe('db-1 must be ready first');
+    expect(obstacleWith([...others, budgetOf('primary')])).toBeUndefined();
+  });
+
+  it('does not wait for other pods if it belongs to no set', () => {
+    expect(obstacleOf({ pod: podOf(0, true), pods: [podOf(1, false)] })).toBeUndefined();
+  });
+});
+
+describe('waiting for an unready member', () => {
+  const NOW_MS = Date.UTC(2026, 0, 1);
+  const ago = (seconds: number) => new Date(NOW_MS - seconds * 1000).toISOString();
+  const isInVain = (status: object, metadata: object = {}) =>
+    staysUnready({ metadata: { creationTimestamp: ago(900), ...metadata }, status } as Pod, NOW_MS);
+  const unreadyFor = (seconds: number) => ({
+    conditions: [
+      { type: 'PodScheduled', lastTransitionTime: ago(900) },
+      { type: 'Ready', lastTransitionTime: ago(seconds) },
+    ],
+  });
+
+  it('ends two minutes after it became unready, was created or was deleted', () => {
+    expect([120, 121].map((seconds) => isInVain(unreadyFor(seconds)))).toEqual([false, true]);
+    expect(isInVain({})).toBe(true);
+    expect(isInVain({}, { creationTimestamp: ago(10) })).toBe(false);
+    expect(isInVain(unreadyFor(600), { deletionTimestamp: ago(10) })).toBe(false);
+  });
+
+  it('ends at once if one of its containers keeps crashing', () => {
+    const waitingFor = (reason: string) => ({
+      ...unreadyFor(10),
+      containerStatuses: [{ state: { running: {} } }, { state: { waiting: { reason } } }],
+    });
+    expect(isInVain(waitingFor('CrashLoopBackOff'))).toBe(true);
+    expect(isInVain(waitingFor('ContainerCreating'))).toBe(false);
   });
 });
