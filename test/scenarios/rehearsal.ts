@@ -85,7 +85,6 @@ export const rehearsalScenario: Scenario = {
       return;
     }
     expect(`${code} ${stderr}`).toMatch(/^0 .*Ingress \S+ is not created/s);
-    expect(stderr).toContain('started after the NetworkPolicy was blocked at once');
     await db.copyIn(copy).running([0]);
     await db.copyIn(copy).expectData([0]);
     const states = await copy.kubectl('get', 'cronjob,ingress', '-o=jsonpath={..suspend}{..host}');

@@ -34,7 +34,7 @@ export interface HelperAdmissionRequest extends HelperPodRequest {
  * The user ID of a non-root helper if the member's user is unknown or root. A wrong guess does no
  * harm when reading, because the helper reports the files that it cannot read.
  */
-const NOBODY = 65_534;
+export const NOBODY = 65_534;
 /** OpenShift runs a namespace's pods as the first user of this range, such as `20000/10000`. */
 const UID_RANGE = 'openshift.io/sa.scc.uid-range';
 /**

@@ -31,8 +31,6 @@ export interface HelperRequest extends Omit<HelperAdmissionRequest, 'name' | 'co
    */
   readonly image?: string | undefined;
   readonly defaultImage?: string;
-  /** A shell command that starts with the container. Its output is the pod's log. */
-  readonly firstCommand?: string;
 }
 
 /** The helper pod settings that a program other than tar may need. */
@@ -97,8 +95,7 @@ export async function planHelper(
   const { defaultImage = DEFAULT_HELPER_IMAGE } = request;
   const image =
     request.image ?? work.image ?? ((await isOrdinalCluster(client)) ? 'host' : defaultImage);
-  const script = request.firstCommand ? `${request.firstCommand} & ${IDLE}` : IDLE;
-  const container = { name: HELPER_CONTAINER, image, command: ['sh', '-c', script] };
+  const container = { name: HELPER_CONTAINER, image, command: ['sh', '-c', IDLE] };
   const admission = { ...request, name: newJobName(), container };
   let refusal: string | undefined;
   const admit = async () =>

@@ -1,7 +1,10 @@
 // What a rehearsal and a verification conclude from their test pods. The network plugin is
 // simulated, so no connection is opened.
 import { describe, expect, test } from 'vitest';
-import { keyOf } from '../../../src/core/api/meta/object.ts';
+import type { ConfigMap, NetworkPolicy } from '../../../src/core/api/generated/types.ts';
+import { nameOf, namespaceOf } from '../../../src/core/api/meta/object.ts';
+import { matchesSelector } from '../../../src/core/api/meta/match-selector.ts';
+import { createClient } from '../../../src/core/client/create-client.ts';
 import type { OpenCluster } from '../../../src/core/client/open-cluster.ts';
 import { restore } from '../../../src/tools/backup/restore/restore.ts';
 import { verifyBackup } from '../../../src/tools/backup/verify/verify.ts';
@@ -9,26 +12,48 @@ import { hasGnuTar, play, type SmallApplication } from './small-application.ts';
 
 interface Plugin {
   readonly enforces: boolean;
-  /** What the pod prints that starts after the policy. */
-  readonly log?: string;
+  /** What a pod reaches in spite of the policy. */
+  readonly spares?: string;
 }
 
+const POLICIES = ['networking.k8s.io/v1', 'NetworkPolicy'] as const;
+
+/** Turns the site into a cluster of another distribution, which has this plugin. */
 function withPlugin({ site }: SmallApplication, cluster: OpenCluster, plugin: Plugin): OpenCluster {
-  const hasPolicy = async () =>
-    (await site.list('networking.k8s.io/v1', 'NetworkPolicy')).length > 0;
-  site.onStart = async (pod) => {
-    if (await hasPolicy()) site.logs.set(keyOf(pod), plugin.log ?? '');
-    else if (!pod.status?.podIP)
-      await site.patch(pod, { status: { podIP: '127.0.0.2' } }, '/status');
+  const isOpen = async ({ namespace, pod }: { namespace: string; pod: string }) => {
+    const labels = site.pods.find((one) => nameOf(one) === pod)?.metadata.labels;
+    const selecting = ((await site.list(...POLICIES)) as NetworkPolicy[]).filter(
+      (one) => namespaceOf(one) === namespace && matchesSelector(one.spec?.podSelector, labels),
+    );
+    const allowsAll = ({ spec }: NetworkPolicy) => JSON.stringify(spec?.egress) === '[{}]';
+    return !plugin.enforces || selecting.length === 0 || selecting.some(allowsAll);
   };
+  const probes = new Map<string, { namespace: string; pod: string }>();
+  const answer = async (script: string, { namespace, pod }: { namespace: string; pod: string }) => {
+    probes.set(pod, { namespace, pod });
+    if (script.startsWith('NODE_IP='))
+      return (await isOpen({ namespace, pod })) ? 'api-server kubelet' : (plugin.spares ?? '');
+    const both = [...probes.values()].filter((one) => one.namespace === namespace);
+    const isBlocked = (await Promise.all(both.map(isOpen))).includes(false);
+    return script.includes('127.0.0.1') || !isBlocked ? 'open' : '';
+  };
+  site.onStart = async (pod) => {
+    if (!pod.status?.podIP) await site.patch(pod, { status: { podIP: '127.0.0.2' } }, '/status');
+  };
+  const { transport } = cluster.client;
   return {
     ...cluster,
+    client: createClient({
+      ...transport,
+      request: async (request) =>
+        request.path === '/version' ? { gitVersion: 'v1.34.0' } : await transport.request(request),
+    }),
     async exec(call) {
       const script = call.command.at(-1) ?? '';
-      if (!/command -v node$|node -e 'const socket|exec node/.test(script))
-        return await cluster.exec!(call);
-      const isOpen = script.includes('127.0.0.1') || !plugin.enforces || !(await hasPolicy());
-      return { exitCode: 0, stdout: Buffer.from(isOpen ? 'open' : ''), stderr: Buffer.alloc(0) };
+      const own = /(command -v node$|NODE_IP=|node -e 'const socket|exec node)[^]*/.exec(script);
+      if (!own) return await cluster.exec!(call);
+      const stdout = Buffer.from(await answer(own[0], call));
+      return { exitCode: 0, stdout, stderr: Buffer.alloc(0) };
     },
   };
 }
@@ -49,25 +74,48 @@ describe.skipIf(!hasGnuTar)('an isolated copy', () => {
       );
       expect(outcome).toMatch(/^refused: .*does not enforce NetworkPolicies/);
       expect(await app.site.list('apps/v1', 'StatefulSet')).toHaveLength(1);
+      expect(await app.site.list(...POLICIES)).toEqual([]);
     }));
 
   test.for([
-    ['open until 0 ms', 'was blocked at once; that is one sample', 0],
-    ['open until 2400 ms', 'could still connect after 2.4 s', 1],
-    ['', 'could not be tested', 1],
-  ] as const)('works, and reports a new pod that prints %j', ([log, report, count]) =>
+    ['kubelet', 'api-server'],
+    ['api-server kubelet', ''],
+  ] as const)('holds its pods back, or says so, if the plugin spares %j', ([spares, targets]) =>
     play(async (app) => {
+      const { site } = app;
       await app.start();
       await app.backUp();
+      await site.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'copy' } });
+      const [apiVersion, kind] = POLICIES;
+      const spec = { podSelector: {}, policyTypes: ['Ingress', 'Egress'] };
+      const metadata = { namespace: 'copy', name: 'default-deny' };
+      await site.create({ apiVersion, kind, metadata, spec } as NetworkPolicy);
+      const gatedIn = new Set<string>();
       const outcome = await app.run(async ({ cluster: given, work }) => {
-        const cluster = withPlugin(app, given, { enforces: true, log });
+        const cluster = withPlugin(app, given, { enforces: true, spares });
+        const { onStart } = site;
+        site.onStart = (pod) => {
+          if (pod.spec?.initContainers?.[0]?.name === 'ordinal-await-isolation')
+            gatedIn.add(namespaceOf(pod));
+          return onStart(pod);
+        };
         const options = { from: app.location, minReadyMs: 1000, ...work };
-        const { notExamined } = await verifyBackup(cluster, options);
         const { isolation } = await restore(cluster, { ...options, ...REHEARSAL });
+        const { notExamined } = await verifyBackup(cluster, options);
         for (const clauses of [notExamined, isolation!.notIsolated])
-          expect(clauses.filter((one) => one.includes(report))).toHaveLength(count);
+          expect(clauses.some((one) => one.includes('first seconds'))).toBe(!targets);
+        expect(isolation!.lift).toContain('configmap');
       });
-      expect(outcome).toMatch(new RegExp(`^ok: .*${report}`));
+      expect(outcome).toMatch(/^ok/);
+      expect(gatedIn.size).toBe(targets ? 2 : 0);
+      const maps = (await site.list('v1', 'ConfigMap')) as ConfigMap[];
+      expect(maps.find((one) => nameOf(one) === 'ordinal-isolated')?.data).toMatchObject({
+        targets,
+      });
+      expect((await site.list(...POLICIES)).map(nameOf)).toEqual([
+        'default-deny',
+        'ordinal-isolated',
+      ]);
     }),
   );
 });

@@ -6,6 +6,9 @@ export const ISOLATION_LABEL = 'ordinal.dev/isolates';
 /** The main NetworkPolicy of `restore --isolated`. */
 export const REHEARSAL_POLICY = 'ordinal-isolated';
 
+/** The names of the policies that let pods reach the API server begin with this. */
+export const apiPolicyPrefix = (mainPolicy: string) => `${mainPolicy}-api-`;
+
 export const isRehearsalPolicy = (object: KubernetesObject) =>
   object.kind === 'NetworkPolicy' &&
   nameOf(object) === REHEARSAL_POLICY &&

@@ -5,15 +5,17 @@ import type {
   NetworkPolicy,
   NetworkPolicyEgressRule,
   OwnerReference,
+  Pod,
 } from '../../../core/api/generated/types.ts';
 import {
   ignoring,
   isAlreadyExists,
+  isNotFound,
   isNotFoundOrForbidden,
 } from '../../../core/api/meta/status-error.ts';
 import { networkPolicies } from '../../../core/api/other-resources.ts';
 import { endpointSlices, pods } from '../../../core/api/resources.ts';
-import { OrdinalError } from '../../../core/base/errors.ts';
+import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { pollUntilDefined } from '../../../core/client/poll.ts';
@@ -24,9 +26,11 @@ import type { ScratchNamespace } from './scratch-namespace.ts';
 import { repeatIfBroken } from '../../../core/volume-copy/broken-script.ts';
 import { sha256 } from '../format/backup-format.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
-import { ISOLATION_LABEL } from '../plan/isolation-policy.ts';
-import { NEW_POD_BLOCKED_TEXT, newPodUntestedText, probeFromNewPod } from './new-pod-probe.ts';
+import { apiPolicyPrefix, ISOLATION_LABEL } from '../plan/isolation-policy.ts';
+import { CONNECT_MS_MAX, GATE_TARGETS, OPEN_TARGETS_SCRIPT } from './plan/gate-scripts.ts';
+import { needsStartGate, saveStartGate } from './start-gate.ts';
 
+const JOB_NAME = 'batch.kubernetes.io/job-name';
 const FETCHES_FOR = 'ordinal.dev/fetches-for';
 /** The policy treats the probe that has this label as a pod of another namespace. */
 const OUTSIDE = 'ordinal.dev/outside';
@@ -35,7 +39,6 @@ const OUTSIDE = 'ordinal.dev/outside';
  * the ports of their node.
  */
 const PROBE_PORTS = [38_471, 38_472] as const;
-const CONNECT_MS_MAX = 1000;
 /**
  * How long to wait for a NetworkPolicy to take effect. Network plugins apply one within a few
  * seconds.
@@ -90,7 +93,7 @@ export async function isolate(client: Client, isolation: Isolation): Promise<voi
   for (const selector of apiUsers) {
     const matchExpressions = [...(selector.matchExpressions ?? []), ...inside.matchExpressions];
     await createPolicy(client, isolation, {
-      metadata: { name: `${name}-api-${digestOf(selector)}` },
+      metadata: { name: `${apiPolicyPrefix(name)}${digestOf(selector)}` },
       spec: {
         podSelector: { ...selector, matchExpressions },
         policyTypes: ['Egress'],
@@ -169,26 +172,21 @@ async function apiServerRules(client: Client): Promise<NetworkPolicyEgressRule[]
 
 interface Probe {
   readonly helper: Helper;
+  readonly pod: Pod;
   readonly address: string;
   readonly port: number;
 }
 
-export interface IsolationCheck {
-  /** Why the namespace is not known to be isolated. */
-  readonly doubt?: string;
-  /** A clause that says why new pods may not be isolated at once, although running ones are. */
-  readonly startCaveat?: string | undefined;
-}
-
 /**
  * Creates the policy while two pods connect to each other. Their connections must then fail in both
- * directions. A third pod shows whether the policy applies from a pod's start.
+ * directions. Returns why the namespace is not known to be isolated, if that is so.
  */
 export async function isolateAndCheck(
   cluster: OpenCluster,
   isolation: Isolation,
   work: OperationContext,
-): Promise<IsolationCheck> {
+): Promise<string | undefined> {
+  const { client } = cluster;
   const { scratch, member } = isolation;
   const request = {
     namespace: scratch.name,
@@ -204,45 +202,79 @@ export async function isolateAndCheck(
       helpers.push(await createHelper(cluster, { ...request, labels }, work));
     }
     const starting = helpers.map(async (helper, index) => {
+      await openProbe(client, isolation, helper);
       await helper.start();
-      const address = await addressOf(cluster.client, scratch.name, helper);
-      return { helper, address, port: PROBE_PORTS[index]! };
+      return { helper, ...(await podOf(client, scratch.name, helper)), port: PROBE_PORTS[index]! };
     });
     const probes = (await Promise.all(starting)) as [Probe, Probe];
-    for (const probe of probes) {
-      if (!(await listen(probe)))
-        return { doubt: 'the helper image has no Node.js to test connections with' };
-    }
-    if (!(await becomes(probes, true, work)))
-      return { doubt: 'two test pods could not reach each other' };
-    await isolate(cluster.client, isolation);
-    const isBlocked = await becomes(probes, false, work);
-    if ((await Promise.all(probes.map(isListening))).includes(false))
-      return { doubt: NOT_LISTENING };
-    if (!isBlocked) return { doubt: POLICIES_NOT_ENFORCED_TEXT };
-    // The third pod takes the place of the first, because a quota may allow only two.
-    const [inside, target] = probes;
-    await inside.helper.end();
-    const startCaveat =
-      (await probeFromNewPod(cluster, { request, target }, work)) ??
-      ((await isListening(target)) ? undefined : newPodUntestedText(NOT_LISTENING));
-    work.warn(startCaveat ? `warning: ${startCaveat}` : NEW_POD_BLOCKED_TEXT);
-    return { startCaveat };
+    return await isolateProbe(client, { isolation, probes }, work);
   } finally {
     await Promise.all(helpers.map((helper) => helper.remove()));
+    for (const helper of helpers)
+      await closeProbe(client, isolation, helper).catch((error) => work.warn(errorMessage(error)));
   }
 }
 
-const NOT_LISTENING = 'a test pod stopped listening';
+async function isolateProbe(
+  client: Client,
+  { isolation, probes }: { readonly isolation: Isolation; readonly probes: [Probe, Probe] },
+  work: OperationContext,
+): Promise<string | undefined> {
+  const [inside] = probes;
+  for (const probe of probes) {
+    if (!(await listen(probe))) return 'the helper image has no Node.js to test connections with';
+  }
+  if (!(await becomes(probes, true, work))) return 'two test pods could not reach each other';
+  const before = (await needsStartGate(client)) ? await openTargetsOf(inside) : undefined;
+  await isolate(client, isolation);
+  await closeProbe(client, isolation, inside.helper);
+  const isBlocked = await becomes(probes, false, work);
+  if ((await Promise.all(probes.map(isListening))).includes(false))
+    return 'a test pod stopped listening';
+  if (!isBlocked) return POLICIES_NOT_ENFORCED_TEXT;
+  if (!before) return undefined;
+  const after = await openTargetsOf(inside);
+  const targets = before.filter((one) => !after.includes(one));
+  const place = { namespace: isolation.scratch.name, name: isolation.policy };
+  await saveStartGate(client, place, { pod: inside.pod, targets });
+  return undefined;
+}
+
+const probePolicyOf = ({ policy }: Isolation, { owner }: Helper) => `${policy}-${owner.name}`;
+
+/** The test begins with open connections, also in a namespace that denies them by default. */
+async function openProbe(client: Client, isolation: Isolation, helper: Helper): Promise<void> {
+  await createPolicy(client, isolation, {
+    metadata: {
+      name: probePolicyOf(isolation, helper),
+      ownerReferences: [isolation.scratch.owner],
+    },
+    spec: {
+      podSelector: { matchLabels: { [JOB_NAME]: helper.owner.name } },
+      policyTypes: ['Ingress', 'Egress'],
+      ingress: [{}],
+      egress: [{}],
+    },
+  });
+}
+
+async function closeProbe(client: Client, isolation: Isolation, helper: Helper): Promise<void> {
+  const place = { namespace: isolation.scratch.name, name: probePolicyOf(isolation, helper) };
+  await client.resource(networkPolicies).delete(place).catch(ignoring(isNotFound));
+}
 
 /** A probe that has stopped listening looks like a blocked one. */
 const isListening = (probe: Probe) => connects(probe, { ...probe, address: '127.0.0.1' });
 
-async function addressOf(client: Client, namespace: string, { owner }: Helper): Promise<string> {
-  const labelSelector = `batch.kubernetes.io/job-name=${owner.name}`;
+/** Only an IP address may become a part of a script. */
+const addressIn = (text = '') => /^[\da-f.:]+$/.exec(text)?.[0];
+
+async function podOf(client: Client, namespace: string, { owner }: Helper) {
+  const labelSelector = `${JOB_NAME}=${owner.name}`;
   const look = async () => {
     const [pod] = (await client.resource(pods).list({ namespace, labelSelector })).items;
-    return /^[\da-f.:]+$/.exec(pod?.status?.podIP ?? '')?.[0];
+    const address = addressIn(pod?.status?.podIP);
+    return pod && address ? { pod, address } : undefined;
   };
   return await pollUntilDefined(look, {
     what: 'the test pod has an address',
@@ -258,14 +290,22 @@ async function listen({ helper, port }: Probe): Promise<boolean> {
   return true;
 }
 
-async function connects({ helper }: Probe, { address, port }: Probe): Promise<boolean> {
+async function connects(from: Probe, { address, port }: Probe): Promise<boolean> {
   const client = `const socket = require("net").connect({ port: ${port}, host: "${address}", timeout: ${CONNECT_MS_MAX} });
     socket.on("connect", () => require("fs").writeSync(1, "open"));
     for (const event of ["connect", "timeout", "error"]) socket.on(event, () => socket.destroy());`;
-  const { exitCode, stdout, stderr } = await repeatIfBroken(() =>
-    helper.exec(`node -e '${client}'`),
-  );
-  if (exitCode === 0) return stdout.toString() === 'open';
+  return (await outputOf(from, `node -e '${client}'`)) === 'open';
+}
+
+async function openTargetsOf(probe: Probe) {
+  const node = addressIn(probe.pod.status?.hostIP) ?? '';
+  const output = await outputOf(probe, `NODE_IP=${node} node -e '${OPEN_TARGETS_SCRIPT}'`);
+  return GATE_TARGETS.filter((target) => output.includes(target));
+}
+
+async function outputOf({ helper }: Probe, script: string): Promise<string> {
+  const { exitCode, stdout, stderr } = await repeatIfBroken(() => helper.exec(script));
+  if (exitCode === 0) return stdout.toString();
   const message = `the test of the isolation exited with ${exitCode}: ${stderr.toString().trim()}`;
   throw new OrdinalError('ORD_VERIFY_INCONCLUSIVE', message);
 }

@@ -21,8 +21,10 @@ import type { ObjectToRestore } from '../restore/objects/restore-selection.ts';
 import { refuseExistingVolumes, withProvisioningClasses } from './fresh-volumes.ts';
 import { isolate, isolateAndCheck, labelFetchingHelpers, type Isolation } from './isolation.ts';
 import { observeCopy, type RestoredCopy } from './observe-copy.ts';
+import type { GatedObjects } from './plan/gated-objects.ts';
 import type { Observation } from './plan/verdict.ts';
 import { withScratchNamespace, type ScratchNamespace } from './scratch-namespace.ts';
+import { withStartGate } from './start-gate.ts';
 import { isolationLeakOf, trialCopy } from './trial-copy.ts';
 
 interface Attempt extends RestoredCopy {
@@ -78,11 +80,17 @@ export async function runTrialCopy(
     const { backup: source, fetchers } = labelFetchingHelpers(backup, scratch.owner);
     const policy = 'ordinal-verify';
     const isolation = { scratch, policy, member: withoutPlacement(member), apiUsers, fetchers };
-    const caveat = await cutOff(cluster, { ...isolation, isChecked: !withoutIsolation }, work);
-    if (caveat) attempt.onCaveat(caveat);
+    const gated = await cutOff(cluster, { isolation, wanted, isChecked: !withoutIsolation }, work);
+    if (gated.caveat) attempt.onCaveat(gated.caveat);
     const owners = [scratch.owner];
     try {
-      const restoring = { backup: source, wanted, owners, ignorePlacement: false, provisionsAll };
+      const restoring = {
+        backup: source,
+        wanted: gated.wanted,
+        owners,
+        ignorePlacement: false,
+        provisionsAll,
+      };
       await assertClaimsStillExist(client, (await restoreObjects(cluster, restoring, work)).claims);
     } finally {
       await dropVolumesAfterwards(cluster, { scratch, wanted }, work);
@@ -108,19 +116,28 @@ const membersOf = (workload: KubernetesObject): Member[] =>
     ? runningOrdinalsOf(workload).map((ordinal) => memberOf(workload, ordinal))
     : namedPodTemplatesOf(workload).map(([name, template]) => ({ name, template }));
 
+interface CopyToCutOff {
+  readonly isolation: Isolation;
+  readonly wanted: readonly ObjectToRestore[];
+  readonly isChecked: boolean;
+}
+
 async function cutOff(
   cluster: OpenCluster,
-  { isChecked, ...isolation }: Isolation & { readonly isChecked: boolean },
+  { isolation, wanted, isChecked }: CopyToCutOff,
   work: OperationContext,
-): Promise<string | undefined> {
+): Promise<GatedObjects> {
   if (!isChecked) {
     work.warn('the isolation is not checked: the copy may be able to reach the original');
     await isolate(cluster.client, isolation);
-    return undefined;
+    return { wanted };
   }
-  const { doubt, startCaveat } = await isolateAndCheck(cluster, isolation, work);
+  const doubt = await isolateAndCheck(cluster, isolation, work);
   if (doubt) throw notIsolated(doubt);
-  return startCaveat;
+  const place = { namespace: isolation.scratch.name, name: isolation.policy };
+  const gated = await withStartGate(cluster.client, place, wanted);
+  if (gated.caveat) work.warn(`warning: ${gated.caveat}`);
+  return gated;
 }
 
 /**

@@ -38,6 +38,7 @@ import { withStorageAccess } from '../isolated/storage-access.ts';
 import { isRefreshOfCopy, isForCopy } from '../plan/decide-restore.ts';
 import type { PreparedRestore } from '../prepare-restore.ts';
 import { objectsForRefresh } from '../copies/open-refresh.ts';
+import { withRehearsalGate } from '../isolated/isolate-copy.ts';
 
 interface InPlace extends Pick<PreparedRestore, 'backup' | 'decision' | 'options' | 'refresh'> {
   readonly subject: SetName;
@@ -91,10 +92,20 @@ export async function restoreInPlace(
 
 async function createMissing(
   cluster: OpenCluster,
-  { backup, decision, refresh, all }: InPlace & { readonly all: readonly ObjectToRestore[] },
+  {
+    backup,
+    subject,
+    decision,
+    refresh,
+    all,
+  }: InPlace & { readonly all: readonly ObjectToRestore[] },
   work: OperationContext,
 ): Promise<number> {
-  const objects = refresh ? objectsForRefresh(refresh, decision) : all;
+  const selected = refresh ? objectsForRefresh(refresh, decision) : all;
+  const { wanted: objects, caveat } = refresh?.isolation
+    ? await withRehearsalGate(cluster.client, subject.namespace, selected)
+    : { wanted: selected, caveat: undefined };
+  if (caveat) work.warn(`warning: ${caveat}`);
   // The records of a copy were reset with its data.
   const sets = objects.map(({ object }) => object).filter(isSet);
   const wanted = objects.filter(

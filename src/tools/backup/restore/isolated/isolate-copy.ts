@@ -32,6 +32,7 @@ import {
   REHEARSAL_POLICY,
 } from '../../plan/isolation-policy.ts';
 import { applyCopyQuota } from '../../verify/copy-quota.ts';
+import { withStartGate } from '../../verify/start-gate.ts';
 import { isCustom } from '../../../catalog/plan/judge-recovery.ts';
 import { createLease } from './storage-access.ts';
 
@@ -46,7 +47,7 @@ export interface CopyIsolation {
   readonly namespace: string;
   /** Clauses that say in which ways the copy may still reach the original. */
   readonly notIsolated: readonly string[];
-  /** The command that deletes the NetworkPolicies and the quota. */
+  /** The command that deletes the NetworkPolicies, the quota and the start gate's ConfigMap. */
   readonly lift: string;
   /** Clauses that say what reaches the original after `lift`, once the CronJobs are resumed too. */
   readonly reachIfLifted: readonly string[];
@@ -132,13 +133,14 @@ export async function withIsolation<T>(
     if (isTested) {
       // The test needs open connections first, so it cannot use the policies of an earlier run.
       await deletePolicies(client, namespace);
-      const { doubt, startCaveat } = await isolateAndCheck(cluster, isolation, work);
+      const doubt = await isolateAndCheck(cluster, isolation, work);
       if (doubt) {
         await deletePolicies(client, namespace).catch((error) => work.warn(errorMessage(error)));
         throw cannotIsolate(`${doubt}; nothing was restored into namespace ${namespace}`, OVERRIDE);
       }
-      if (startCaveat) leaks.push(startCaveat);
     } else await isolate(client, isolation);
+    const { caveat, hasGate } = await withRehearsalGate(client, namespace, wanted);
+    if (caveat) leaks.push(caveat);
     const hasQuota = await applyQuota(client, copy);
     const notIsolated = [
       ...leaks,
@@ -148,7 +150,7 @@ export async function withIsolation<T>(
         : []),
       ...(isolation.apiUsers.length > 0 ? ['pods with RoleBindings reach the API server'] : []),
     ];
-    const lift = commandLine(liftCommand(namespace, hasQuota));
+    const lift = commandLine(liftCommand(namespace, { hasQuota, hasGate }));
     const reachIfLifted = wanted.flatMap(({ object, reach = [] }) =>
       reach.map((text) => `${titleOf(object)} ${text}`),
     );
@@ -159,6 +161,12 @@ export async function withIsolation<T>(
     await job.remove();
   }
 }
+
+export const withRehearsalGate = (
+  client: Client,
+  namespace: string,
+  wanted: readonly ObjectToRestore[],
+) => withStartGate(client, { namespace, name: REHEARSAL_POLICY }, wanted);
 
 function apiUsersOf(wanted: readonly ObjectToRestore[]): LabelSelector[] {
   const objects = objectsOf(wanted);
@@ -185,8 +193,11 @@ async function applyQuota(client: Client, { namespace, wanted }: IsolatedCopy): 
 }
 
 /** The command that ends the isolation of a copy. */
-function liftCommand(namespace: string, hasQuota: boolean): Command {
-  const kinds = hasQuota ? 'networkpolicy,resourcequota' : 'networkpolicy';
+function liftCommand(
+  namespace: string,
+  { hasQuota, hasGate }: { hasQuota: boolean; hasGate: boolean },
+): Command {
+  const kinds = `networkpolicy${hasQuota ? ',resourcequota' : ''}${hasGate ? ',configmap' : ''}`;
   return commandOf('kubectl', 'delete', kinds, '-n', namespace, '-l', OWN_POLICIES);
 }
 

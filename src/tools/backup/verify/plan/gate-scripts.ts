@@ -1,0 +1,47 @@
+// The programs that Node.js runs in a pod to find out whether the network plugin blocks it yet.
+
+/** Servers that every pod can reach by default, and that outlive any command. */
+export type GateTarget = 'api-server' | 'kubelet';
+export const GATE_TARGETS: readonly GateTarget[] = ['api-server', 'kubelet'];
+
+export const CONNECT_MS_MAX = 1000;
+/** A connection may also fail once for another reason, such as a lost packet. */
+const BLOCKED_ROUNDS = 3;
+const INTERVAL_MS = 100;
+/** The kubelet then restarts the container, which shows the problem and reads the targets anew. */
+const WAIT_MS_MAX = 60_000;
+
+/** It has no single quotes and no `$(`, which a shell and the kubelet would interpret. */
+const OPEN_AMONG = `const { env } = process;
+const addresses = {
+  "api-server": { host: env.KUBERNETES_SERVICE_HOST, port: env.KUBERNETES_SERVICE_PORT },
+  kubelet: { host: env.NODE_IP, port: 10250 },
+};
+const ifOpen = (target) => new Promise((resolve) => {
+  const socket = require("net").connect({ ...addresses[target], timeout: ${CONNECT_MS_MAX} });
+  const end = (result) => { socket.destroy(); resolve(result); };
+  socket.on("connect", () => end([target])).on("error", () => end([]));
+  socket.on("timeout", () => setImmediate(end, []));
+});
+const openAmong = async (targets) => (await Promise.all(targets.map(ifOpen))).flat();`;
+
+/** Prints the targets that accept a connection. */
+export const OPEN_TARGETS_SCRIPT = `${OPEN_AMONG}
+openAmong(${JSON.stringify(GATE_TARGETS)}).then((open) => console.log(open.join(" ")));`;
+
+/** Succeeds once none of `TARGETS` accepts connections, and at once if there are none. */
+export const gateScript = (configMap: string, waitMs = WAIT_MS_MAX) => `${OPEN_AMONG}
+(async () => {
+  const targets = env.TARGETS ? env.TARGETS.split(" ") : [];
+  for (let blocked = 0; targets.length > 0 && blocked < ${BLOCKED_ROUNDS}; ) {
+    const open = await openAmong(targets);
+    blocked = open.length > 0 ? 0 : blocked + 1;
+    if (blocked === 0 && process.uptime() * 1000 > ${waitMs}) {
+      console.log("this pod is not isolated, because it still reaches the " + open.join(" and the ") +
+        ". Check the network plugin and the NetworkPolicies. If you have lifted the isolation, delete ConfigMap ${configMap}.");
+      process.exitCode = 1;
+      return;
+    }
+    await require("timers/promises").setTimeout(${INTERVAL_MS});
+  }
+})();`;
