@@ -42,7 +42,7 @@ export async function replicasOfOriginal(restore: CheckedRestore): Promise<Conce
 /** A NetworkPolicy may spare open connections, so the members have to start again. */
 function cutOffAdvice(restore: CheckedRestore, policy: NetworkPolicy): string {
   const apply = quotedCommand('kubectl', 'apply', '-n', namespaceOf(policy), '-f', '-');
-  return `. To cut the copy off, pass this NetworkPolicy to ${apply}, and refresh the copy with ${quoted(refreshCommand(restore))}: ${JSON.stringify(policy)}`;
+  return `. To cut the copy off, unless your network plugin leaves new pods open for seconds, pass this NetworkPolicy to ${apply}, and refresh the copy with ${quoted(refreshCommand(restore))}: ${JSON.stringify(policy)}`;
 }
 
 function policyFor(
