@@ -134,6 +134,7 @@ function isolationText(isolation: CopyIsolation): string {
     `NetworkPolicies let the pods of namespace ${namespace} reach only each other and DNS.`,
     ...notIsolated.map((one) => `Not isolated: ${one}.`),
     'Applying manifests or a Helm chart to the copy can end the isolation, because their NetworkPolicies, CronJobs and writable mounts return.',
+    'Do not delete its pods with --force, because some network plugins stop blocking such a pod before it has stopped.',
     "Without the isolation, the copy can use the original's credentials and change its data.",
     ...reachIfLifted.map((one) => `Would then reach the original: ${one}.`),
     'To lift the isolation anyway, run:',

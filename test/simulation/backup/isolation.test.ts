@@ -101,12 +101,14 @@ describe.skipIf(!hasGnuTar)('an isolated copy', () => {
         };
         const options = { from: app.location, minReadyMs: 1000, ...work };
         const { isolation } = await restore(cluster, { ...options, ...REHEARSAL });
+        await restore(cluster, { ...options, ...REHEARSAL });
         const { notExamined } = await verifyBackup(cluster, options);
         for (const clauses of [notExamined, isolation!.notIsolated])
           expect(clauses.some((one) => one.includes('first seconds'))).toBe(!targets);
         expect(isolation!.lift).toContain('configmap');
       });
       expect(outcome).toMatch(/^ok/);
+      expect(outcome).not.toContain('other contents');
       expect(gatedIn.size).toBe(targets ? 2 : 0);
       const maps = (await site.list('v1', 'ConfigMap')) as ConfigMap[];
       expect(maps.find((one) => nameOf(one) === 'ordinal-isolated')?.data).toMatchObject({

@@ -14,7 +14,7 @@ import { restoreObjects } from './objects/restore-objects.ts';
 import { objectsToRestore } from './isolated/isolated-objects.ts';
 import { retryIfHelperLost } from '../../../core/volume-copy/start-again.ts';
 import { awaitOperators, readOperatorManagedObjects } from './operators/await-operators.ts';
-import { withIsolation, withRehearsalGate } from './isolated/isolate-copy.ts';
+import { objectsToCreate, withIsolation } from './isolated/isolate-copy.ts';
 import { refuseUnmountedClaims } from './claims/unmounted-claims.ts';
 import { withEarlierCopy } from './copies/earlier-copy.ts';
 import { isForCopy, selectionOf, type RestoreDecision } from './plan/decide-restore.ts';
@@ -90,13 +90,9 @@ async function createMissing(
   { backup, decision, options, adviceToReplace }: Part,
   work: OperationContext,
 ): Promise<UncheckedResult> {
-  const all = objectsToRestore(backup, selectionOf(decision)).map((one) =>
+  const selected = (await objectsToCreate(cluster.client, backup, decision)).map((one) =>
     withRecord(one, decision),
   );
-  const isolatedIn = decision.isolated ? decision.to.namespace : undefined;
-  const selected = isolatedIn
-    ? (await withRehearsalGate(cluster.client, isolatedIn, all)).wanted
-    : all;
   const isCopy = isForCopy(decision);
   const withData = selected.flatMap(({ object, volume }) => (volume ? object : []));
   await markClaimsOfKilledRestore(cluster.client, withData, backup.name);

@@ -30,7 +30,7 @@ import { withExistingClasses, bindingOf } from './claims/restore-class.ts';
 import { planInPlace } from './in-place/in-place-plan.ts';
 import { missingMembers, planMember } from './in-place/restore-member.ts';
 import { conflictsOf } from './objects/restore-objects.ts';
-import { objectsToRestore } from './isolated/isolated-objects.ts';
+import { objectsToCreate } from './isolated/isolate-copy.ts';
 import type { ObjectToRestore } from './objects/restore-selection.ts';
 import { planRestore } from './restore.ts';
 import type { RestoredMember } from './in-place/restored-members.ts';
@@ -38,7 +38,7 @@ import { prepareForOperators } from './operators/for-operators.ts';
 import { subPathsOf } from './in-place/foreign-entries.ts';
 import { findEarlierCopy } from './copies/earlier-copy.ts';
 import { setOfMember } from './in-place/set-of-member.ts';
-import { isForCopy, selectionOf, type RestoreDecision } from './plan/decide-restore.ts';
+import { isForCopy, type RestoreDecision } from './plan/decide-restore.ts';
 import type { DecidedRestore } from './restore-command.ts';
 import type { RestoreOptions } from './restore-options.ts';
 
@@ -107,7 +107,7 @@ async function previewMissing(
   const work = operationContextOf(options);
   const all = await withExistingClasses(
     cluster.client,
-    prepareForOperators(objectsToRestore(backup, selectionOf(decision))),
+    prepareForOperators(await objectsToCreate(cluster.client, backup, decision)),
     work,
   );
   const conflicts = await conflictsOf(cluster, all, backup.name);

@@ -34,6 +34,8 @@ import {
 import { applyCopyQuota } from '../../verify/copy-quota.ts';
 import { withStartGate } from '../../verify/start-gate.ts';
 import { isCustom } from '../../../catalog/plan/judge-recovery.ts';
+import { selectionOf, type RestoreDecision } from '../plan/decide-restore.ts';
+import { objectsToRestore } from './isolated-objects.ts';
 import { createLease } from './storage-access.ts';
 
 export interface IsolatedCopy {
@@ -167,6 +169,18 @@ export const withRehearsalGate = (
   namespace: string,
   wanted: readonly ObjectToRestore[],
 ) => withStartGate(client, { namespace, name: REHEARSAL_POLICY }, wanted);
+
+/** The objects that the restore creates. Those of an isolated copy get its start gate. */
+export async function objectsToCreate(
+  client: Client,
+  backup: ReadBackup,
+  decision: RestoreDecision,
+) {
+  const all = objectsToRestore(backup, selectionOf(decision));
+  const { namespace } = decision.to;
+  if (!decision.isolated || namespace === undefined) return all;
+  return (await withRehearsalGate(client, namespace, all)).wanted;
+}
 
 function apiUsersOf(wanted: readonly ObjectToRestore[]): LabelSelector[] {
   const objects = objectsOf(wanted);

@@ -39,6 +39,14 @@ test('the gate comes first in every revision and override, and only once', () =>
   });
 });
 
+test('a gated pod is not removed from the API before its containers have stopped', () => {
+  const spec = { ...template.spec, terminationGracePeriodSeconds: 0 };
+  const { wanted } = gatedObjects([{ object: setOf({ template: { spec } }) }], gate);
+  expect(wanted).toMatchObject([
+    { object: { spec: { template: { spec: { terminationGracePeriodSeconds: 1 } } } } },
+  ]);
+});
+
 test('pods that may reach the only target are named instead', () => {
   const all = [{ object: setOf() }];
   const gated = gatedObjects(all, { ...gate, apiUsers: [{ matchLabels: { app: 'db' } }] });

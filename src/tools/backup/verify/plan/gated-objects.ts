@@ -4,6 +4,7 @@
 import type {
   Container,
   LabelSelector,
+  PodSpec,
   PodTemplateSpec,
 } from '../../../../core/api/generated/types.ts';
 import { matchesSelector } from '../../../../core/api/meta/match-selector.ts';
@@ -86,16 +87,21 @@ function gateContainer(
   const key = isApiUser ? 'targetsOfApiUsers' : 'targets';
   if (!settings[key]) return undefined;
   const [first] = spec?.containers ?? [];
+  // The server's defaults are written out, so that a second restore finds no difference.
   return {
     name: GATE_CONTAINER,
     image: settings.image,
+    imagePullPolicy: 'IfNotPresent',
     command: ['node', '-e', gateScript(configMap)],
     env: [
-      { name: 'NODE_IP', valueFrom: { fieldRef: { fieldPath: 'status.hostIP' } } },
+      {
+        name: 'NODE_IP',
+        valueFrom: { fieldRef: { apiVersion: 'v1', fieldPath: 'status.hostIP' } },
+      },
       { name: 'TARGETS', valueFrom: { configMapKeyRef: { name: configMap, key, optional: true } } },
     ],
     // With these, the pod keeps its QoS class and its share of a quota.
-    ...(first?.resources && { resources: first.resources }),
+    resources: first?.resources ?? {},
     securityContext: {
       runAsNonRoot: true,
       runAsUser:
@@ -107,13 +113,14 @@ function gateContainer(
       capabilities: { drop: ['ALL'] },
       seccompProfile: { type: 'RuntimeDefault' },
     },
+    terminationMessagePath: '/dev/termination-log',
     terminationMessagePolicy: 'FallbackToLogsOnError',
   };
 }
 
 /** A pod template, or a patch to one. */
 interface Template {
-  spec?: { initContainers?: Container[] };
+  spec?: Partial<PodSpec>;
 }
 
 function withGate<T extends KubernetesObject>(object: T, gate: Container): T {
@@ -122,13 +129,19 @@ function withGate<T extends KubernetesObject>(object: T, gate: Container): T {
   const template =
     podTemplateOf(changed) ??
     ((changed as T & { spec: { template?: object } }).spec.template ??= {});
-  // The init containers of an override would come before those of the template.
-  const patches = ((changed as Partial<AnySet>).spec?.overrides ?? [])
-    .map((override) => override.template as Template | undefined)
-    .filter((patch) => patch?.spec?.initContainers);
+  const patches = ((changed as Partial<AnySet>).spec?.overrides ?? []).flatMap(
+    (override) => override.template ?? [],
+  );
   for (const one of [template, ...patches] as Template[]) {
-    const others = (one.spec?.initContainers ?? []).filter(({ name }) => name !== gate.name);
-    one.spec = { ...one.spec, initContainers: [gate, ...others] };
+    const { initContainers, terminationGracePeriodSeconds } = one.spec ?? {};
+    // The init containers of an override would come before those of the template.
+    if (one === template || initContainers) {
+      const others = (initContainers ?? []).filter(({ name }) => name !== gate.name);
+      one.spec = { ...one.spec, initContainers: [gate, ...others] };
+    }
+    // Without a grace period, the plugin forgets a deleted pod while its containers still run.
+    if (terminationGracePeriodSeconds === 0)
+      one.spec = { ...one.spec, terminationGracePeriodSeconds: 1 };
   }
   return changed;
 }
