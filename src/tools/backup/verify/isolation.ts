@@ -27,7 +27,7 @@ import { repeatIfBroken } from '../../../core/volume-copy/broken-script.ts';
 import { sha256 } from '../format/backup-format.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
 import { apiPolicyPrefix, ISOLATION_LABEL } from '../plan/isolation-policy.ts';
-import { CONNECT_MS_MAX, GATE_TARGETS, OPEN_TARGETS_SCRIPT } from './plan/gate-scripts.ts';
+import { CONNECT_MS_MAX, GATE_TARGETS, OPEN_TARGETS_SCRIPT } from './gate-scripts.ts';
 import { needsStartGate, saveStartGate } from './start-gate.ts';
 
 const JOB_NAME = 'batch.kubernetes.io/job-name';

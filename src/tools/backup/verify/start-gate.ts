@@ -1,4 +1,4 @@
-// Keeps the settings of the start gate (plan/gated-objects.ts) in the namespace of an isolated copy,
+// Keeps the settings of the start gate (gated-objects.ts) in the namespace of an isolated copy,
 // where its pods and later restores read them.
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
@@ -14,8 +14,8 @@ import { isOrdinalCluster } from '../../../core/client/is-ordinal-cluster.ts';
 import { NOBODY } from '../../../core/volume-copy/admission.ts';
 import { apiPolicyPrefix, ISOLATION_LABEL } from '../plan/isolation-policy.ts';
 import type { ObjectToRestore } from '../restore/objects/restore-selection.ts';
-import type { GateTarget } from './plan/gate-scripts.ts';
-import { gatedObjects, type GatedObjects, type GateSettings } from './plan/gated-objects.ts';
+import type { GateTarget } from './gate-scripts.ts';
+import { gatedObjects, type GatedObjects, type GateSettings } from './gated-objects.ts';
 
 /** The ConfigMap has the name of the main NetworkPolicy. */
 interface GatePlace {

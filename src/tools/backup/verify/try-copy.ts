@@ -21,7 +21,7 @@ import type { ObjectToRestore } from '../restore/objects/restore-selection.ts';
 import { refuseExistingVolumes, withProvisioningClasses } from './fresh-volumes.ts';
 import { isolate, isolateAndCheck, labelFetchingHelpers, type Isolation } from './isolation.ts';
 import { observeCopy, type RestoredCopy } from './observe-copy.ts';
-import type { GatedObjects } from './plan/gated-objects.ts';
+import type { GatedObjects } from './gated-objects.ts';
 import type { Observation } from './plan/verdict.ts';
 import { withScratchNamespace, type ScratchNamespace } from './scratch-namespace.ts';
 import { withStartGate } from './start-gate.ts';

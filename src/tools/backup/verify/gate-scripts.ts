@@ -13,6 +13,7 @@ const WAIT_MS_MAX = 60_000;
 
 /** It has no single quotes and no `$(`, which a shell and the kubelet would interpret. */
 const OPEN_AMONG = `const { env } = process;
+const print = (line) => require("fs").writeSync(1, line + "\\n");
 const addresses = {
   "api-server": { host: env.KUBERNETES_SERVICE_HOST, port: env.KUBERNETES_SERVICE_PORT },
   kubelet: { host: env.NODE_IP, port: 10250 },
@@ -27,7 +28,7 @@ const openAmong = async (targets) => (await Promise.all(targets.map(ifOpen))).fl
 
 /** Prints the targets that accept a connection. */
 export const OPEN_TARGETS_SCRIPT = `${OPEN_AMONG}
-openAmong(${JSON.stringify(GATE_TARGETS)}).then((open) => console.log(open.join(" ")));`;
+openAmong(${JSON.stringify(GATE_TARGETS)}).then((open) => print(open.join(" ")));`;
 
 /** Succeeds once none of `TARGETS` accepts connections, and at once if there are none. */
 export const gateScript = (configMap: string, waitMs = WAIT_MS_MAX) => `${OPEN_AMONG}
@@ -37,7 +38,7 @@ export const gateScript = (configMap: string, waitMs = WAIT_MS_MAX) => `${OPEN_A
     const open = await openAmong(targets);
     blocked = open.length > 0 ? 0 : blocked + 1;
     if (blocked === 0 && process.uptime() * 1000 > ${waitMs}) {
-      console.log("this pod is not isolated, because it still reaches the " + open.join(" and the ") +
+      print("this pod is not isolated, because it still reaches the " + open.join(" and the ") +
         ". Check the network plugin and the NetworkPolicies. If you have lifted the isolation, delete ConfigMap ${configMap}.");
       process.exitCode = 1;
       return;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
-import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { memberOf } from '../../../../core/volume-copy/plan/member.ts';
+import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { memberOf } from '../../../core/volume-copy/plan/member.ts';
 import { gatedObjects, type StartGate } from './gated-objects.ts';
 
 const GATE = 'ordinal-await-isolation';

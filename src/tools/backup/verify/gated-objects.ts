@@ -6,15 +6,15 @@ import type {
   LabelSelector,
   PodSpec,
   PodTemplateSpec,
-} from '../../../../core/api/generated/types.ts';
-import { matchesSelector } from '../../../../core/api/meta/match-selector.ts';
-import { controllerOf, nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
-import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { isCustom } from '../../../catalog/plan/judge-recovery.ts';
-import { podTemplateOf } from '../../objects/claim-users.ts';
-import { isSet } from '../../objects/set-objects.ts';
-import type { ObjectToRestore } from '../../restore/objects/restore-selection.ts';
-import { databaseOf } from '../../restore/operators/own-databases.ts';
+} from '../../../core/api/generated/types.ts';
+import { matchesSelector } from '../../../core/api/meta/match-selector.ts';
+import { controllerOf, nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { isCustom } from '../../catalog/plan/judge-recovery.ts';
+import { podTemplateOf } from '../objects/claim-users.ts';
+import { isSet } from '../objects/set-objects.ts';
+import type { ObjectToRestore } from '../restore/objects/restore-selection.ts';
+import { databaseOf } from '../restore/operators/own-databases.ts';
 import { gateScript } from './gate-scripts.ts';
 
 const GATE_CONTAINER = 'ordinal-await-isolation';
