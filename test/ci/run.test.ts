@@ -66,12 +66,11 @@ function runWithLists(lists: Record<string, string>, ...args: string[]) {
   const top = mkdtempSync(join(tmpdir(), 'ordinal-ci-test-'));
   onTestFinished(() => rmSync(top, { recursive: true }));
   cpSync(at('.ci'), join(top, '.ci'), { recursive: true });
-  const tools = `as_root() { [ "$1" != mktemp ] || mktemp -d "$PWD/tools-XXXXXX"; }
-    npm() { :; }
-    install_for_pods() { :; }`;
+  const tools = 'npm() { :; }; install_for_pods() { :; }';
   for (const [name, text] of Object.entries({ ...lists, 'tools.sh': tools }))
     writeFileSync(join(top, '.ci', name), text);
-  return spawnSync(join(top, '.ci/run'), args, { env, encoding: 'utf8' });
+  const withTools = { ...env, ORDINAL_CI_TOOLS: top };
+  return spawnSync(join(top, '.ci/run'), args, { env: withTools, encoding: 'utf8' });
 }
 
 test.each([

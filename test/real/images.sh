@@ -232,8 +232,13 @@ if [ "$name" = controller ]; then
   # There is one archive for each checkout, and it is always rebuilt.
   archive=$cache/images/controller-$(sha256sum <<<"$project" | cut -c1-12).tar
 else
-  inputs=$(cat "$0" "$here"/*-entrypoint.sh; echo "$tag"; node --version; dpkg-query --show; [ "$name" != mongodb ] || stat -Lc '%s %Y' "$mongod" 2>&1 || true
-    [ "$name" != etcd ] || stat -Lc '%s %Y' "$etcd" 2>&1 || true)
+  case $name in
+    mongodb) program=$mongod ;;
+    etcd) program=$etcd ;;
+    restic) program=$(command -v restic || true) ;;
+    *) program= ;;
+  esac
+  inputs=$(cat "$0" "$here"/*-entrypoint.sh; echo "$tag"; node --version; dpkg-query --show; stat -Lc '%s %Y' "$program" 2>/dev/null || true)
   archive=$cache/images/$name-$(sha256sum <<<"$inputs" | cut -c1-12).tar
   [ ! -e "$archive" ] || { touch "$archive"; echo "$archive"; exit; }
 fi

@@ -11,11 +11,11 @@ import {
   rmSync,
   writeFileSync,
 } from 'node:fs';
+import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { TestImages } from '../../e2e/support/test-images.ts';
-import { at } from '../../support/source-files.ts';
 
 const run = promisify(execFile);
 const said = (program: string) => spawnSync(program, ['--version'], { encoding: 'utf8' }).stdout;
@@ -87,10 +87,16 @@ ${JAVA} -Xmx128m -Dlogback.configurationFile=logback-tools.xml org.apache.cassan
 `,
 };
 
+/** The folder in which test/real/images.sh keeps its images. It outlives `npm ci`. */
+const CACHE =
+  process.env['ORDINAL_TEST_CACHE'] ??
+  join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'ordinal-tests');
+
 /** An archive for `ordinal image load` with `cassandra:VERSION`; it is kept for the next run. */
 export async function cassandraImage(version: string): Promise<string> {
-  const cache = at('node_modules/.cache/cassandra');
+  const cache = join(CACHE, 'cassandra');
   const recipe = createHash('sha256').update(readFileSync(fileURLToPath(import.meta.url)));
+  recipe.update(said('jlink'));
   const file = join(cache, `${version}-${recipe.digest('hex').slice(0, 12)}.tar`);
   if (existsSync(file)) return file;
   mkdirSync(cache, { recursive: true });
