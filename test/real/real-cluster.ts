@@ -19,7 +19,7 @@ const scriptFor =
     return outputOf(argv, await runCommand(argv, { timeoutMs: 900_000 })).trim();
   };
 
-/** Opens the running cluster of a directory. run.mjs starts and stops that. */
+/** Opens the running cluster of a directory. */
 export async function openRealCluster(directory: string, nodeCount = NODE_COUNT): Promise<Cluster> {
   const script = scriptFor(directory);
   const api = new Api(join(directory, 'kubeconfig'));
@@ -63,9 +63,9 @@ export async function openRealCluster(directory: string, nodeCount = NODE_COUNT)
     },
     startArgoCd: () => script('argo-cd').then(() => directory),
     startAddonDrivers: async () => void (await script('addon-drivers')),
-    startSecond: () => startSmallCluster(`${directory}-second`),
+    startSecond: () => startRealCluster(`${directory}-second`, 1),
     async startPeered() {
-      const second = await startSmallCluster(`${directory}-second`, '--other-networks');
+      const second = await startRealCluster(`${directory}-second`, 1, '--other-networks');
       await script('peer', `${directory}-second`);
       const servers = ['https://172.30.0.1:6443', 'https://172.30.1.1:6443'] as const;
       const there = scriptFor(`${directory}-second`);
@@ -83,11 +83,15 @@ export async function openRealCluster(directory: string, nodeCount = NODE_COUNT)
   return cluster;
 }
 
-async function startSmallCluster(directory: string, ...options: string[]): Promise<Cluster> {
+export async function startRealCluster(
+  directory: string,
+  nodeCount = NODE_COUNT,
+  ...options: string[]
+): Promise<Cluster> {
   const script = scriptFor(directory);
-  await script('up', '--nodes', '1', ...options);
+  await script('up', '--nodes', String(nodeCount), ...options);
   return {
-    ...(await openRealCluster(directory, 1)),
+    ...(await openRealCluster(directory, nodeCount)),
     stop: async () => void (await script('down')),
   };
 }

@@ -14,7 +14,8 @@ const USAGE = `Usage: npm run test:real -- [options]
                             addons
   --slice NUMBER            run each scenario in one profile, and one of those that run alone
   --one-profile             run every scenario, each in one of its profiles
-  --shard K/N               run only the Kth of N equal parts of the scenarios
+  --shard K/N               run only the Kth of N parts that take about the same time
+  --jobs N                  use N clusters at once, so that scenarios that run alone wait together
   --use DIR                 use the cluster of \`cluster.sh up DIR --nodes 4\`, and leave it running`;
 
 const text = { type: 'string' };
@@ -27,6 +28,7 @@ const { values } = parseArgs({
     slice: text,
     'one-profile': { type: 'boolean' },
     shard: text,
+    jobs: { ...text, default: '1' },
     use: text,
     help: { type: 'boolean' },
   },
@@ -39,6 +41,7 @@ const [shard, shards] =
 const isValid =
   /^(real|embedded)$/.test(values.cluster) &&
   /^\d+$/.test(values.slice ?? '0') &&
+  (values.use ? /^1$/ : /^[1-9]$/).test(values.jobs) &&
   shard >= 1 &&
   shard <= shards;
 if (values.help || !isValid) {
@@ -54,7 +57,9 @@ function run(command, args, env = {}) {
   );
 }
 
-const directory = resolve(values.use ?? `/tmp/ordinal-real-${process.pid}`);
+const directories = Array.from({ length: Number(values.jobs) }, (_, job) =>
+  resolve(values.use ?? `/tmp/ordinal-real-${process.pid}-${job + 1}`),
+);
 const options = {
   cluster: values.cluster,
   scenarios: values.scenario?.split(','),
@@ -62,22 +67,20 @@ const options = {
   slice: values.slice && Number(values.slice),
   oneProfile: values['one-profile'],
   shard: { number: shard, of: shards },
-  directory,
+  directories,
+  isRunning: Boolean(values.use),
 };
-const ownsCluster = values.cluster === 'real' && !values.use;
 
-// An interruption ends the child process. This one stays, to stop the cluster.
+// An interruption ends the child process. This one stays, to stop the clusters.
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => {});
-if (ownsCluster && run('test/real/cluster.sh', ['up', directory, '--nodes', '4']) !== 0) {
-  console.error('The real cluster could not be started.');
-  process.exit(1);
-}
 const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--config', 'test/real/vitest.config.ts'];
 const tested = run(process.execPath, vitest, {
   SCENARIO_OPTIONS: JSON.stringify(options),
   ROWS_COLUMNS: values.column,
 });
-// An interrupted scenario has not stopped its second cluster.
-if (existsSync(`${directory}-second`)) run('test/real/cluster.sh', ['down', `${directory}-second`]);
-const stopped = ownsCluster ? run('test/real/cluster.sh', ['down', directory]) : 0;
-process.exit(tested || stopped);
+// An interrupted suite has not stopped its clusters.
+const left = directories
+  .flatMap((directory) => [`${directory}-second`, ...(values.use ? [] : [directory])])
+  .filter((directory) => existsSync(directory));
+const stopped = left.map((directory) => run('test/real/cluster.sh', ['down', directory]));
+process.exit(tested || Math.max(0, ...stopped));

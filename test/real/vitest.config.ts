@@ -1,12 +1,26 @@
 import { defineConfig } from 'vitest/config';
+import { SIDE_BY_SIDE } from '../scenarios/balance.ts';
+
+const { directories } = JSON.parse(process.env['SCENARIO_OPTIONS'] ?? '') as {
+  directories: string[];
+};
 
 export default defineConfig({
   json: { namedExports: false },
   test: {
-    include: ['test/real/suite.test.ts'],
-    // Scenarios mostly wait. More of them at once would starve the kubelets on two cores.
-    maxConcurrency: 8,
+    maxConcurrency: SIDE_BY_SIDE,
+    maxWorkers: directories.length,
     env: { ORDINAL_MIN_READY: '3s' },
     reporters: ['verbose'],
+    // There may be more jobs than scenarios. An empty selection is refused by the catalog.
+    passWithNoTests: true,
+    projects: directories.map((_, job) => ({
+      extends: true,
+      test: {
+        name: `cluster ${job + 1}`,
+        include: ['test/real/suite.test.ts'],
+        env: { SCENARIO_JOB: String(job) },
+      },
+    })),
   },
 });

@@ -5,6 +5,7 @@ import { argoCdScenario } from './argo-cd.ts';
 import { auditScenario } from './audit.ts';
 import { backupGuideScenario } from './backup-guide.ts';
 import { backupScenarios } from './backups.ts';
+import { divideIntoShards } from './balance.ts';
 import { busyVolumeScenarios } from './busy-volumes.ts';
 import { changeOfMindScenarios } from './changes-of-mind.ts';
 import { chartUpgradeScenarios } from './chart-upgrades.ts';
@@ -57,7 +58,6 @@ import { wholeLifeScenario } from './whole-life.ts';
 import { whoseFilesScenarios } from './whose-files.ts';
 import { everydayScenarios } from './everyday-commands.ts';
 
-/** Long ones come first, so that the short ones fill the gaps. */
 const written: readonly Scenario[] = [
   ...recoveryScenarios,
   ...wayBackScenarios,
@@ -178,16 +178,15 @@ export function selectRuns(selection: Selection): Run[] {
     const all = (scenario.profiles ?? PROFILES)
       .filter((profile) => selection.profiles?.includes(profile) ?? true)
       .map((profile) => ({ scenario, profile }));
-    const { slice, oneProfile, shard = { number: 1, of: 1 } } = selection;
-    // Those that run alone take most of the time, so they are dealt out separately.
-    const place = scenario.runsAlone ? alone.indexOf(scenario) : index;
-    if (place % shard.of !== shard.number - 1) return [];
+    const { slice, oneProfile } = selection;
     if (oneProfile) return all.filter((_, position) => position === index % all.length);
     if (slice === undefined) return all;
     if (scenario.runsAlone && scenario !== alone[slice % alone.length]) return [];
     const turn = scenario.runsAlone ? Math.floor(slice / alone.length) : slice + index;
     return all.filter((_, position) => position === turn % all.length);
   });
-  if (runs.length === 0) throw new Error('no scenario matches the selection');
-  return runs;
+  const { number, of } = selection.shard ?? { number: 1, of: 1 };
+  const shard = divideIntoShards(runs, of)[number - 1];
+  if (!shard?.length) throw new Error('no scenario matches the selection');
+  return shard;
 }

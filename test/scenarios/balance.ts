@@ -1,0 +1,67 @@
+// Divides scenarios into parts that take about the same time.
+import { readFileSync } from 'node:fs';
+import type { Run } from './suite.ts';
+
+/** How many scenarios share a cluster at once. More would starve the kubelets on two cores. */
+export const SIDE_BY_SIDE = 8;
+/** For a scenario that has not been measured yet. */
+const USUAL_SECONDS = 120;
+
+/** In seconds. `node test/real/record-durations.mjs` writes the file. */
+export const DURATIONS: Readonly<Record<string, number>> = JSON.parse(
+  readFileSync(new URL('durations.json', import.meta.url), 'utf8'),
+);
+
+/** The runs of one scenario, which stay together because they may wait for each other. */
+type Group = readonly Run[];
+
+const runsAlone = (group: Group) => group[0]?.scenario.runsAlone === true;
+
+/** How long these runs occupy a cluster. */
+export function secondsOf(runs: readonly Run[]): number {
+  const seconds = groupsOf(runs).map((group) => {
+    const measured = DURATIONS[group[0]!.scenario.name] ?? USUAL_SECONDS;
+    return runsAlone(group) ? measured : (measured * group.length) / SIDE_BY_SIDE;
+  });
+  return seconds.reduce((sum, one) => sum + one, 0);
+}
+
+function groupsOf(runs: readonly Run[]): Group[] {
+  const groups = new Map<Run['scenario'], Group>();
+  for (const run of runs) groups.set(run.scenario, [...(groups.get(run.scenario) ?? []), run]);
+  return [...groups.values()];
+}
+
+/** Adds each group, longest first, to the part that is then the shortest. */
+function dealOut(groups: readonly Group[], parts: readonly (readonly Run[])[]): Run[][] {
+  const dealt = parts.map((runs) => ({ runs: [...runs], seconds: secondsOf(runs) }));
+  for (const group of groups.toSorted((left, right) => secondsOf(right) - secondsOf(left))) {
+    const shortest = dealt.reduce((best, part) => (part.seconds < best.seconds ? part : best));
+    shortest.runs.push(...group);
+    shortest.seconds += secondsOf(group);
+  }
+  return dealt.map(({ runs }) => runs);
+}
+
+const emptyParts = (count: number) => Array.from({ length: count }, (): Run[] => []);
+
+/** Each shard gets its share of both kinds, so that it can overlap waiting with work. */
+export function divideIntoShards(runs: readonly Run[], count: number): Run[][] {
+  const groups = groupsOf(runs);
+  const alone = dealOut(groups.filter(runsAlone), emptyParts(count));
+  const others = dealOut(
+    groups.filter((group) => !runsAlone(group)),
+    emptyParts(count),
+  );
+  return alone.map((part, index) => [...others[index]!, ...part]);
+}
+
+/**
+ * The scenarios that run side by side keep the processors busy, so only the first cluster has them.
+ * Those that run alone mostly wait. Clusters that would get nothing are left out.
+ */
+export function divideAmongClusters(runs: readonly Run[], count: number): Run[][] {
+  const sideBySide = runs.filter(({ scenario }) => !scenario.runsAlone);
+  const parts = dealOut(groupsOf(runs).filter(runsAlone), [sideBySide, ...emptyParts(count - 1)]);
+  return parts.filter((part) => part.length > 0);
+}
