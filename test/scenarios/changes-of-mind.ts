@@ -30,7 +30,7 @@ const takenBackScaleDown: Scenario = {
     await db.apply({ spec: { replicas: 2 } });
     await db.progress('Leaving');
 
-    await namespace.kubectl('delete', 'pod', 'db-1');
+    await namespace.deletePod('db-1');
     await cluster.restartController?.();
     await db.running([0, 1]);
     await db.progress('Leaving');

@@ -102,7 +102,7 @@ const fullVolume = (kind: 'OrdinalSet' | 'StatefulSet'): Scenario => ({
     await db.start(2, { kind, container: NEEDS_SPACE, claims: { data } });
     await db.shell(1, TAKE_ALL_SPACE);
     const ballast = await db.shell(1, 'wc -c </data/ballast');
-    await namespace.kubectl('delete', 'pod', 'db-1');
+    await namespace.deletePod('db-1');
     const { reasons } = await untilWhy(stage, db.word, [
       'why prints the way to a larger volume',
       ({ text }) => text.includes(' restore '),

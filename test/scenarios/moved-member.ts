@@ -10,7 +10,7 @@ async function moveMember({ namespace, db }: Stage): Promise<void> {
   const node = nodeOfMember()!;
   await namespace.kubectl('cordon', node);
   try {
-    await namespace.kubectl('delete', 'pod/db-0');
+    await namespace.deletePod('db-0');
     await namespace.until('db-0 has another node', () => (nodeOfMember() ?? node) !== node);
     await db.running([0]);
   } finally {

@@ -105,7 +105,7 @@ async function loseVolume({ namespace, name }: Recoverable, ordinal: number): Pr
   await api.apply([
     { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: volume }, spec },
   ]);
-  await namespace.kubectl('delete', 'pod', `${name}-${ordinal}`);
+  await namespace.deletePod(`${name}-${ordinal}`);
   await namespace.until('the member cannot be scheduled', () => {
     const { conditions = [] } = namespace.pod(`${name}-${ordinal}`)?.status ?? {};
     const isRefused = conditions.some(({ reason }) => reason === 'Unschedulable');

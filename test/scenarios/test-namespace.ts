@@ -137,6 +137,17 @@ export class TestNamespace {
     return items.map(({ message }) => message ?? '');
   }
 
+  /** kubectl itself would wait forever if the successor appeared between two of its requests. */
+  async deletePod(name: string): Promise<void> {
+    const { metadata } = await this.client.resource(pods).get({ namespace: this.name, name });
+    await this.kubectl('delete', 'pod', name, '--wait=false');
+    const isGone = async () => {
+      const { items } = await this.client.resource(pods).list({ namespace: this.name });
+      return [...items, this.pod(name)].every((pod) => pod?.metadata.uid !== metadata.uid);
+    };
+    await until(`the pod ${name} is gone`, isGone, { seconds: WAIT_SECONDS, everyMs: 300 });
+  }
+
   async evict(name: string): Promise<void> {
     const metadata = { namespace: this.name, name };
     const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata };

@@ -24,7 +24,7 @@ const unreadyMember: Scenario = {
       },
     });
     await db.shell(1, 'touch /data/bad');
-    await namespace.kubectl('delete', 'pod/db-1');
+    await namespace.deletePod('db-1');
     const healthy = db.identities([0]);
     const backup = () =>
       cluster.api.tryOrdinal([

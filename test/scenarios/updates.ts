@@ -133,7 +133,7 @@ export const updateScenarios: readonly Scenario[] = [
       await db.settled([0]);
       expect(db.identities([0])).toEqual(before);
 
-      await namespace.kubectl('delete', 'pod', 'db-0');
+      await namespace.deletePod('db-0');
       await namespace.until('the deletion is seen', () => db.stops.length === 1);
       await db.settled([0]);
       expect(await db.shell(0, 'cat /etc/hosts')).toContain(`db-0.other.${namespace.name}.svc`);

@@ -86,7 +86,7 @@ export const PARTITION = {
 
 export async function restart({ db, namespace }: Pick<Stage, 'db' | 'namespace'>, ordinal: number) {
   const uid = db.pod(ordinal)?.metadata.uid;
-  await namespace.kubectl('delete', 'pod', db.podName(ordinal));
+  await namespace.deletePod(db.podName(ordinal));
   await namespace.until(
     'the pod is recreated',
     () => (db.pod(ordinal)?.metadata.uid ?? uid) !== uid,

@@ -87,7 +87,7 @@ const sizes: readonly Problem[] = [
     reasons: ['VolumeFull'],
     async cause({ db, namespace }) {
       await (await db.start(1, { ...STS, container: NEEDS_SPACE })).shell(0, TAKE_ALL_SPACE);
-      await namespace.kubectl('delete', 'pod', 'db-0');
+      await namespace.deletePod('db-0');
       const restarts = () => db.pod(0)?.status?.containerStatuses?.[0]?.restartCount ?? 0;
       await namespace.until('the member keeps crashing', () => restarts() > 1);
     },
@@ -277,7 +277,7 @@ const losses: readonly Problem[] = [
     async cause(stage) {
       await stage.db.start(2, { kind });
       await loseVolume(stage);
-      await stage.namespace.kubectl('delete', 'pod/db-1');
+      await stage.namespace.deletePod('db-1');
     },
     declines: / restore SOURCE /,
     keeps: [0],
@@ -293,7 +293,7 @@ const losses: readonly Problem[] = [
       await db.start(2, STS);
       await namespace.ordinal('backup', join(directory, 'SOURCE'), db.word, ...TIMEOUT);
       await loseVolume(stage);
-      await namespace.kubectl('delete', 'pod/db-1');
+      await namespace.deletePod('db-1');
     },
     declines: /^kubectl .* delete /,
   },
@@ -318,7 +318,7 @@ const losses: readonly Problem[] = [
       const source = join(directory, 'SOURCE');
       await namespace.ordinal('backup', source, db.word, '--without-snapshots', ...TIMEOUT);
       await cluster.api.kubectl(['label', 'node', node, `${key}-`]);
-      await namespace.kubectl('delete', 'pod/db-1');
+      await namespace.deletePod('db-1');
     },
     declines: /^kubectl .* delete /,
   },
