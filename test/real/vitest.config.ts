@@ -1,13 +1,16 @@
 import { defineConfig } from 'vitest/config';
 import { SIDE_BY_SIDE } from '../scenarios/balance.ts';
 
-const { directories } = JSON.parse(process.env['SCENARIO_OPTIONS'] ?? '') as {
+const { cluster, directories } = JSON.parse(process.env['SCENARIO_OPTIONS'] ?? '') as {
+  cluster: string;
   directories: string[];
 };
 
 export default defineConfig({
   json: { namedExports: false },
   test: {
+    // run.mjs stops the real clusters, and one that `--use` names must keep running.
+    globalSetup: cluster === 'embedded' ? ['test/support/run-folder/global-setup.ts'] : [],
     maxConcurrency: SIDE_BY_SIDE,
     maxWorkers: directories.length,
     env: { ORDINAL_MIN_READY: '3s' },
