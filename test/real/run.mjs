@@ -15,7 +15,7 @@ const USAGE = `Usage: npm run test:real -- [options]
   --slice NUMBER            run each scenario in one profile, and one of those that run alone
   --one-profile             run every scenario, each in one of its profiles
   --shard K/N               run only the Kth of N parts that take about the same time
-  --jobs N                  use N clusters at once, so that scenarios that run alone wait together
+  --jobs N                  run the scenarios that need a cluster to themselves on N clusters at once
   --use DIR                 use the cluster of \`cluster.sh up DIR --nodes 4\`, and leave it running`;
 
 const text = { type: 'string' };
@@ -57,7 +57,9 @@ function run(command, args, env = {}) {
   );
 }
 
-const directories = Array.from({ length: Number(values.jobs) }, (_, job) =>
+// With several jobs, the scenarios that run side by side come first, on one more cluster.
+const jobs = Number(values.jobs);
+const directories = Array.from({ length: jobs > 1 ? jobs + 1 : 1 }, (_, job) =>
   resolve(values.use ?? `/tmp/ordinal-real-${process.pid}-${job + 1}`),
 );
 const options = {

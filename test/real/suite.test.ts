@@ -6,7 +6,7 @@ import { defineSuite } from '../scenarios/suite.ts';
 import { openRealCluster, startRealCluster } from './real-cluster.ts';
 
 const options = JSON.parse(process.env['SCENARIO_OPTIONS'] ?? '') as Selection & {
-  /** One for each job. */
+  /** One for each cluster. */
   directories: string[];
   isRunning: boolean;
 };
@@ -19,4 +19,4 @@ function start() {
 }
 
 const parts = divideAmongClusters(selectRuns(options), options.directories.length);
-if (parts[job]) defineSuite(start, parts[job], options.cluster);
+if (parts[job]?.length) defineSuite(start, parts[job], options.cluster);

@@ -15,13 +15,14 @@ export default defineConfig({
     maxWorkers: directories.length,
     env: { ORDINAL_MIN_READY: '3s' },
     reporters: ['verbose'],
-    // There may be more jobs than scenarios. An empty selection is refused by the catalog.
+    // A cluster may get no scenario. An empty selection is refused by the catalog.
     passWithNoTests: true,
     projects: directories.map((_, job) => ({
       extends: true,
       test: {
         name: `cluster ${job + 1}`,
         include: ['test/real/suite.test.ts'],
+        sequence: { groupOrder: job === 0 ? 1 : 2 },
         env: { SCENARIO_JOB: String(job) },
       },
     })),

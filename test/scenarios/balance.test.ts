@@ -15,16 +15,18 @@ test.each([true, false])('no shard takes 10% longer than another (one profile: %
 
 test('several clusters run each scenario once, with all its profiles on the same cluster', () => {
   const [shard = []] = shardsOf(false);
-  const parts = divideAmongClusters(shard, 3);
+  const parts = divideAmongClusters(shard, 4);
   expect(titlesOf(parts.flat())).toEqual(titlesOf(shard));
   const names = parts.flatMap((part) => [...new Set(part.map(({ scenario }) => scenario.name))]);
   expect(names).toEqual([...new Set(names)]);
-  expect(Math.max(...parts.map(secondsOf))).toBeLessThan(secondsOf(shard) / 2);
 });
 
-test('no cluster starts for nothing', () => {
-  const runs = selectRuns({ cluster: 'real', scenarios: ['fencing'] });
-  expect(divideAmongClusters(runs, 3)).toEqual([runs]);
+test('only scenarios that run alone share the machine with other clusters', () => {
+  const [shard = []] = shardsOf(true);
+  const [, ...together] = divideAmongClusters(shard, 4);
+  const alone = shard.filter(({ scenario }) => scenario.runsAlone);
+  expect(titlesOf(together.flat())).toEqual(titlesOf(alone));
+  expect(Math.max(...together.map(secondsOf))).toBeLessThan(secondsOf(alone) / 2);
 });
 
 test('each recorded duration belongs to a scenario', () => {

@@ -33,35 +33,33 @@ function groupsOf(runs: readonly Run[]): Group[] {
 }
 
 /** Adds each group, longest first, to the part that is then the shortest. */
-function dealOut(groups: readonly Group[], parts: readonly (readonly Run[])[]): Run[][] {
-  const dealt = parts.map((runs) => ({ runs: [...runs], seconds: secondsOf(runs) }));
+function dealOut(groups: readonly Group[], count: number): Run[][] {
+  const parts = Array.from({ length: count }, () => ({ runs: [] as Run[], seconds: 0 }));
   for (const group of groups.toSorted((left, right) => secondsOf(right) - secondsOf(left))) {
-    const shortest = dealt.reduce((best, part) => (part.seconds < best.seconds ? part : best));
+    const shortest = parts.reduce((best, part) => (part.seconds < best.seconds ? part : best));
     shortest.runs.push(...group);
     shortest.seconds += secondsOf(group);
   }
-  return dealt.map(({ runs }) => runs);
+  return parts.map(({ runs }) => runs);
 }
 
-const emptyParts = (count: number) => Array.from({ length: count }, (): Run[] => []);
-
-/** Each shard gets its share of both kinds, so that it can overlap waiting with work. */
+/** Each shard gets its share of both kinds, because only one of them gains from more clusters. */
 export function divideIntoShards(runs: readonly Run[], count: number): Run[][] {
   const groups = groupsOf(runs);
-  const alone = dealOut(groups.filter(runsAlone), emptyParts(count));
+  const alone = dealOut(groups.filter(runsAlone), count);
   const others = dealOut(
     groups.filter((group) => !runsAlone(group)),
-    emptyParts(count),
+    count,
   );
   return alone.map((part, index) => [...others[index]!, ...part]);
 }
 
 /**
- * The scenarios that run side by side keep the processors busy, so only the first cluster has them.
- * Those that run alone mostly wait. Clusters that would get nothing are left out.
+ * The first cluster has the machine to itself, because the scenarios that run side by side keep
+ * the processors busy. The others then share those that run alone, which mostly wait.
  */
 export function divideAmongClusters(runs: readonly Run[], count: number): Run[][] {
+  if (count === 1) return [[...runs]];
   const sideBySide = runs.filter(({ scenario }) => !scenario.runsAlone);
-  const parts = dealOut(groupsOf(runs).filter(runsAlone), [sideBySide, ...emptyParts(count - 1)]);
-  return parts.filter((part) => part.length > 0);
+  return [sideBySide, ...dealOut(groupsOf(runs).filter(runsAlone), count - 1)];
 }
