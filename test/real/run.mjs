@@ -15,7 +15,7 @@ const USAGE = `Usage: npm run test:real -- [options]
   --slice NUMBER            run each scenario in one profile, and one of those that run alone
   --one-profile             run every scenario, each in one of its profiles
   --shard K/N               run only the Kth of N parts that take about the same time
-  --jobs N                  run the scenarios that need a cluster to themselves on N clusters at once
+  --jobs N                  use N clusters at once for the scenarios that run alone
   --use DIR                 use the cluster of \`cluster.sh up DIR --nodes 4\`, and leave it running`;
 
 const text = { type: 'string' };

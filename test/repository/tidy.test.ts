@@ -74,6 +74,7 @@ const entryPoints = [
   'test/databases/mongodb/vitest.config.ts',
   'test/databases/move/vitest.config.ts',
   'test/real/outages.mjs',
+  'test/real/record-durations.mjs',
   'test/real/run.mjs',
   'test/support/seed-properties.ts',
   'test/support/run-folder/global-setup.ts',
