@@ -22,9 +22,10 @@ async function serverOpenFor(connections: number) {
 const run = (script: string, env: NodeJS.ProcessEnv) =>
   promisify(execFile)(process.execPath, ['-e', script], { env });
 
-test('the gate waits until its target is blocked', async () => {
+test('the gate waits until its target is blocked, and its log says so once', async () => {
   const { env, accepted } = await serverOpenFor(4);
-  await run(gateScript('gate'), { ...env, TARGETS: 'api-server' });
+  const { stdout } = await run(gateScript('gate'), { ...env, TARGETS: 'api-server' });
+  expect(stdout).toMatch(/^this pod of a copy waits until it is isolated.*\n$/);
   expect(accepted()).toBe(4);
 });
 
@@ -33,7 +34,9 @@ test('the gate fails if its target stays open, and names its ConfigMap', async (
   await expect(run(gateScript('gate', 0), { ...env, TARGETS: 'api-server' })).rejects.toMatchObject(
     {
       code: 1,
-      stdout: expect.stringMatching(/still reaches the api-server.*delete ConfigMap gate/),
+      stdout: expect.stringMatching(
+        /still reaches the api-server.*reach the original, delete ConfigMap gate/,
+      ),
     },
   );
 });

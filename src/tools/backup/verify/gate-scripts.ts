@@ -30,16 +30,24 @@ const openAmong = async (targets) => (await Promise.all(targets.map(ifOpen))).fl
 export const OPEN_TARGETS_SCRIPT = `${OPEN_AMONG}
 openAmong(${JSON.stringify(GATE_TARGETS)}).then((open) => print(open.join(" ")));`;
 
-/** Succeeds once none of `TARGETS` accepts connections, and at once if there are none. */
-export const gateScript = (configMap: string, waitMs = WAIT_MS_MAX) => `${OPEN_AMONG}
+/**
+ * Succeeds once none of `TARGETS` accepts connections, and at once if there are none. The gate's
+ * ConfigMap and the main NetworkPolicy have this name.
+ */
+export const gateScript = (name: string, waitMs = WAIT_MS_MAX) => `${OPEN_AMONG}
 (async () => {
   const targets = env.TARGETS ? env.TARGETS.split(" ") : [];
+  let hasExplained = false;
   for (let blocked = 0; targets.length > 0 && blocked < ${BLOCKED_ROUNDS}; ) {
     const open = await openAmong(targets);
     blocked = open.length > 0 ? 0 : blocked + 1;
+    if (blocked === 0 && !hasExplained) {
+      print("this pod of a copy waits until it is isolated, and still reaches the " + open.join(" and the ") +
+        ". If that lasts, the network plugin does not work or NetworkPolicy ${name} is gone." +
+        " To start the pod anyway, which lets it reach the original, delete ConfigMap ${name} and then the pod");
+      hasExplained = true;
+    }
     if (blocked === 0 && process.uptime() * 1000 > ${waitMs}) {
-      print("this pod is not isolated, because it still reaches the " + open.join(" and the ") +
-        ". Check the network plugin and the NetworkPolicies. If you have lifted the isolation, delete ConfigMap ${configMap}.");
       process.exitCode = 1;
       return;
     }
