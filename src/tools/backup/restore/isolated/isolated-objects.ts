@@ -25,7 +25,7 @@ import {
   type SkipReason,
 } from '../objects/restore-selection.ts';
 import { operatorCaText, withDatabaseCaveat, withOperatorCa } from '../operators/own-databases.ts';
-import { isRoute, waysToReachOriginal, servicesByNamespace } from '../precautions/reach.ts';
+import { isRoute, waysToReachOriginal, originalNamesOf } from '../precautions/reach.ts';
 import { DATABASES_GROUP } from '../../../../core/api/ordinal/operator-names.ts';
 import { blockingPatch, hostsOfMongodb } from '../copies/mongodb-hosts.ts';
 import { withMergePatches } from '../operators/for-operators.ts';
@@ -66,11 +66,11 @@ export function isolatedObjects(
     object.kind === set?.custom?.kind ||
     !!databaseKindOf(object) ||
     isDatabaseCustomResource(objects, object);
-  const services = servicesByNamespace(backup.objects);
+  const namesIn = originalNamesOf(backup.objects);
   const reachIfLifted = ({ object, original = object }: ObjectToRestore) =>
     waysToReachOriginal(withReadOnlyShares(object), {
       original,
-      services: services.get(namespaceOf(original)) ?? [],
+      namesIn,
       isCopy: true,
       isElsewhere: false,
     });

@@ -4,7 +4,7 @@ import { ignoring, isForbidden } from '../../../../core/api/meta/status-error.ts
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { isClaim, titleOf } from '../../objects/stored-objects.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
-import { waysToReachOriginal, servicesByNamespace, sharedFilesOf } from './reach.ts';
+import { waysToReachOriginal, originalNamesOf, sharedFilesOf } from './reach.ts';
 import { isolationChanges } from '../isolated/isolation-changes.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import { isMemberClaim, isSet } from '../../objects/set-objects.ts';
@@ -146,20 +146,13 @@ async function reachingObjects(
   { backup, wanted }: Selected,
   { decision, exists }: CheckedRestore,
 ): Promise<string[]> {
-  const services = servicesByNamespace(backup.objects);
+  const namesIn = originalNamesOf(backup.objects);
   const isCopy = isForCopy(decision);
   const isElsewhere = decision.origin !== 'own';
   // Under its own name and in its own cluster, what is restored is the original.
   if (!isCopy && !isElsewhere) return [];
   const found = wanted.flatMap(({ object, skipped, original = object }) => {
-    const near = services.get(namespaceOf(original)) ?? [];
-    const around = {
-      original,
-      isCopy,
-      isElsewhere,
-      keepsNames: decision.keepsNames,
-      services: near,
-    };
+    const around = { original, isCopy, isElsewhere, keepsNames: decision.keepsNames, namesIn };
     return skipped ? [] : waysToReachOriginal(object, around).map((text) => ({ object, text }));
   });
   const texts: string[] = [];

@@ -17,6 +17,7 @@ import {
 } from '../../objects/shared-volumes.ts';
 import { groupKindOf, groupOf, isClaim, titleOf } from '../../objects/stored-objects.ts';
 import { isBlockingAlias } from '../copies/mongodb-hosts.ts';
+import { originalsOf } from '../plan/copy-record.ts';
 import type { RestoreDecision } from '../plan/decide-restore.ts';
 
 const HAS_ADDRESS = "contains the original's address";
@@ -49,11 +50,17 @@ export function sharedFilesOf(copy: KubernetesObject, stored: readonly Kubernete
   return [...new Set(texts)];
 }
 
+/** What a backup tells about the addresses that lead from a copy to its original. */
+interface OriginalNames {
+  /** The original's own namespace, and those of its originals if it is a copy itself. */
+  readonly namespaces: readonly string[];
+  readonly services: readonly string[];
+}
+
 export interface ReachContext {
   /** The object as the backup has it. */
   readonly original: KubernetesObject;
-  /** The names of the Services in the original's namespace, as far as the backup has them. */
-  readonly services: readonly string[];
+  readonly namesIn: (namespace: string) => OriginalNames;
   readonly isCopy: boolean;
   /** The copy is in another cluster, where the original's addresses are its own. */
   readonly keepsNames?: boolean;
@@ -87,8 +94,8 @@ export function reachOfLiveCopy(
 ) {
   const [original] = stored;
   if (!original) return { shared: [], reaching: [] };
-  const services = servicesByNamespace(stored).get(namespaceOf(original)) ?? [];
-  const around = { original, services, isCopy: true, isElsewhere: false, keepsNames };
+  const namesIn = originalNamesOf(stored);
+  const around = { original, namesIn, isCopy: true, isElsewhere: false, keepsNames };
   const filesOf = (one: KubernetesObject) =>
     podSpecsOf(one)
       .flatMap(sharedVolumesOf)
@@ -118,20 +125,25 @@ function textsIn(value: unknown): string[] {
   return typeof value === 'object' && value !== null ? Object.values(value).flatMap(textsIn) : [];
 }
 
+const anyOf = (names: readonly string[]) =>
+  names.filter((one) => /^[a-z0-9-]+$/.test(one)).join('|');
+
 /** Returns only the host names, because the texts around them may contain passwords. */
-function addressesIn(object: KubernetesObject, { original, services }: ReachContext): string[] {
+function addressesIn(object: KubernetesObject, { original, namesIn }: ReachContext): string[] {
   const { metadata: _metadata, apiVersion: _version, ...content } = object;
   const texts =
     groupKindOf(object) === '/Secret'
       ? textsIn((object as Secret).data).map((one) => Buffer.from(one, 'base64').toString())
       : textsIn(content);
-  const namespace = namespaceOf(original).replace(/[^a-z0-9-]/g, '');
+  const { namespaces, services } = namesIn(namespaceOf(original));
   // In the same namespace, the short name of a member's host leads to the original too.
-  const isBeside = namespaceOf(object) === namespace;
-  const names = services.filter((name) => /^[a-z0-9-]+$/.test(name)).join('|');
+  const isBeside = namespaceOf(object) === namespaceOf(original);
+  // Data that returns to an earlier namespace has that namespace's addresses as its own.
+  const namespace = anyOf(namespaces.filter((one) => isBeside || one !== namespaceOf(object)));
+  const names = anyOf(services);
   const forms = [
-    String.raw`\.${namespace}\.svc(\.cluster\.local)?\b`,
-    ...(names ? [String.raw`(?<![\w-])(${names})\.${namespace}(?![\w.-])`] : []),
+    String.raw`\.(${namespace})\.svc(\.cluster\.local)?\b`,
+    ...(names ? [String.raw`(?<![\w-])(${names})\.(${namespace})(?![\w.-])`] : []),
     ...(names && isBeside ? [String.raw`-\d+\.(${names})(?![\w.-])`] : []),
   ];
   const pattern = new RegExp(forms.join('|'), 'g');
@@ -173,10 +185,17 @@ function routeReach(object: KubernetesObject): string[] {
   return object.kind === 'Ingress' ? ["takes the original's traffic for any host"] : [];
 }
 
-/** The names of the Services in each namespace. */
-export function servicesByNamespace(stored: readonly KubernetesObject[]): Map<string, string[]> {
-  const names = new Map<string, string[]>();
-  for (const one of stored.filter((object) => groupKindOf(object) === '/Service'))
-    names.set(namespaceOf(one), [...(names.get(namespaceOf(one)) ?? []), nameOf(one)]);
-  return names;
+export function originalNamesOf(stored: readonly KubernetesObject[]): ReachContext['namesIn'] {
+  const found = new Map<string, { namespaces: string[]; services: string[] }>();
+  const namesIn = (namespace: string) =>
+    found.get(namespace) ?? { namespaces: [namespace], services: [] };
+  for (const one of stored) {
+    const names = namesIn(namespaceOf(one));
+    found.set(namespaceOf(one), names);
+    if (groupKindOf(one) === '/Service') names.services.push(nameOf(one));
+    for (const { namespace, isInSameCluster } of isClaim(one) ? originalsOf(one) : [])
+      if (isInSameCluster && !names.namespaces.includes(namespace))
+        names.namespaces.push(namespace);
+  }
+  return namesIn;
 }
