@@ -158,6 +158,8 @@ test.each([
 test.each([
   ['the member that tries an edit is scaled away', 71280027],
   ['a second broken edit follows one that a surge member has', 71280250],
+  ['an edit arrives while the other pods are still stopping', 95],
+  ['a member that runs needs one below the partition for its quorum', 165],
 ])('OS-341: while no node accepts pods, %s', async (_title, seed) => {
   expect((await run(quorumScenario(seed))).violation).toBeUndefined();
 });

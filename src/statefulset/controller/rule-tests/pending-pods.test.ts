@@ -187,7 +187,27 @@ describe.each(['a start', 'the loss of all pods'])('an edit that meets %s', (sto
     expect(images()).toEqual(['v1', 'v1', 'hangs']);
   });
 
+  it('OS-341: leaves a member alone that needs a Pending one below the partition', async () => {
+    const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { partition: 1 } } as const;
+    await begin({ ...BROKEN, pool: 'new' }, { updateStrategy });
+    await runUntil(250, { hasNode: (pod, at) => at > 150 || (at > 40 && ordinalOf(pod) === 1) });
+    expect([images(), ready()]).toEqual([['v1', 'v1', 'hangs'], 2]);
+  });
+
   if (story !== 'a start') return;
+
+  it('OS-341: does not take pods that are being deleted for a quorum', async () => {
+    await begin({});
+    await runUntil(20);
+    await remove(kit.pod('web-0'));
+    await runUntil(24, { hasNode: () => false });
+    const waiting = uidOf(kit.pod('web-0'));
+    for (const name of ['web-1', 'web-2'])
+      await kit.client.resource(pods).delete({ namespace, name });
+    await edit({ template: templateOf(BROKEN) });
+    await kit.converge();
+    expect([uidOf(kit.pod('web-0')), isTerminating(kit.pod('web-0'))]).toEqual([waiting, false]);
+  });
 
   it.each([
     ['Bound', true],

@@ -194,9 +194,10 @@ function mayRecover(snapshot: Snapshot, member: Member, members: readonly Member
 function mayBeNeeded({ set }: Snapshot, member: Member, members: readonly Member[]): boolean {
   const implied = spareBesideOffline(set) === Infinity ? 1 : 'Majority';
   const { minAvailable = implied, replicas = 1 } = set.spec ?? {};
-  const others = members.flatMap((other) => (other !== member && other.pod) || []);
-  const hasQuorum = others.filter(isRunningReady).length >= quorumSize(minAvailable, replicas);
-  return others.length > 0 && !hasQuorum;
+  const others = members.filter((other) => other !== member && other.pod);
+  // A pod that is being deleted may still be reported as ready.
+  const ready = others.filter(({ pod, isDeleting }) => pod && !isDeleting && isRunningReady(pod));
+  return others.length > 0 && ready.length < quorumSize(minAvailable, replicas);
 }
 
 /** OS-341: true if trying the edit on this member would show nothing, and could cost the quorum. */
@@ -241,7 +242,7 @@ function neededForQuorum(
   if (!others.every(mayLackQuorum)) return [];
   const isAllDown = !members.some(({ pod }) => pod && isRunningReady(pod));
   const { working } = historyOf(snapshot);
-  const awaitsQuorum = awaitsOldQuorum(snapshot, down);
+  const awaitsQuorum = awaitsOldQuorum(snapshot, members);
   const running = others.flatMap(({ pod }) => pod ?? []);
   const followsPending = (pod: Pod, member: Member) => {
     // A lost volume keeps the updated member from showing anything, however long the others wait.
@@ -262,8 +263,10 @@ function neededForQuorum(
 }
 
 /** OS-341: the outdated members that run may be unready only because others have yet to start. */
-function awaitsOldQuorum(snapshot: Snapshot, down: readonly Member[]): boolean {
+function awaitsOldQuorum(snapshot: Snapshot, members: readonly Member[]): boolean {
   const { set, nowMs } = snapshot;
+  // Members that a partition holds back vote too.
+  const down = members.filter((member) => isDownAndOutdated(snapshot, member));
   const pods = down.flatMap(({ pod }) => (pod && !hasLostVolume(snapshot, pod) ? pod : []));
   const coming = pods.filter((pod) => isOnlyPending(pod) || !isBroken(pod, nowMs));
   const running = pods.filter((pod) => !coming.includes(pod) && !cannotRun(pod));
