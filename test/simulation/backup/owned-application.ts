@@ -255,10 +255,10 @@ export class OwnedApplication {
       const isOfRestore = 'ordinal.dev/restored-from' in (claim?.metadata.annotations ?? {});
       const own = this.#ownData.get(directory) ?? (isOfRestore ? undefined : '');
       if (seen !== own && seen !== this.backedUp.get(name)) {
-        const files = readdirSync(directory).length;
+        const files = readdirSync(directory).join(', ');
         this.violation ??= new Violated(
           'startsOnCompleteData',
-          `${nameOf(pod)} started on PVC ${name}, with ${files} files, before it was complete`,
+          `${nameOf(pod)} started on PVC ${name}, with the files [${files}], before it was complete`,
         );
       }
       // Like a database, it initializes an empty volume.
