@@ -20,7 +20,7 @@ async function run(command, args, { cwd, work }) {
   const child = spawn(command, args, { cwd, env, detached: true, stdio: ['ignore', 2, 2] });
   const killGroup = () => {
     try {
-      process.kill(-child.pid, 'SIGKILL');
+      if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL');
     } catch (error) {
       if (error.code !== 'ESRCH') throw error;
     }
