@@ -1,10 +1,10 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { writeFileSync, rmSync, mkdtempSync } from 'node:fs';
+import { writeFileSync, rmSync, mkdtempSync, readdirSync, watch } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { examineVolumeAt } from './examine-volume.ts';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { checkWritable, examineVolumeAt } from './examine-volume.ts';
 import type { Shell } from './helper-job.ts';
 import { localShell } from './local-shell.fixture.ts';
 
@@ -73,6 +73,39 @@ describe.skipIf(process.platform !== 'linux').each(['sh', ...(hasBusyBox ? ['bus
       expect(
         await look(claimOf('Block', { 'volume.kubernetes.io/storage-provisioner': 'disk' })),
       ).toBe('empty');
+    });
+
+    /** Checks the write access of a user who is not root, on a file system of this type. */
+    const check = (fileSystem: string) => {
+      const uid = process.getuid?.() === 0 ? { uid: 1000 } : {};
+      const local = localShell({ sh: program.split(' '), ...uid });
+      const shell: Shell = {
+        exec: (script) => local.exec(script.replace(/stat -f -c %T [^)]+/, `echo ${fileSystem}`)),
+      };
+      sh(`chmod 755 .; chown -R ${uid.uid ?? '$(id -u)'} volume`);
+      return checkWritable(shell, { kind: 'tar', path: join(root, 'volume'), claim: 'data' });
+    };
+
+    it.each([
+      ['ext2/ext3', []],
+      ['xfs', []],
+      ['nfs', ['.ordinal-restore-probe']],
+    ])('the test of write access on %s shows the application %j', async (fileSystem, files) => {
+      sh('mkdir volume');
+      const seen = new Set<string | null>();
+      const watcher = watch(join(root, 'volume'), (_, name) => seen.add(name));
+      onTestFinished(() => watcher.close());
+      await check(fileSystem);
+      expect(readdirSync(join(root, 'volume'))).toEqual([]);
+      // Events arrive in order, so this one is the last.
+      sh('touch volume/last');
+      await expect.poll(() => seen.has('last')).toBe(true);
+      expect([...seen].filter((name) => name !== 'last' && name !== 'volume')).toEqual(files);
+    });
+
+    it.each(['xfs', 'nfs'])('a volume on %s that takes no file is refused', async (fileSystem) => {
+      sh('mkdir -m 555 volume');
+      await expect(check(fileSystem)).rejects.toThrow('write to PVC data: Permission denied');
     });
   },
 );

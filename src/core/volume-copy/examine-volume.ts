@@ -110,18 +110,31 @@ export async function reportStorageEntries(
 
 const PROBE = `${STAGING_DIRECTORY}-probe`;
 
+/** The names that `stat` gives to file systems that never map a user or refuse `chmod`. */
+const LOCAL_FILE_SYSTEMS = 'ext*|xfs|btrfs|zfs|tmpfs';
+
 /**
- * Prints the directories that this pod could not empty. It first creates and removes a probe file,
- * whose owner shows which user the storage maps this pod to. It does not rely on `test`, because
- * BusyBox's version always reports write access for root.
+ * Prints the directories that this pod could not empty. It first tests the root directory with
+ * `touch`, because BusyBox's `test` always reports write access for root. Only on other than local
+ * file systems does it create and remove a probe file, which a running application can see. The
+ * owner of that file shows which user the storage maps this pod to.
  */
 const unwritableScript = (path: string) => `export LC_ALL=C
-if refusal=$({ touch ${path}/${PROBE} && chmod 600 ${path}/${PROBE}; } 2>&1); then
-  set -- $(stat -c '%u %g' ${path}/${PROBE}); rm -f ${path}/${PROBE}
-else
-  rm -f ${path}/${PROBE} 2>/dev/null
-  case $refusal in *'No space left'*|*uota*) set -- $(id -u) $(id -g);; *) echo "\${refusal##*: }" >&2; exit 1;; esac
-fi
+test_access() {
+  case $(stat -f -c %T ${path}) in ${LOCAL_FILE_SYSTEMS})
+    touch -c ${path} || return
+    [ -w ${path} ] || { echo 'Permission denied'; return 1; }
+    echo $(id -u) $(id -g); return;;
+  esac
+  touch ${path}/${PROBE} && chmod 600 ${path}/${PROBE} && stat -c '%u %g' ${path}/${PROBE}
+}
+answer=$(test_access 2>&1); status=$?
+rm -f ${path}/${PROBE} 2>/dev/null
+case $status:$answer in
+  0:*) set -- $(echo "$answer" | tail -n 1);;
+  *'No space left'*|*uota*) set -- $(id -u) $(id -g);;
+  *) echo "\${answer##*: }" >&2; exit 1;;
+esac
 closed=
 [ $1 = $(id -u) ] || closed="! -perm -007 ! ( -group $2 -perm -070 ) -print -o"
 find ${path} -xdev ${STORAGE_ENTRIES.map((name) => `-path '${path}/${name}' -prune -o`).join(' ')} \\
