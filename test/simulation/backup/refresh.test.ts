@@ -293,6 +293,19 @@ describe.skipIf(!hasGnuTar)('a copy of Patroni', () => {
       ]);
     }));
 
+  test('whose state is in Endpoints is told to keep its own configuration', () =>
+    play(async (app) => {
+      await app.start(PATRONI);
+      await app.backUp();
+      const record = recordOf('db-config', { config: 'own', initialize: '2' });
+      await startStaging(app, PATRONI, { ...record, kind: 'Endpoints' });
+      expect(await app.restore(REFRESH)).toMatch(
+        refusalWith(
+          'delete endpoints .*name!=db-config.*patch endpoints/db-config .*"initialize":null',
+        ),
+      );
+    }));
+
   test('beside the original is refused, also if the backup lacks the records', () =>
     play(async (app) => {
       await app.start();

@@ -273,7 +273,9 @@ export class Site {
 }
 
 export const pluralOf = (kind: string) =>
-  `${kind.toLowerCase().replace(/y$/, 'ie').replace(/s$/, 'se')}s`;
+  kind === 'Endpoints'
+    ? 'endpoints'
+    : `${kind.toLowerCase().replace(/y$/, 'ie').replace(/s$/, 'se')}s`;
 
 function collectionPath({ apiVersion, kind, metadata: { namespace } }: Address): string {
   const root = apiVersion === 'v1' ? '/api/v1' : `/apis/${apiVersion}`;

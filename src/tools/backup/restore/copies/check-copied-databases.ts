@@ -7,11 +7,14 @@ import {
   namespaceOf,
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
+import { ignoring, isForbidden } from '../../../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { runningOrdinalsOf } from '../../../../core/api/ordinal/members.ts';
+import { endpoints } from '../../../../core/api/resources.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { commandOf, quoted, type Command } from '../../../../core/base/pure/command.ts';
 import type { Client } from '../../../../core/client/client.ts';
+import { listAll } from '../../../../core/client/list-all.ts';
 import { pollUntilDefined } from '../../../../core/client/poll.ts';
 import {
   timeoutOf,
@@ -31,7 +34,7 @@ import { readMongodb } from '../operators/check-own-databases.ts';
 import { databaseOf } from '../operators/own-databases.ts';
 import { serversUsing } from './backup-for-copy.ts';
 import { blockingPatch, blocksHosts, hostsOfMongodb } from './mongodb-hosts.ts';
-import { isConfigurationRecord, runsPatroni } from './patroni.ts';
+import { isConfigurationRecord, runsPatroni, WITHOUT_DATABASE } from './patroni.ts';
 
 interface CopiedDatabases {
   /** The backup and the subject for the copy. */
@@ -130,7 +133,16 @@ async function checkPatroni(client: Client, { live, again }: CopiedSet): Promise
   if (runningOrdinalsOf(live).length === 0) return;
   if ((await coordinationRecords(client, [live])).some(isConfigurationRecord)) return;
   const labels = Object.entries(live.spec?.selector.matchLabels ?? {});
-  const selected = ['-n', namespaceOf(live), '-l', labels.map((one) => one.join('=')).join()];
+  const namespace = namespaceOf(live);
+  const labelSelector = labels.map((one) => one.join('=')).join();
+  const selected = ['-n', namespace, '-l', labelSelector];
+  // Without its own configuration, the copy would take the original's from the data. That can make
+  // writes wait for replicas that the copy lacks, or send its WAL to the original's archive.
+  const state = await listAll(client.resource(endpoints), { namespace, labelSelector }).catch(
+    ignoring(isForbidden),
+  );
+  const kept = state?.items.find(isConfigurationRecord);
+  const exceptKept = kept ? ['--field-selector', `metadata.name!=${nameOf(kept)}`] : [];
   const retain = { spec: { persistentVolumeClaimRetentionPolicy: { whenScaled: 'Retain' } } };
   const deletes = live.spec?.persistentVolumeClaimRetentionPolicy?.whenScaled === 'Delete';
   const scale = (count: number) => kubectl('scale', live, `--replicas=${count}`);
@@ -138,13 +150,14 @@ async function checkPatroni(client: Client, { live, again }: CopiedSet): Promise
     ...(deletes ? [patchCommand(live, retain)] : []),
     scale(0),
     commandOf('kubectl', 'wait', 'pods', ...selected, '--for=delete', '--timeout=10m'),
-    commandOf('kubectl', 'delete', 'endpoints', ...selected),
+    commandOf('kubectl', 'delete', 'endpoints', ...selected, ...exceptKept),
+    ...(kept ? [patchCommand(kept, WITHOUT_DATABASE)] : []),
     again,
     scale(live.spec?.replicas ?? 1),
   ];
   const message = `cannot refresh ${titleOf(live)}: Patroni has no state in its ConfigMaps, and state elsewhere would not fit the new data`;
   const action = controllerOf(live)
     ? 'delete the copy with its PVCs and Endpoints, and restore it without --in-place'
-    : `stop the copy and delete its state first; if that is in etcd, Consul or ZooKeeper, delete the copy's keys there instead of Endpoints: ${quoted(...steps)}`;
+    : `stop the copy and delete its state first; if that is in etcd, Consul or ZooKeeper, delete the copy's keys there instead of Endpoints, except the key config: ${quoted(...steps)}`;
   throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
 }

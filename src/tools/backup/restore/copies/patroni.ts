@@ -19,6 +19,9 @@ export const runsPatroni = (set: AnySet) =>
 export const isConfigurationRecord = ({ metadata }: KubernetesObject) =>
   metadata.annotations?.[CONFIGURATION] !== undefined;
 
+/** A merge patch that takes the ID and the history of the earlier database from that record. */
+export const WITHOUT_DATABASE = { metadata: { annotations: { initialize: null, history: null } } };
+
 /** The members that had every acknowledged write. Only the record of synchronous mode has them. */
 export function synchronousMembersIn(record: KubernetesObject): string[] {
   const { leader, sync_standby: standbys = '' } = record.metadata.annotations ?? {};

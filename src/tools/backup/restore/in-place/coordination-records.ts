@@ -16,7 +16,11 @@ import type { Client } from '../../../../core/client/client.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
 import { groupKindOf } from '../../objects/stored-objects.ts';
 import { objectCreator } from '../objects/create-objects.ts';
-import { isConfigurationRecord, synchronousMembersIn } from '../copies/patroni.ts';
+import {
+  isConfigurationRecord,
+  synchronousMembersIn,
+  WITHOUT_DATABASE,
+} from '../copies/patroni.ts';
 
 const OF_MANIFESTS = ['kubectl.kubernetes.io/last-applied-configuration', HELM_RELEASE_NAME];
 
@@ -75,10 +79,10 @@ export async function resetRecordsOfCopy(
 ): Promise<string[]> {
   const api = client.resource(configMaps);
   const old = await coordinationRecords(client, sets);
-  const body = { metadata: { annotations: { initialize: null, history: null } } };
   for (const record of old) {
     const name = namespacedName(record);
-    if (isConfigurationRecord(record)) await api.patch(name, { type: 'merge', body });
+    if (isConfigurationRecord(record))
+      await api.patch(name, { type: 'merge', body: WITHOUT_DATABASE });
     else await api.delete(name).catch(ignoring(isNotFound));
   }
   const records = stored.filter((one) => isCoordinationRecord(one, sets));
