@@ -15,6 +15,7 @@ const UNITS_ALONE = [
 /** They are in test/, and quick enough to run with the unit tests. */
 const QUICK = ['test/{repository,budget}/*.test.ts', 'test/controllers/stored-data.test.ts'];
 
+/** Each needs a process of its own. CI's ordinary run leaves them out. */
 const LONG_ALONE = [
   // It switches to a non-root user.
   'src/cluster/node/runtime/sandbox/sandbox-rootless.test.ts',
@@ -24,17 +25,23 @@ const LONG_ALONE = [
 
 /** They are slow, and seldom affected by a change. CI's ordinary run leaves them out. */
 const NIGHTLY = [
-  'test/e2e/clients/kubectl-{create,streams,versions,workloads}.test.ts',
+  'src/cluster/node/image/store/{crash,random-layers}.test.ts',
+  'test/ci/interrupted.test.ts',
+  'test/databases/mongodb/model.test.ts',
+  'test/e2e/api/{bad-input,custom-resources,rbac}.test.ts',
+  'test/e2e/clients/{helm,kubectl-{api,create,objects,streams,versions,workloads}}.test.ts',
   'test/e2e/guides/*.test.ts',
   'test/e2e/lifecycle/{container,survival}.test.ts',
-  'test/e2e/network/{egress,ingress,link}.test.ts',
+  'test/e2e/network/{egress,egress-survival,ingress,link,link-machines,policies,services}.test.ts',
   'test/e2e/nodes/{breakage,image-command,images,monitoring,nodes,pods,process-runtime}.test.ts',
-  'test/e2e/package/operator-new.test.ts',
+  'test/e2e/package/{examples,operator-new,readme}.test.ts',
   'test/e2e/sets/{cassandra,controller-image,controller-push,fencing,install,postgresql,several-clusters}.test.ts',
   'test/e2e/tools/{check,learn,ui,ui-access}.test.ts',
   'test/e2e/volumes/{cloud-disks,volume-crashes,volumes}.test.ts',
-  'test/third-party/{helm/predictions,integrations/cluster,integrations/stopped-alerts}.test.ts',
-  'test/{exhaustive/exhaustive,simulation/move/move}.test.ts',
+  'test/exhaustive/exhaustive.test.ts',
+  'test/fields/{cassandra,mongodb}.test.ts',
+  'test/simulation/{apps/apps,backup/ordinary-year,move/move}.test.ts',
+  'test/third-party/{github/action,helm/predictions,integrations/cluster,integrations/stopped-alerts}.test.ts',
 ];
 
 /** They start pods, or create namespaces, mounts and devices as pods do. */

@@ -4,7 +4,7 @@ import { beforeAll, expect, test } from 'vitest';
 import { compareSeed, type Comparison } from './compare.ts';
 import { STATES } from './stories.ts';
 
-const CHANGES = Number(process.env['CHANGES'] ?? 100);
+const CHANGES = Number(process.env['CHANGES'] ?? (process.env['FULL_RUN'] === 'true' ? 100 : 40));
 const FIRST_SEED = Number(process.env['TEST_SEED'] ?? 1);
 const RIGHT_SHARE_MIN = 0.95;
 
