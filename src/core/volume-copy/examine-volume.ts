@@ -115,8 +115,8 @@ const LOCAL_FILE_SYSTEMS = 'ext*|xfs|btrfs|zfs|tmpfs';
 
 /**
  * Prints the directories that this pod could not empty. It first tests the root directory with
- * `touch`, because BusyBox's `test` always reports write access for root. Only on other than local
- * file systems does it create and remove a probe file, which a running application can see. The
+ * `touch`, because BusyBox's `test` always reports write access for root. If the file system is not
+ * a local one, it also creates and removes a probe file, which a running application can see. The
  * owner of that file shows which user the storage maps this pod to.
  */
 const unwritableScript = (path: string) => `export LC_ALL=C
