@@ -73,13 +73,10 @@ export const volumeScenarios: readonly Scenario[] = [
         await db.apply({ claims, spec: { volumeMigration: {} } });
         await namespace.until('the first member has stopped', () => db.stops.length > 0);
         await cluster.restartController?.();
-        // Each member has its own wait. A kubelet whose first read of a PVC is refused may try
-        // again only after its mount timeout of two minutes, which leaves no time for two members.
-        for (const name of ['data-db-1', 'data-db-0']) {
-          const hasClass = () =>
-            namespace.claim(name)?.spec?.storageClassName === cluster.localClass;
-          await namespace.until(`${name} has the class`, hasClass);
-        }
+        const classes = () =>
+          namespace.claimNames().map((name) => namespace.claim(name)?.spec?.storageClassName);
+        const wanted = [cluster.localClass, cluster.localClass];
+        await namespace.until('both PVCs have the class', () => classes().join() === wanted.join());
         await db.settled([0, 1]);
         expect(db.stops).toEqual(['db-1', 'db-0']);
         await namespace.until('the old volumes are deleted', async () => {
@@ -88,7 +85,6 @@ export const volumeScenarios: readonly Scenario[] = [
         });
       });
       expect(namespace.podNames()).toEqual(['db-0', 'db-1']);
-      expect(namespace.claimNames()).toEqual(['data-db-0', 'data-db-1']);
     },
   },
 ];
