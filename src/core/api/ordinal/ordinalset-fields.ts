@@ -291,6 +291,9 @@ export const ordinalSetStatusFields = {
       updated: text('The members that have been given that revision.'),
       working: text('The other members that have been ready since this rollout began.'),
       starting: text('The updated members that run an init container or their startupProbe.'),
+      quorumLostTime: text(
+        'Since when the set has lacked its quorum while a member has that revision.',
+      ),
       previous: array(
         object({
           revision: required(text('The name of a ControllerRevision.')),

@@ -11,6 +11,7 @@ import { leaveFailure, withLeavingMark } from './membership/leave.ts';
 import { planLeaving } from './membership/wanted-again.ts';
 import { buildPod, revisionForNewPod } from './new-pod.ts';
 import { mayPassBlocker } from './rollout/down-members.ts';
+import { withHeldBackMark } from './rollout/held-back.ts';
 import { cannotRun } from './rollout/pod-health.ts';
 import type { Action, Snapshot, Wait } from './snapshot.ts';
 import { restartsForExpansion } from './volumes/growth.ts';
@@ -70,7 +71,8 @@ export function newPodOf(
 ): Pod {
   const { set, revisions } = snapshot;
   const revision = downMembers?.kept.get(ordinal) ?? revisionForNewPod(set, ordinal, revisions);
-  return withGuard(snapshot, withLeavingMark(snapshot, buildPod(set, ordinal, revision)));
+  const pod = withHeldBackMark(snapshot, buildPod(set, ordinal, revision), revision);
+  return withGuard(snapshot, withLeavingMark(snapshot, pod));
 }
 
 /** OS-335: the unavailable members above `blocker` that a rollout still handles. */

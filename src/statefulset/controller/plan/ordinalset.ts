@@ -21,6 +21,7 @@ import { planRestartsToLeave } from './membership/restart-to-leave.ts';
 import { withStartedMembers } from './membership/started-members.ts';
 import { isOrdered, executionOrderOf } from './ordinals.ts';
 import { desiredOrdinals } from '../../../core/api/ordinal/members.ts';
+import { nextHoldEndMs } from './rollout/held-back.ts';
 import { nextPullDeadlineMs } from './rollout/pending-pods.ts';
 import { pendingWork } from './rollout/pending-work.ts';
 import { nextHealthChangeMs } from './rollout/pod-health.ts';
@@ -104,6 +105,7 @@ export function withOrdinalSetSteps(
       snapshot.nowMs,
     ),
     found.downMembers && nextPullDeadlineMs(snapshot),
+    found.downMembers && nextHoldEndMs(snapshot, found.downMembers.holdEnds),
     replacementDueMs(snapshot),
     snapshot.set.status?.leftMembers ? nextStableMs(snapshot, members) : undefined,
     removalDueMs(snapshot, condemned),

@@ -153,8 +153,14 @@ describe.each(['a start', 'the loss of all pods'])('an edit that meets %s', (sto
       { ...BROKEN, pool: 'new' },
       { leader: { selector: { matchLabels: { role: 'primary' } } } },
     );
-    await runUntil(300, { hasNode: (_pod, at) => at > 150 });
+    const world = { hasNode: (_pod: Pod, at: number) => at > 150 };
+    await runUntil(60, world);
     expect(images()).toEqual(['v1', 'hangs', 'v1']);
+    await runUntil(300, world);
+    // OS-342: at a start, a StatefulSet would have given all of them the new nodeSelector.
+    expect(images()).toEqual(
+      story === 'a start' ? ['hangs', 'hangs', 'hangs'] : ['v1', 'hangs', 'v1'],
+    );
   });
 
   it.each([

@@ -49,6 +49,15 @@ interface Quorum {
   readonly withoutNext: number;
 }
 
+/**
+ * For example, a set with `Majority` is scaled from three members to one.
+ * - All three are ready. db-2 and db-1 are `outgoing` and still vote, so 2 of 3 are required.
+ * - While db-2 runs `hooks.leave`, it is ready but `leaving`. One more is required, so that its
+ *   readiness does not let a drain take db-0.
+ * - Once db-2 has left, 1 of 2 is required, and db-1 may go.
+ * - Had db-0 and db-1 been down, counting both outgoing members would block every removal. Then
+ *   db-2 is not counted, and 1 of 2 is required from the start.
+ */
 function quorumOf(snapshot: Snapshot, outgoing: readonly Pod[]): Quorum {
   const { set, pods } = snapshot;
   const ready = podSummariesOf(pods).filter((one) => one.isReady && !one.isTerminating);

@@ -4,6 +4,7 @@ import type { ControllerRevision } from '../../../../core/api/generated/types.ts
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { memoizedPair } from '../../../../core/base/pure/memoize.ts';
+import { parseTime } from '../../../../core/base/pure/time.ts';
 import { listedOrdinals } from '../ordinals.ts';
 import { claimNames, desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import type { Snapshot } from '../snapshot.ts';
@@ -18,17 +19,25 @@ export interface RolloutHistory {
    * For each member, its last revision, or the revision that its pod was deleted in order to get.
    */
   readonly revisions: ReadonlyMap<number, string>;
+  /** Since when the set has lacked its quorum in this rollout (OS-342). */
+  readonly quorumLostMs: number | undefined;
 }
 
 const parsed = memoizedPair((set: AnySet, update: string): RolloutHistory => {
-  const { revision = update, updated, working, previous = [] } = recordedRollout(set) ?? {};
+  const recorded = recordedRollout(set) ?? {};
+  const { revision = update, updated, working, previous = [] } = recorded;
   const revisions = new Map<number, string>();
   for (const entry of [...previous, { revision, members: updated }]) {
     for (const ordinal of listedOrdinals(entry.members)) revisions.set(ordinal, entry.revision);
   }
   const ofThisRollout = (list: string | undefined) =>
     listedOrdinals(revision === update ? list : undefined);
-  return { updated: ofThisRollout(updated), working: ofThisRollout(working), revisions };
+  return {
+    updated: ofThisRollout(updated),
+    working: ofThisRollout(working),
+    revisions,
+    quorumLostMs: revision === update ? parseTime(recorded.quorumLostTime) : undefined,
+  };
 });
 
 export const historyOf = ({ set, revisions }: Snapshot) => parsed(set, nameOf(revisions.update));

@@ -1,23 +1,17 @@
 // Judges pods that are Pending without an error (OS-341). Such a pod may only wait for a node or
 // an image, which says nothing about its template.
-import { aggregateResources } from '../../../../core/api/core/pod/pod-resources.ts';
-import type { Container, Pod, PodTemplateSpec } from '../../../../core/api/generated/types.ts';
+import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isConditionTrue } from '../../../../core/api/meta/conditions.ts';
 import { secondsToMs } from '../../../../core/api/meta/duration.ts';
-import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
 import { uidOf } from '../../../../core/api/meta/object.ts';
-import { compareQuantities, parseQuantity } from '../../../../core/api/meta/quantity.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { claimNames } from '../../../../core/api/ordinal/members.ts';
-import { memberTemplate } from '../../../../core/api/ordinal/overrides.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
 import { isPending } from '../../../../core/workload/plan/pod-state.ts';
 import { containerStatusesOf } from '../../../../core/workload/plan/working-pods.ts';
-import { ordinalOf, revisionOf } from '../identity.ts';
-import { matchesOverridesAndVolumes } from '../new-pod.ts';
-import { templateAtRevision } from '../revisions.ts';
+import { ordinalOf } from '../identity.ts';
 import type { Snapshot } from '../snapshot.ts';
-import { revisionNamed } from './history.ts';
+import { mayFitOtherNodes } from './placement.ts';
 import { brokenFromMs, cannotRun, pastPendingFromMs, runningSteadilyFromMs } from './pod-health.ts';
 import { waitsForDroppedVolume } from './unstartable.ts';
 
@@ -42,51 +36,6 @@ export function editMayHelp(snapshot: Snapshot, pod: Pod): boolean {
   const { set, nowMs } = snapshot;
   if (brokenFromMs(pod, nowMs) > nowMs) return false;
   return waitsForNode(pod) ? mayFitOtherNodes(snapshot, pod) : waitsForDroppedVolume(set, pod);
-}
-
-/** False if the update changes nothing that the scheduler reads, or only raises requests. */
-export function mayFitOtherNodes(snapshot: Snapshot, pod: Pod): boolean {
-  const { set, revisions } = snapshot;
-  const ordinal = ordinalOf(pod);
-  const revision = revisionNamed(snapshot, revisionOf(pod));
-  if (!revision || !matchesOverridesAndVolumes(set, pod, ordinal)) return true;
-  const before = memberTemplate(set, ordinal, templateAtRevision(set, revision));
-  const after = memberTemplate(set, ordinal, templateAtRevision(set, revisions.update));
-  const requested = requestsOf(after);
-  const asksForLess = Object.entries(requestsOf(before)).some(
-    ([name, amount]) =>
-      compareQuantities(parseQuantity(requested[name] ?? 0), parseQuantity(amount)) < 0,
-  );
-  return asksForLess || !semanticEqual(constraintsOf(before), constraintsOf(after));
-}
-
-function requestsOf({ spec }: PodTemplateSpec) {
-  const completed = ({ resources, ...container }: Container) => ({
-    ...container,
-    resources: { requests: { ...resources?.limits, ...resources?.requests } },
-  });
-  const containers = spec?.containers.map(completed) ?? [];
-  const initContainers = spec?.initContainers?.map(completed) ?? [];
-  return aggregateResources({ containers, initContainers }, 'requests');
-}
-
-/** Leaves out the fields that are known not to matter, so that an unknown one counts. */
-function constraintsOf({ metadata, spec }: PodTemplateSpec): object {
-  const containers = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
-  return {
-    ...spec,
-    labels: metadata?.labels,
-    initContainers: undefined,
-    containers: containers
-      .flatMap(({ ports = [] }) => ports)
-      .filter(({ hostPort }) => hostPort || spec?.hostNetwork),
-    volumes: spec?.volumes?.filter(
-      (one) => !(one.configMap ?? one.secret ?? one.projected ?? one.downwardAPI ?? one.emptyDir),
-    ),
-    imagePullSecrets: undefined,
-    securityContext: undefined,
-    terminationGracePeriodSeconds: undefined,
-  };
 }
 
 /**

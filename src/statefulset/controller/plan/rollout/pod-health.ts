@@ -30,6 +30,12 @@ export function problemOf(pod: Pod): string | undefined {
   return undefined;
 }
 
+/** True if an image cannot be pulled, or a container cannot be created. */
+export const isRefusedByKubelet = (pod: Pod) =>
+  containerStatusesOf(pod).some(({ state }) =>
+    /Image|^CreateContainer/.test(state?.waiting?.reason ?? ''),
+  );
+
 /** True for a pod that cannot start or has crashed, as opposed to one that runs and is unready. */
 export function cannotRun(pod: Pod): boolean {
   return (

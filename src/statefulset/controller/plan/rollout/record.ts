@@ -2,6 +2,7 @@
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
 import { formatOrdinals } from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import { formatTime } from '../../../../core/base/pure/time.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { claimsOf } from '../claim-changes.ts';
 import type { FoundMembers } from '../find-members.ts';
@@ -13,7 +14,7 @@ import type { Snapshot, PlanStage, MemberTask } from '../snapshot.ts';
 import { startingMembers, failsToStart } from './failed-revision.ts';
 import { historyOf, lastRevisionOf } from './history.ts';
 import { isFlapping } from './pod-health.ts';
-import { isUpdated } from './down-members.ts';
+import { quorumLostMs } from './held-back.ts';
 
 /**
  * Computes `status.rollout` as it will be after `stages`. It is stored before they are carried out.
@@ -27,7 +28,7 @@ export function rolloutRecord(
   const { set } = snapshot;
   const history = historyOf(snapshot);
   const updated = new Set([
-    ...members.filter((member) => isUpdated(snapshot, member)).map(({ ordinal }) => ordinal),
+    ...downMembers.trial.updated.map(({ ordinal }) => ordinal),
     ...downMembers.toUpdate,
     ...stages
       .flatMap(({ step, tasks }) => (step === 'update' ? tasks.filter(changesPod) : []))
@@ -65,7 +66,9 @@ export function rolloutRecord(
       revisions.delete(ordinal);
   }
   const starting = startingMembers(snapshot, members);
-  return rolloutOf(snapshot, { updated: [...updated], working, starting, revisions });
+  const rollout = rolloutOf(snapshot, { updated: [...updated], working, starting, revisions });
+  const lostMs = quorumLostMs(downMembers.trial);
+  return lostMs === undefined ? rollout : { ...rollout, quorumLostTime: formatTime(lostMs) };
 }
 
 interface RolloutMembers extends Record<'updated' | 'working' | 'starting', number[]> {
@@ -76,7 +79,7 @@ interface RolloutMembers extends Record<'updated' | 'working' | 'starting', numb
 export function rolloutOf(
   snapshot: Snapshot,
   { updated, working, starting, revisions }: RolloutMembers,
-): AnySetStatus['rollout'] {
+): NonNullable<AnySetStatus['rollout']> {
   return {
     revision: nameOf(snapshot.revisions.update),
     ...(updated.length > 0 && { updated: formatOrdinals(updated) }),

@@ -5,12 +5,11 @@ import { findCondition, isConditionTrue } from '../../../../core/api/meta/condit
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { memberTemplate } from '../../../../core/api/ordinal/overrides.ts';
 import { isPending } from '../../../../core/workload/plan/pod-state.ts';
-import { containerStatusesOf } from '../../../../core/workload/plan/working-pods.ts';
 import { ordinalOf } from '../identity.ts';
 import type { Member } from '../member.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { SYNC_FAILED } from './conditions.ts';
-import { brokenFromMs, hasStarted } from './pod-health.ts';
+import { brokenFromMs, hasStarted, isRefusedByKubelet } from './pod-health.ts';
 
 export function cannotStart({ set, nowMs }: Snapshot, { pod, podName }: Member): boolean {
   if (!pod) {
@@ -19,10 +18,7 @@ export function cannotStart({ set, nowMs }: Snapshot, { pod, podName }: Member):
     return message.includes(`"${podName}" is forbidden`) && !message.includes('exceeded quota');
   }
   if (brokenFromMs(pod, nowMs) > nowMs) return false;
-  const isRefused = containerStatusesOf(pod).some(({ state }) =>
-    /Image|^CreateContainer/.test(state?.waiting?.reason ?? ''),
-  );
-  return isRefused || waitsForDroppedVolume(set, pod);
+  return isRefusedByKubelet(pod) || waitsForDroppedVolume(set, pod);
 }
 
 /**

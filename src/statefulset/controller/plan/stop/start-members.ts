@@ -2,14 +2,14 @@
 // ordered set, because they may be ready only with a quorum.
 import type { ControllerRevision, Pod } from '../../../../core/api/generated/types.ts';
 import { secondsToMs } from '../../../../core/api/meta/duration.ts';
-import { isTerminating } from '../../../../core/api/meta/object.ts';
+import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
 import { claimNames, ordinalState, podNameOf } from '../../../../core/api/ordinal/members.ts';
 import { formatTime, isFutureTime, parseTime } from '../../../../core/base/pure/time.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { claimChanges, claimsOf } from '../claim-changes.ts';
 import { withGuard } from '../fencing/fence.ts';
-import { ordinalOf } from '../identity.ts';
+import { ordinalOf, revisionOf } from '../identity.ts';
 import { noLeaderDueMs } from '../leader/no-leader.ts';
 import { releaseOf } from '../leader/removed-members.ts';
 import { hasWorkingLeader } from '../leader/take-over.ts';
@@ -18,6 +18,7 @@ import { withLeavingMark } from '../membership/leave.ts';
 import { terminationLeftMs } from '../membership/removal-order.ts';
 import { buildPod } from '../new-pod.ts';
 import { failsToStart } from '../rollout/failed-revision.ts';
+import { withHeldBackMark } from '../rollout/held-back.ts';
 import {
   editMayHelp,
   hasLostVolume,
@@ -54,7 +55,7 @@ export function planStart(
   );
   const tasks = missing
     .filter(([ordinal]) => !copies.tasks.some((task) => task.ordinal === ordinal))
-    .map(([ordinal, revision]) => creation(earlier, ordinal, revision));
+    .map(([ordinal, revision]) => creation({ snapshot, earlier }, ordinal, revision));
 
   const isStopping = pods.some((pod) => terminationLeftMs(snapshot, pod) > 0);
   const startTime = isStopping ? undefined : startTimeOf(snapshot);
@@ -96,11 +97,13 @@ function hasItsVolumes(snapshot: Snapshot, ordinal: number): boolean {
   return claims.length > 0 && !claims.some(isToBeReplaced);
 }
 
-function creation(earlier: Snapshot, ordinal: number, revision: ControllerRevision): MemberTask {
-  const pod = withGuard(
-    earlier,
-    withLeavingMark(earlier, buildPod(earlier.set, ordinal, revision)),
-  );
+function creation(
+  { snapshot, earlier }: Record<'snapshot' | 'earlier', Snapshot>,
+  ordinal: number,
+  revision: ControllerRevision,
+): MemberTask {
+  const built = withHeldBackMark(snapshot, buildPod(earlier.set, ordinal, revision), revision);
+  const pod = withGuard(earlier, withLeavingMark(earlier, built));
   const claims = claimChanges(earlier, ordinal, undefined);
   return { ordinal, actions: [{ type: 'create-pod', pod, claims }] };
 }
@@ -128,7 +131,11 @@ function mayBecomeReady(
     isOnlyPending(pod)
       ? hasLostVolume(snapshot, pod) || editMayHelp(snapshot, pod)
       : cannotRun(pod);
-  if (wereReady && forMs < secondsToMs(progressDeadlineSeconds(set))) {
+  // With OnDelete, the user decides when a pod gets the edit, which a start would prevent.
+  const awaitsUser =
+    set.spec?.updateStrategy?.type === 'OnDelete' &&
+    starting.some((pod) => revisionOf(pod) !== nameOf(snapshot.revisions.update));
+  if (wereReady && !awaitsUser && forMs < secondsToMs(progressDeadlineSeconds(set))) {
     if (!starting.some(needsHelp)) return starting.length > 0;
     if (starting.some((pod) => waitsForNode(pod) && !needsHelp(pod))) return true;
   }

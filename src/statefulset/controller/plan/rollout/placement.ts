@@ -1,0 +1,74 @@
+// Compares what the scheduler reads in a pod's template and in the update revision (OS-341).
+import { aggregateResources } from '../../../../core/api/core/pod/pod-resources.ts';
+import type { Container, Pod, PodTemplateSpec } from '../../../../core/api/generated/types.ts';
+import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
+import { compareQuantities, parseQuantity } from '../../../../core/api/meta/quantity.ts';
+import { memberTemplate } from '../../../../core/api/ordinal/overrides.ts';
+import { ordinalOf, revisionOf } from '../identity.ts';
+import { matchesOverridesAndVolumes } from '../new-pod.ts';
+import { templateAtRevision } from '../revisions.ts';
+import type { Snapshot } from '../snapshot.ts';
+import { revisionNamed } from './history.ts';
+
+/** Undefined if the pod's revision is gone. */
+function templatesOf(snapshot: Snapshot, pod: Pod) {
+  const { set, revisions } = snapshot;
+  const revision = revisionNamed(snapshot, revisionOf(pod));
+  if (!revision) return undefined;
+  return {
+    before: memberTemplate(set, ordinalOf(pod), templateAtRevision(set, revision)),
+    after: memberTemplate(set, ordinalOf(pod), templateAtRevision(set, revisions.update)),
+  };
+}
+
+/** True if the update changes the node selector, the affinity, the tolerations or the spread. */
+export function changesPlacement(snapshot: Snapshot, pod: Pod): boolean {
+  const placementOf = ({ spec }: PodTemplateSpec) => {
+    const { nodeSelector, affinity, tolerations, topologySpreadConstraints } = spec ?? {};
+    return { nodeSelector, affinity, tolerations, topologySpreadConstraints };
+  };
+  const templates = templatesOf(snapshot, pod);
+  return !!templates && !semanticEqual(placementOf(templates.before), placementOf(templates.after));
+}
+
+/** False if the update changes nothing that the scheduler reads, or only raises requests. */
+export function mayFitOtherNodes(snapshot: Snapshot, pod: Pod): boolean {
+  const templates = templatesOf(snapshot, pod);
+  if (!templates || !matchesOverridesAndVolumes(snapshot.set, pod, ordinalOf(pod))) return true;
+  const { before, after } = templates;
+  const requested = requestsOf(after);
+  const asksForLess = Object.entries(requestsOf(before)).some(
+    ([name, amount]) =>
+      compareQuantities(parseQuantity(requested[name] ?? 0), parseQuantity(amount)) < 0,
+  );
+  return asksForLess || !semanticEqual(constraintsOf(before), constraintsOf(after));
+}
+
+function requestsOf({ spec }: PodTemplateSpec) {
+  const completed = ({ resources, ...container }: Container) => ({
+    ...container,
+    resources: { requests: { ...resources?.limits, ...resources?.requests } },
+  });
+  const containers = spec?.containers.map(completed) ?? [];
+  const initContainers = spec?.initContainers?.map(completed) ?? [];
+  return aggregateResources({ containers, initContainers }, 'requests');
+}
+
+/** Leaves out the fields that are known not to matter, so that an unknown one counts. */
+function constraintsOf({ metadata, spec }: PodTemplateSpec): object {
+  const containers = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
+  return {
+    ...spec,
+    labels: metadata?.labels,
+    initContainers: undefined,
+    containers: containers
+      .flatMap(({ ports = [] }) => ports)
+      .filter(({ hostPort }) => hostPort || spec?.hostNetwork),
+    volumes: spec?.volumes?.filter(
+      (one) => !(one.configMap ?? one.secret ?? one.projected ?? one.downwardAPI ?? one.emptyDir),
+    ),
+    imagePullSecrets: undefined,
+    securityContext: undefined,
+    terminationGracePeriodSeconds: undefined,
+  };
+}
