@@ -1,10 +1,10 @@
 // Looks at a volume in a helper pod, before anything is written to it or its PVC is deleted.
-import type { PersistentVolumeClaim, PersistentVolume } from '../api/generated/types.ts';
-import { nameOf, namespaceOf, uidOf } from '../api/meta/object.ts';
+import type { PersistentVolumeClaim } from '../api/generated/types.ts';
+import { nameOf, namespaceOf } from '../api/meta/object.ts';
 import { isBlock } from '../api/storage/volume-disk.ts';
 import { OrdinalError } from '../base/errors.ts';
 import type { OpenCluster } from '../client/open-cluster.ts';
-import { listVolumes } from '../volume-guard/guard.ts';
+import { volumeBeingBound } from '../volume-guard/guard.ts';
 import {
   notEmptyText,
   reserveCommand,
@@ -58,11 +58,8 @@ export async function examineClaim(
   }: { readonly claim: PersistentVolumeClaim; readonly examiner: EmptinessCheckPodSettings },
   work: OperationContext,
 ): Promise<EmptinessResult> {
-  // Kubernetes records a binding on the PersistentVolume first, so a PVC that looks unbound may
-  // already have a volume.
-  const isItsVolume = ({ spec }: PersistentVolume) => spec?.claimRef?.uid === uidOf(claim);
   const unbound = emptinessIfUnbound(claim);
-  if (unbound && !(await listVolumes(cluster.client))?.some(isItsVolume)) return unbound;
+  if (unbound && !(await volumeBeingBound(cluster.client, claim))) return unbound;
   const request: HelperRequest = {
     ...examiner,
     namespace: namespaceOf(claim),

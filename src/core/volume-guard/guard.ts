@@ -1,8 +1,8 @@
 // This file has the only API requests that delete a PVC, or that change whether a volume is deleted
 // with its PVC.
 import type { PersistentVolumeClaim, PersistentVolume } from '../api/generated/types.ts';
-import { namespacedName, uidOf, type KubernetesObject } from '../api/meta/object.ts';
-import { ignoring, isForbidden, isNotFound } from '../api/meta/status-error.ts';
+import { nameOf, namespacedName, uidOf, type KubernetesObject } from '../api/meta/object.ts';
+import { conflict, ignoring, isForbidden, isNotFound } from '../api/meta/status-error.ts';
 import { persistentVolumes, namespaces, persistentVolumeClaims } from '../api/resources.ts';
 import type { Client, ResourceClient } from '../client/client.ts';
 import { listAll } from '../client/list-all.ts';
@@ -10,7 +10,8 @@ import { type LossReason, emptinessIfUnbound } from './plan/reason.ts';
 
 /**
  * Deletes the PVC with this UID. Throws a conflict if the PVC was replaced, or if it counted as
- * empty because it was unbound and has changed since. With `ifUnchanged`, any change is a conflict.
+ * empty because it was unbound, and has changed or is being bound. With `ifUnchanged`, any change
+ * is a conflict.
  */
 export async function deleteClaim(
   client: Client,
@@ -18,14 +19,25 @@ export async function deleteClaim(
   { reason, ifUnchanged }: { readonly reason: LossReason; readonly ifUnchanged?: boolean },
 ) {
   const { uid, resourceVersion } = claim.metadata;
-  const preconditions =
-    ifUnchanged || (reason.is === 'empty' && emptinessIfUnbound(claim))
-      ? { uid, resourceVersion }
-      : { uid };
+  const isUnbound = reason.is === 'empty' && emptinessIfUnbound(claim) !== undefined;
+  const volume = isUnbound ? await volumeBeingBound(client, claim) : undefined;
+  if (volume) {
+    const cause = `PersistentVolume ${nameOf(volume)} is being bound to it`;
+    throw conflict(persistentVolumeClaims, nameOf(claim), cause);
+  }
+  const preconditions = ifUnchanged || isUnbound ? { uid, resourceVersion } : { uid };
   return await client
     .resource(persistentVolumeClaims)
     .delete(namespacedName(claim), { preconditions })
     .catch(ignoring(isNotFound));
+}
+
+/**
+ * Kubernetes records a binding on the PersistentVolume first, so a PVC that looks unbound may
+ * already have a volume. Undefined if it has none, or if the user may not list volumes.
+ */
+export async function volumeBeingBound(client: Client, claim: PersistentVolumeClaim) {
+  return (await listVolumes(client))?.find(({ spec }) => spec?.claimRef?.uid === uidOf(claim));
 }
 
 /** Deletes a namespace, and so all its PVCs. */

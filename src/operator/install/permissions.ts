@@ -42,7 +42,7 @@ export const PERMISSIONS = {
     may([pods, 'eviction'], 'create'),
     may([pods, 'resize'], 'patch'),
     may(podDisruptionBudgets, ...MANAGE),
-    may(persistentVolumes, 'get', 'patch'),
+    may(persistentVolumes, 'get', 'list', 'patch'),
     // To build a helper pod that the namespace admits.
     may(limitRanges, 'list'),
     may(resourceQuotas, 'list'),

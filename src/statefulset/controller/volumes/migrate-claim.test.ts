@@ -14,6 +14,7 @@ import {
 } from '../../../core/api/meta/object.ts';
 import type { AnySetSpec } from '../../../core/api/ordinal/any-set.ts';
 import { dataOriginOf } from '../../../core/api/ordinal/data-origin.ts';
+import { conflict, statusError } from '../../../core/api/meta/status-error.ts';
 import { persistentVolumeClaims, persistentVolumes, pods } from '../../../core/api/resources.ts';
 import type { TransportRequest } from '../../../core/client/transport.ts';
 import { MIN_READY_MS } from '../../../core/workload/plan/working-pods.ts';
@@ -48,6 +49,8 @@ class Cluster {
   oldFiles = '';
   /** The helper pod's step that never gets a node. */
   stuckStep = '';
+  /** The PVC that the volume controller does not get to. */
+  unboundClaim = '';
   readonly #kit: TestController;
 
   constructor(controller: TestController) {
@@ -57,7 +60,8 @@ class Cluster {
   async turn(): Promise<void> {
     const { api, client } = this.#kit;
     for (const claim of api.list(persistentVolumeClaims, namespace)) {
-      if (claim.status?.phase !== 'Bound') await this.#bind(claim);
+      if (claim.status?.phase !== 'Bound' && nameOf(claim) !== this.unboundClaim)
+        await this.#bind(claim);
     }
     for (const volume of api.list(persistentVolumes)) await this.#reclaim(volume);
     for (const pod of api.list(pods, namespace)) {
@@ -431,5 +435,80 @@ describe("OS-420: annotations that a tenant writes change nobody else's volume",
     await kit.create({ replicas: 1, volumeClaimTemplates: templateOf('slow') });
     await expectUntouched(new Cluster(kit));
     expect(await kit.eventTexts()).toContainEqual(expect.stringContaining('victim is not bound'));
+  });
+});
+
+describe('OS-407: a migration that is cancelled while its new PVC is unbound', () => {
+  const NEXT = 'data-web-0-next';
+  const next = () => kit.api.get(persistentVolumeClaims, { namespace, name: NEXT });
+  const useClass = (name: string) =>
+    kit.change(({ spec }) => void (spec!.volumeClaimTemplates = templateOf(name)));
+  const failures = async () =>
+    (await kit.eventTexts()).filter((text) => text.startsWith('FailedMigration'));
+  const turns = async (cluster: Cluster, count = 8) => {
+    for (let turn = 0; turn < count; turn++) await cluster.turn();
+  };
+
+  async function begin(unboundClaim = NEXT): Promise<Cluster> {
+    const cluster = new Cluster(kit);
+    cluster.unboundClaim = unboundClaim;
+    await kit.create({
+      replicas: 1,
+      volumeMigration: {},
+      volumeClaimTemplates: templateOf('slow'),
+    });
+    await cluster.turn();
+    await useClass('fast');
+    await turns(cluster, 12);
+    return cluster;
+  }
+
+  it('keeps a hand-written volume that is being bound to that PVC', async () => {
+    const cluster = await begin();
+    const claimRef = { namespace, name: NEXT, uid: uidOf(next()!) };
+    const spec = { persistentVolumeReclaimPolicy: 'Delete', claimRef };
+    const metadata = { name: 'theirs' };
+    const volumes = kit.client.resource(persistentVolumes);
+    await volumes.create({ apiVersion: 'v1', kind: 'PersistentVolume', metadata, spec }, OURS);
+    await useClass('slow');
+    await turns(cluster);
+    expect(next()).toBeDefined();
+
+    const bound = { ...next()!, spec: { ...next()!.spec, volumeName: 'theirs' } };
+    await kit.client.resource(persistentVolumeClaims).update(bound, OURS);
+    await turns(cluster, 20);
+    expect([next(), cluster.written]).toEqual([undefined, 'xx']);
+    expect((await volumes.get(metadata)).spec?.persistentVolumeReclaimPolicy).toBe('Retain');
+  });
+
+  it('keeps the PVC and says why if volumes cannot be listed, and the member runs', async () => {
+    const cluster = await begin();
+    kit.refuse(/^GET .*persistentvolumes$/, () => statusError('Forbidden', 'no list'));
+    await useClass('slow');
+    await turns(cluster);
+    expect([nameOf(next()!), cluster.written]).toEqual([NEXT, 'xx']);
+    expect(await failures()).toEqual([expect.stringContaining('may not list PersistentVolumes')]);
+    // Another migration waits for the PVC, and does not restart the member meanwhile.
+    await useClass('fast');
+    await turns(cluster);
+    await useClass('slow');
+    expect([cluster.written, kit.podNames()]).toEqual(['xx', ['web-0']]);
+
+    kit.refuse(/./, undefined);
+    await turns(cluster);
+    expect(next()).toBeUndefined();
+  });
+
+  it('OS-404: a conflict with another controller is no failure', async () => {
+    let conflicts = 0;
+    kit.api.beforeRequest = (request) => {
+      const isUpdate = isOfEngine(request) && request.method === 'PUT';
+      if (isUpdate && request.path.endsWith(NEXT) && conflicts++ % 2 === 0)
+        throw conflict(persistentVolumeClaims, NEXT, 'the object has been modified');
+    };
+    const cluster = await begin('');
+    await turns(cluster);
+    expect([cluster.volumeOf('data-web-0'), conflicts > 2]).toEqual(['volume-1', true]);
+    expect(await failures()).toEqual([]);
   });
 });

@@ -10,7 +10,12 @@ import {
   namespaceOf,
   uidOf,
 } from '../../../core/api/meta/object.ts';
-import { ignoring, isForbidden, isNotFound } from '../../../core/api/meta/status-error.ts';
+import {
+  ignoring,
+  isConflict,
+  isForbidden,
+  isNotFound,
+} from '../../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { DATA_ORIGIN, originMark } from '../../../core/api/ordinal/data-origin.ts';
 import { persistentVolumeClaims } from '../../../core/api/resources.ts';
@@ -27,7 +32,7 @@ import {
   unretainVolume,
   retainUnexaminedVolume,
 } from '../../../core/volume-guard/return-volume.ts';
-import { deleteClaim } from '../../../core/volume-guard/guard.ts';
+import { deleteClaim, listVolumes } from '../../../core/volume-guard/guard.ts';
 import {
   judgeEmptiness,
   isConclusiveFailure,
@@ -63,6 +68,9 @@ import {
   withoutUncheckedMark,
   COPIED_ANNOTATION,
   copiedVolumes,
+  isKeptAfterCancellation,
+  KEPT_ANNOTATION,
+  KEPT_CLAIM_TEXT,
   migrationClaim,
   migrationClaimName,
 } from '../plan/volumes/migration.ts';
@@ -106,12 +114,18 @@ export async function migrateClaim(
   try {
     await STEPS[migration.step](migration, context);
   } catch (error) {
+    if (isOutdatedPlan(error, migration)) throw error;
     const advice = error instanceof OrdinalError && error.action;
     const reported = advice ? new Error(`${error.message}; ${advice}`) : error;
     context.events.migration(nameOf(migration.claim), reported);
     throw error;
   }
 }
+
+/** Another controller has just changed an object, or the cache still had the temporary PVC. */
+const isOutdatedPlan = (error: unknown, { claim }: ClaimMigration) =>
+  isConflict(error) ||
+  (isNotFound(error) && errorMessage(error).includes(`"${nextPlaceOf(claim).name}"`));
 
 /** OS-405: surfaces any rejection by the cluster while the member is still running. */
 async function reserve(migration: ClaimMigration, context: MigrationContext): Promise<void> {
@@ -301,7 +315,7 @@ async function handOver(migration: ClaimMigration, context: MigrationContext): P
     return;
   }
   if (!found) {
-    await reserveVolume(client, await checkNewVolume(client, to, { next, claim }), claim);
+    await reserveVolume(context, await checkNewVolume(client, to, { next, claim }), claim);
     const origin = next.metadata.annotations?.[DATA_ORIGIN];
     const marks = { [OLD_VOLUME_ANNOTATION]: from, ...(origin && { [DATA_ORIGIN]: origin }) };
     const kept = keptMetadataOf(next);
@@ -345,10 +359,8 @@ async function finish({ claim }: ClaimMigration, context: MigrationContext): Pro
  * OS-407: cancels a migration, because the class was changed back or the old volume has newer data
  * than the copy.
  */
-async function abandon(
-  migration: ClaimMigration,
-  { client, events }: MigrationContext,
-): Promise<void> {
+async function abandon(migration: ClaimMigration, context: MigrationContext): Promise<void> {
+  const { client, events } = context;
   const { claim } = migration;
   await removeHelper(client, migration);
   const claims = client.resource(persistentVolumeClaims);
@@ -356,12 +368,29 @@ async function abandon(
   if (!next) return;
   const copied = copiedVolumes(next);
   if (copied) await restoreReclaimPolicy(client, copied.from, claim);
-  if (!isUnexamined(next) || isTerminating(next))
-    return await removeClaim(client, next, OWN_COPY_REASON);
+  if (isTerminating(next)) return;
+  if (emptinessIfUnbound(next)) {
+    if (await listVolumes(client)) await beginVolumeReturn(client, next);
+    else await keepUnboundClaim(migration, next, context);
+    return;
+  }
+  if (!isUnexamined(next)) return await removeClaim(client, next, OWN_COPY_REASON);
   await beginVolumeReturn(client, next);
-  if (emptinessIfUnbound(next)) return;
   const left = `it was cancelled before PersistentVolume ${next.spec?.volumeName} was seen to be empty, so that volume is retained`;
   events.migration(nameOf(claim), new Error(left));
+}
+
+async function keepUnboundClaim(
+  { claim }: ClaimMigration,
+  next: PersistentVolumeClaim,
+  context: MigrationContext,
+): Promise<void> {
+  if (isKeptAfterCancellation(next)) return;
+  const annotations = { ...next.metadata.annotations, [KEPT_ANNOTATION]: 'true' };
+  const claims = context.client.resource(persistentVolumeClaims);
+  record(context, await claims.update({ ...next, metadata: { ...next.metadata, annotations } }));
+  const kept = `it was cancelled, and PVC ${nameOf(next)} ${KEPT_CLAIM_TEXT}`;
+  context.events.migration(nameOf(claim), new Error(kept));
 }
 
 const nextPlaceOf = (claim: PersistentVolumeClaim) => ({

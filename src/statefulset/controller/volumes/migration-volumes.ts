@@ -5,7 +5,9 @@ import type { PersistentVolume, PersistentVolumeClaim } from '../../../core/api/
 import { keyOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../../core/api/meta/status-error.ts';
 import { persistentVolumes } from '../../../core/api/resources.ts';
+import type { Clock } from '../../../core/base/clock.ts';
 import type { Client } from '../../../core/client/client.ts';
+import { poll } from '../../../core/client/poll.ts';
 import { continueVolumeReturn } from '../../../core/volume-guard/return-volume.ts';
 import { patchVolume, RETAIN } from '../../../core/volume-guard/guard.ts';
 import { reclaimedBy } from '../../../core/volume-guard/plan/reason.ts';
@@ -15,6 +17,9 @@ import { reclaimedBy } from '../../../core/volume-guard/plan/reason.ts';
  * is stored on the volume because tenants cannot write there.
  */
 const FORMER_POLICY = 'apps.ordinal.dev/former-reclaim-policy';
+
+/** The wait occupies a worker, and without it the binding is only slower. */
+const RESERVATION_MS = 3000;
 
 const VOLUME_NAME = /^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/;
 
@@ -70,14 +75,20 @@ export async function checkNewVolume(
   throw notBound(name, next);
 }
 
-/** Reserves a volume for the PVC of this name, which is created next. */
+/**
+ * Reserves a volume for the PVC of this name, which is created next. If Kubernetes' volume
+ * controller sees that PVC before the reservation, it tries again only at its resync, every 15 s.
+ * So this waits until that controller has marked the volume Available.
+ */
 export async function reserveVolume(
-  client: Client,
+  { client, clock }: { readonly client: Client; readonly clock: Clock },
   volume: PersistentVolume,
   claim: PersistentVolumeClaim,
 ): Promise<void> {
   const claimRef = { name: nameOf(claim), uid: null, resourceVersion: null };
   await patchVolume(client, volume, { spec: { claimRef } });
+  const isReleased = (seen: PersistentVolume | undefined) => seen?.status?.phase !== 'Bound';
+  await poll(() => read(client, nameOf(volume)), isReleased, { clock, timeoutMs: RESERVATION_MS });
 }
 
 /** Makes a volume Available again after a PVC with the name of `next` has released it. */

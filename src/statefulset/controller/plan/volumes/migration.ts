@@ -33,6 +33,15 @@ export const UNCHECKED_ANNOTATION = 'apps.ordinal.dev/unchecked';
 /** On the new PVC: the set that it belongs to. Unrelated PVCs may have such names too. */
 export const MIGRATION_SET_ANNOTATION = 'apps.ordinal.dev/next-of';
 
+/** On the new PVC of a cancelled migration, which the controller could not safely delete. */
+export const KEPT_ANNOTATION = 'apps.ordinal.dev/kept-after-cancellation';
+
+export const KEPT_CLAIM_TEXT =
+  "is kept, because the controller may not list PersistentVolumes, and so cannot see whether somebody's volume is being bound to it; give it that permission, for example with the output of `ordinal install`";
+
+export const isKeptAfterCancellation = ({ metadata }: PersistentVolumeClaim) =>
+  metadata.annotations?.[KEPT_ANNOTATION] !== undefined;
+
 /** The polling interval during a migration, because the helper pod triggers no sync. */
 const POLL_MS = 1000;
 
@@ -49,7 +58,7 @@ export function copiedVolumes(next: PersistentVolumeClaim): CopiedVolumes | unde
   return from && to ? { from, to } : undefined;
 }
 
-const isNextOf = (set: AnySet, { metadata }: PersistentVolumeClaim) =>
+export const isNextOf = (set: AnySet, { metadata }: PersistentVolumeClaim) =>
   metadata.annotations?.[MIGRATION_SET_ANNOTATION] === nameOf(set);
 
 /** Builds the temporary `-next` PVC for the desired PVC `wanted`. */
@@ -92,6 +101,8 @@ function stepOf(
   const next = nextOf(snapshot, name);
   const isAsked = needsStorageClassChange(set, old, wanted);
   if (!next) return hasOldVolume(old) && isStable(snapshot, member) ? 'finish' : undefined;
+  // The member must not stay down for a PVC that may never go.
+  if (isKeptAfterCancellation(next)) return pod && 'abandon';
   const copied = copiedVolumes(next);
   if (!copied) {
     const isOfClass = classOf(next) === wanted.spec?.storageClassName;
@@ -179,6 +190,8 @@ export function planReservations(snapshot: Snapshot, updates: MemberTask[]): Vol
     const migrations = enlargedClaims(snapshot, ordinal).flatMap((wanted) => {
       if (!needsStorageClassChange(set, claim(nameOf(wanted)), wanted)) return [];
       const next = nextOf(snapshot, nameOf(wanted));
+      if (next && isKeptAfterCancellation(next))
+        return migration(snapshot, ordinal, { step: 'abandon', claim: wanted });
       if (next && !isUnchecked(next)) return [];
       return migration(snapshot, ordinal, { step: next ? 'check' : 'reserve', claim: wanted });
     });
