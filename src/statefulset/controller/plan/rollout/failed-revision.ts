@@ -54,7 +54,7 @@ export function hasFailedMember(snapshot: Snapshot, members: readonly Member[]):
 }
 
 /** The node controller marks such a pod as not ready, and leaves its containers as they were. */
-function isOnLostNode(pod: Pod): boolean {
+export function isOnLostNode(pod: Pod): boolean {
   const { conditions } = pod.status ?? {};
   const has = (type: string) =>
     conditions?.some((one) => one.type === type && one.status === 'True');

@@ -55,7 +55,7 @@ export function runningSteadilyFromMs({ status }: Pod): number {
   return Math.max(...starts) + STEADY_MS;
 }
 
-const hasRestarted = ({ status }: Pod) =>
+export const hasRestarted = ({ status }: Pod) =>
   status?.containerStatuses?.some(({ restartCount }) => restartCount > 0) === true;
 
 /**

@@ -29,6 +29,7 @@ import { makeReason, type Reason } from '../reason.ts';
 import { isRateLimited, pullAdvice } from './pull-advice.ts';
 import { platformAdvice, WRONG_PLATFORM } from './wrong-platform.ts';
 import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
+import { NEVER_READY_GATE } from '../../../../core/api/ordinal/restore-marks.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
 
 /** One reason for each failing container, or the pod's own reason if none is failing. */
@@ -317,6 +318,13 @@ function explainConditions(pod: Pod, facts: ClusterFacts): Reason {
   const gate = pod.spec?.readinessGates?.find(
     ({ conditionType }) => findCondition(conditions, conditionType)?.status !== 'True',
   );
+  if (gate?.conditionType === NEVER_READY_GATE.conditionType) {
+    return makeReason('ReadinessGate', {
+      message: 'it is a helper pod of Ordinal, which is never ready, so that no Service selects it',
+      opens: 'wait for it to finish',
+      byItself: true,
+    });
+  }
   if (gate) {
     return makeReason('ReadinessGate', {
       message: `its readiness gate ${gate.conditionType} is not True`,

@@ -107,7 +107,7 @@ function tell(snapshot: Snapshot, wait: Wait, name: string): Explanation {
       return explainPendingLeave(snapshot, parsePodName(name).ordinal);
     case 'RevisionUnproven':
       return {
-        message: `it keeps its old template, also in a new pod, until the new one works in ${name}`,
+        message: `it keeps its old template, also in a new pod, while ${name} tries the new one`,
         opens: `see ${name}`,
       };
     case 'StopOrder':

@@ -35,6 +35,9 @@ import { explainStop, notesOnStop, stoppedSummary } from './explain-stop.ts';
 import { notesOnBudgets } from './explain-budgets.ts';
 import { explainCreation } from './explain-creation.ts';
 import { explainWait, blocksOnlyOwnPod } from './explain-gate.ts';
+import { explainHold } from './explain-hold.ts';
+import { notesOnKeptClaims, troubleOfHelper } from './explain-migration.ts';
+import { explainRepelled } from './repelling-pods.ts';
 import { explainLeader } from './explain-leader.ts';
 import { explainOldData, notesOnLeaving } from './explain-leaving.ts';
 import { explainMove } from './explain-move.ts';
@@ -66,7 +69,11 @@ import { plannedSet } from '../../../../statefulset/controller/plan/observed-set
 /** Explains what each member of a set waits for. The function is pure. */
 export function explainSet(set: AnySet, facts: ClusterFacts): ExplainedSet {
   const explained = withDangers(set, facts, explainMembers(set, facts));
-  const notes = [...(explained.notes ?? []), ...notesOnData(set, facts)];
+  const notes = [
+    ...(explained.notes ?? []),
+    ...notesOnData(set, facts),
+    ...notesOnKeptClaims(set, facts),
+  ];
   return withHelmRemedies(set, notes.length > 0 ? { ...explained, notes } : explained);
 }
 
@@ -127,7 +134,7 @@ function explainMembers(set: AnySet, facts: ClusterFacts): ExplainedSet {
     };
   });
   const members = mergeMembers(reports);
-  const whole = explainSetWaits(snapshot, decided);
+  const whole = [...explainSetWaits(snapshot, decided), ...explainHold(snapshot)];
   const isQuiet = whole.length === 0 && members.every((member) => member.waits.length === 0);
   const service = explainSetService(set, facts, isQuiet);
   const peers = explainPeerDnsWait(snapshot, members, facts);
@@ -169,7 +176,11 @@ function explainStopped(snapshot: Snapshot, decided: Plan, facts: ClusterFacts):
       waits: [...own, ...(gates.get(ordinal) ?? [])],
     };
   });
-  const waits = [...explainSetWaits(snapshot, decided), ...explainStop(snapshot)];
+  const waits = [
+    ...explainSetWaits(snapshot, decided),
+    ...explainStop(snapshot),
+    ...explainHold(snapshot),
+  ];
   const notes = notesOnStop(snapshot);
   return {
     object: `${set.kind}/${nameOf(set)}`,
@@ -267,6 +278,8 @@ function ordinalsOf(set: AnySet, others: readonly number[]): number[] {
 }
 
 function explainMember(pod: Pod, snapshot: Snapshot, facts: ClusterFacts): Reason[] {
+  const repelled = explainRepelled(pod, snapshot);
+  if (repelled) return [repelled];
   // The set waits for an outdated pod too, and more time may not help that one.
   const ofPod = explainPod(pod, hasNewTemplate(pod, snapshot) ? overdue(facts) : facts);
   const reasons = [...explainOldData(pod, snapshot), ...ofPod];
@@ -298,16 +311,6 @@ function gatesByOrdinal(
     }
   }
   return found;
-}
-
-/** OS-404: why the helper pod of a migration cannot continue by itself, if that is so. */
-function troubleOfHelper({ gate, waitsFor }: Wait, facts: ClusterFacts): Reason | undefined {
-  if (gate !== 'VolumeMigrates') return undefined;
-  const pod = facts.pods.find((one) => podWaitKey(nameOf(one)) === waitsFor.object);
-  const trouble = pod && explainPod(pod, facts).find(({ byItself }) => !byItself);
-  if (!trouble) return undefined;
-  const helper = `the pod ${nameOf(pod)}, which copies its volume to another storage class`;
-  return { ...trouble, message: `it is waiting for ${helper}: ${trouble.message}` };
 }
 
 function rangeOf({ object, ordinals }: Wait): { first: number; last: number } {

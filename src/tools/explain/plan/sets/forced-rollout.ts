@@ -1,7 +1,7 @@
-// The way forward when an updated member runs but stays unready. If it cannot communicate with the
-// old members, only an outage ends the rollout, and an OrdinalSet never causes one by itself.
+// The steps with which a user gives old members the new template, although the rollout waits.
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { controllerOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { revisionOf } from '../../../../statefulset/controller/plan/identity.ts';
 import { isOrdered } from '../../../../statefulset/controller/plan/ordinals.ts';
 import {
@@ -9,7 +9,7 @@ import {
   runningSteadilyFromMs,
 } from '../../../../statefulset/controller/plan/rollout/pod-health.ts';
 import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
-import { kubectl, objectArguments, patchCommand, plainKubectl } from '../command.ts';
+import { kubectl, objectArguments, patchCommand, plainKubectl, type Command } from '../command.ts';
 import type { Step } from '../reason.ts';
 
 const runsUnready = (pod: Pod, nowMs: number) =>
@@ -17,7 +17,45 @@ const runsUnready = (pod: Pod, nowMs: number) =>
   runningSteadilyFromMs(pod) <= nowMs &&
   !pod.status?.containerStatuses?.some(({ started }) => started === false);
 
-/** Empty unless `pod` is the first such member, so that the steps are printed once. */
+/** In order, the first member would wait for a quorum that needs the later ones. */
+const policyOf = (set: AnySet, podManagementPolicy: string) =>
+  isOrdered(set) ? { podManagementPolicy } : {};
+
+function manualUpdates(set: AnySet): Command {
+  const updateStrategy = { type: 'OnDelete', rollingUpdate: null };
+  return patchCommand(set, { spec: { updateStrategy, ...policyOf(set, 'Parallel') } });
+}
+
+function restoredStrategy(set: AnySet): Command {
+  const { updateStrategy } = set.spec ?? {};
+  return patchCommand(set, { spec: { updateStrategy, ...policyOf(set, 'OrderedReady') } });
+}
+
+/** For pods that are down. They may never become ready, so no step waits for that. */
+export function endHoldSteps(set: AnySet, held: readonly Pod[]): Step[] {
+  const names = held.map(nameOf);
+  const inNamespace = ['-n', namespaceOf(set)];
+  // The controller accepts the new strategy only once a start is over.
+  const isAccepted = '--for=jsonpath={.status.accepted.spec.updateStrategy.type}=OnDelete';
+  return [
+    {
+      how: 'if these pods need the new template, give it to them now. Check it first: with a faulty one, they stay down even when their present trouble ends. Set the strategy OnDelete, and delete them:',
+      commands: [
+        manualUpdates(set),
+        kubectl('wait', set, isAccepted, '--timeout=5m'),
+        plainKubectl('delete', 'pod', ...names, ...inNamespace),
+        plainKubectl('wait', 'pod', ...names, ...inNamespace, '--for=create', '--timeout=5m'),
+      ],
+    },
+    { how: 'then restore the strategy:', commands: [restoredStrategy(set)] },
+  ];
+}
+
+/**
+ * For an updated member that runs but stays unready. If it cannot communicate with the old members,
+ * only an outage ends the rollout, and an OrdinalSet never causes one by itself. Empty unless `pod`
+ * is the first such member, so that the steps are printed once.
+ */
 export function forcedRolloutSteps(pod: Pod, { set, pods, revisions, nowMs }: Snapshot): Step[] {
   const { updateStrategy } = set.spec ?? {};
   // An operator would restore its strategy.
@@ -27,12 +65,6 @@ export function forcedRolloutSteps(pod: Pod, { set, pods, revisions, nowMs }: Sn
   if (pod !== pods.find((one) => isUpdated(one) && runsUnready(one, nowMs))) return [];
   const old = pods.filter((one) => !isUpdated(one)).map(nameOf);
   if (old.length === 0) return [];
-  // In order, the first member would wait for a quorum that needs the later ones.
-  const policy = (podManagementPolicy: string) => isOrdered(set) && { podManagementPolicy };
-  const manual = {
-    updateStrategy: { type: 'OnDelete', rollingUpdate: null },
-    ...policy('Parallel'),
-  };
   return [
     {
       how:
@@ -43,14 +75,14 @@ export function forcedRolloutSteps(pod: Pod, { set, pods, revisions, nowMs }: Sn
     {
       how: 'then set the strategy OnDelete, delete the old pods, and wait for the new ones:',
       commands: [
-        patchCommand(set, { spec: manual }),
+        manualUpdates(set),
         plainKubectl('delete', 'pod', ...old.toSorted(), '-n', namespaceOf(set)),
         kubectl('wait', set, '--for=condition=Ready', '--timeout=10m'),
       ],
     },
     {
       how: 'then restore the strategy, also if the members have stayed down:',
-      commands: [patchCommand(set, { spec: { updateStrategy, ...policy('OrderedReady') } })],
+      commands: [restoredStrategy(set)],
     },
   ];
 }

@@ -1,0 +1,121 @@
+// What `why` says while a hold keeps a set without its quorum, and what its steps achieve.
+import { expect, it } from 'vitest';
+import { nameOf } from '../../../../core/api/meta/object.ts';
+import {
+  controllerRevisions,
+  persistentVolumeClaims,
+  pods,
+} from '../../../../core/api/resources.ts';
+import { parseTime } from '../../../../core/base/pure/time.ts';
+import { HELD_BACK_ANNOTATION } from '../../../../statefulset/controller/plan/rollout/held-back.ts';
+import { DEFAULT_OPTIONS } from '../../../../statefulset/controller/plan/testing/set-builder.ts';
+import { ordinalSetKind } from '../../../../statefulset/controller/set-kind.ts';
+import {
+  namespace,
+  useController,
+} from '../../../../statefulset/controller/testing/controller-test-kit.ts';
+import type { KubeletModel } from '../../../../statefulset/controller/testing/kubelet-model.ts';
+import {
+  beginStory,
+  FAULTY_EDITS,
+  NEEDED_EDITS,
+  type Story,
+} from '../../../../statefulset/controller/testing/outage-stories.ts';
+import { buildFacts } from '../facts.fixture.ts';
+import { explainSet } from './explain-set.ts';
+
+const kind = ordinalSetKind({ featureGates: new Map(), emulatedVersion: '1.36' });
+const kit = useController(DEFAULT_OPTIONS, kind);
+
+function hold() {
+  const facts = buildFacts({
+    nowMs: kit.clock.now(),
+    nodes: undefined,
+    pods: kit.api.list(pods, namespace),
+    claims: kit.api.list(persistentVolumeClaims, namespace),
+    revisions: kit.api.list(controllerRevisions, namespace),
+  });
+  const { waits } = explainSet(kind.read(kit.set()), facts);
+  return waits.find(({ reason }) => reason === 'HeldWithoutQuorum');
+}
+
+async function followSteps(kubelet: KubeletModel): Promise<void> {
+  for (const { args } of hold()!.opens.flatMap(({ commands }) => commands)) {
+    const names = args.slice(2, args.indexOf('-n'));
+    if (args[0] === 'patch') {
+      const patch = { type: 'merge', body: JSON.parse(args.at(-1)!) } as const;
+      await kit.client.resource(kind.resource).patch({ namespace, name: 'web' }, patch);
+    } else if (args[0] === 'delete') await kubelet.remove(...names);
+    else {
+      const isMet = () =>
+        args.includes('--for=create')
+          ? names.every((name) => kit.podNames().includes(name))
+          : JSON.stringify(kit.set().status?.accepted?.spec).includes('"OnDelete"');
+      await kubelet.runUntil(kubelet.seconds + 40, isMet);
+      expect(isMet(), args.join(' ')).toBe(true);
+    }
+  }
+}
+
+async function expectStepsToWork(kubelet: KubeletModel): Promise<void> {
+  const { updateStrategy, podManagementPolicy } = kind.read(kit.set()).spec!;
+  await followSteps(kubelet);
+  await kubelet.runUntil(kubelet.seconds + 20);
+  expect([kubelet.serves, hold()]).toEqual([true, undefined]);
+  await kubelet.runUntil(kubelet.seconds + 260, () => !kubelet.serves);
+  expect(kubelet.serves).toBe(true);
+  expect(kind.read(kit.set()).spec).toMatchObject({ updateStrategy, podManagementPolicy });
+}
+
+it.each([
+  ['that set has Undo, and members exit without a peer', /update was undone; that will not end/],
+  ['a new pool, and the pull fails only for web-2', /will not end unless it works in web-2/],
+  ['the old image hangs, and web-2 has no node', /will not end unless it works in web-2/],
+] as const)('OS-342: the steps end a hold that has no deadline: %s', async (title, text) => {
+  const kubelet = await beginStory(kit, NEEDED_EDITS[title]);
+  await kubelet.runUntil(300);
+  expect(hold()).toMatchObject({ message: expect.stringMatching(text), byItself: false });
+  await expectStepsToWork(kubelet);
+});
+
+it('OS-342: the steps end the hold of pods that an earlier version has created', async () => {
+  const kubelet = await beginStory(kit, NEEDED_EDITS['the new pool has no node for web-2']);
+  const body = { metadata: { annotations: { [HELD_BACK_ANNOTATION]: null } } };
+  for (const name of ['web-0', 'web-1']) await kit.patchPod(name, body);
+  await kubelet.runUntil(300);
+  expect(hold()?.message).toMatch(/from web-0, web-1 and that will not end/);
+  await expectStepsToWork(kubelet);
+});
+
+const HANGS_AT_START: Story = {
+  ...NEEDED_EDITS['the old image hangs, and members exit without a peer'],
+  begins: 'start',
+  spec: { podManagementPolicy: 'OrderedReady' },
+};
+
+it('OS-210: the steps also end a start that waits for its deadline', async () => {
+  const kubelet = await beginStory(kit, HANGS_AT_START);
+  await kubelet.runUntil(40);
+  expect(hold()?.message).toMatch(/when the start is over/);
+  await expectStepsToWork(kubelet);
+});
+
+it.each([
+  ['the new pool has no node for web-2', 20],
+  ['the ConfigMap is pruned, and members exit without a peer', 50],
+  ['the old image crashes, and web-2 has no node', 100],
+  ['that set has Undo', 100],
+] as const)('OS-342: the hold ends when `why` has said: %s', async (title, askedAt) => {
+  const kubelet = await beginStory(kit, NEEDED_EDITS[title]);
+  await kubelet.runUntil(askedAt);
+  const endMs = parseTime(hold()?.opensAt)!;
+  await kubelet.runUntil(700, () => kubelet.serves);
+  expect(kit.clock.now() - endMs).toBeGreaterThanOrEqual(0);
+  expect(kit.clock.now() - endMs).toBeLessThan(8000);
+});
+
+it('OS-342: a stuck rollout that leaves the quorum is no such hold', async () => {
+  const kubelet = await beginStory(kit, FAULTY_EDITS['a drain during a rollout that crashes']);
+  await kubelet.runUntil(520);
+  expect([kubelet.pods.map(nameOf).length, hold()]).toEqual([3, undefined]);
+});

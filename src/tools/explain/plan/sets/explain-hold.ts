@@ -1,0 +1,125 @@
+// An OrdinalSet keeps an edit from members that are down, in case the edit is faulty. If the set
+// lacks its quorum meanwhile, this says when that ends, and how to end it now (OS-342).
+import type { Pod } from '../../../../core/api/generated/types.ts';
+import { secondsToMs } from '../../../../core/api/meta/duration.ts';
+import { controllerOf, isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
+import { isStopped } from '../../../../core/api/ordinal/any-set.ts';
+import { formatTime, parseTime } from '../../../../core/base/pure/time.ts';
+import { findMembers } from '../../../../statefulset/controller/plan/find-members.ts';
+import { ordinalOf, revisionOf } from '../../../../statefulset/controller/plan/identity.ts';
+import { plan } from '../../../../statefulset/controller/plan/plan.ts';
+import type { DownMembers } from '../../../../statefulset/controller/plan/rollout/down-members.ts';
+import { isOnLostNode } from '../../../../statefulset/controller/plan/rollout/failed-revision.ts';
+import { progressDeadlineSeconds } from '../../../../statefulset/controller/plan/rollout/pending-pods.ts';
+import {
+  brokenFromMs,
+  hasRestarted,
+  isBroken,
+  isFlapping,
+  pastPendingFromMs,
+  runningSteadilyFromMs,
+} from '../../../../statefulset/controller/plan/rollout/pod-health.ts';
+import { isInUpdateRange } from '../../../../statefulset/controller/plan/rollout/reach.ts';
+import {
+  isSteadilyReady,
+  lacksQuorum,
+} from '../../../../statefulset/controller/plan/rollout/trial.ts';
+import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
+import { makeReason, truncatedListText, type Reason } from '../reason.ts';
+import { endHoldSteps } from './forced-rollout.ts';
+
+/** Each look into the future plans the whole set, so only so many moments are tried. */
+const MOMENTS_MAX = 24;
+
+interface Ending {
+  readonly text: string;
+  /** Absent if the hold does not end by itself. */
+  readonly atMs?: number;
+}
+
+export function explainHold(snapshot: Snapshot): Reason[] {
+  const { set, revisions, nowMs } = snapshot;
+  if (set.kind !== 'OrdinalSet' || isStopped(set) || isTerminating(set)) return [];
+  const { members, downMembers } = findMembers(snapshot);
+  if (!lacksQuorum(snapshot, members)) return [];
+  const { stop, failedRevision } = set.status ?? {};
+  const wanted = failedRevision ?? nameOf(revisions.update);
+  const isHeld = (pod: Pod) =>
+    revisionOf(pod) !== wanted &&
+    isInUpdateRange(set, ordinalOf(pod)) &&
+    !isTerminating(pod) &&
+    !isSteadilyReady(pod, nowMs) &&
+    !isOnLostNode(pod);
+  const held = members.flatMap(({ pod }) => (pod && isHeld(pod) ? pod : []));
+  if (!held.some((pod) => isBroken(pod, nowMs) || isFlapping(pod, nowMs))) return [];
+  const isEnding = !stop && failedRevision === undefined && downMembers?.toUpdate.size;
+  if (isEnding) return [];
+
+  const { text, atMs } = endingOf(snapshot, downMembers);
+  const names = truncatedListText(held.map(nameOf));
+  const owner = controllerOf(set);
+  const reason = makeReason('HeldWithoutQuorum', {
+    message: `the set lacks its quorum, and keeps the new template from ${names} ${text}`,
+    opens: `remove the cause that keeps these pods down, because ${owner?.kind} ${owner?.name} would revert the steps that update them now`,
+    opensAt: atMs === undefined ? undefined : formatTime(atMs),
+    byItself: atMs !== undefined,
+  });
+  return [owner ? reason : { ...reason, opens: endHoldSteps(set, held) }];
+}
+
+function endingOf(snapshot: Snapshot, downMembers: DownMembers | undefined): Ending {
+  const { set } = snapshot;
+  if (set.status?.failedRevision !== undefined)
+    return { text: 'because the update was undone; that will not end by itself' };
+  if (set.status?.stop) {
+    const atMs = firstMoment(snapshot, (later) => plan(later).status.stop === undefined);
+    return until(
+      atMs,
+      'when the start is over and one member may try it',
+      'until its start is over',
+    );
+  }
+  const holdEnds = [...(downMembers?.holdEnds.values() ?? [])];
+  const [first] = holdEnds.toSorted((a, b) => a.atMs - b.atMs);
+  if (first) {
+    const mayBeUndone =
+      first.reason === 'QuorumOverdue' &&
+      set.spec?.updateStrategy?.rollingUpdate?.onFailure === 'Undo';
+    const unless = mayBeUndone ? ', unless the update is undone then' : '';
+    return { text: `until ${formatTime(first.atMs)} at the latest${unless}`, atMs: first.atMs };
+  }
+  const { unproven = [] } = downMembers?.trial ?? {};
+  // A pod that has restarted may not keep running for as long as the others wait for that.
+  const atMs = unproven.some(({ pod }) => pod && hasRestarted(pod))
+    ? undefined
+    : firstMoment(snapshot, (later) => !!findMembers(later).downMembers?.toUpdate.size);
+  if (unproven.length === 0)
+    return until(
+      atMs,
+      'when one member tries it',
+      'and that will not end while they stay as they are',
+    );
+  const names = truncatedListText(unproven.map(({ podName }) => podName));
+  return until(atMs, 'if nothing changes', `and that will not end unless it works in ${names}`);
+}
+
+const until = (atMs: number | undefined, then: string, never: string): Ending =>
+  atMs === undefined ? { text: never } : { text: `until ${formatTime(atMs)}, ${then}`, atMs };
+
+/** The first time at which the planner decides so, if the pods stay as they are. */
+function firstMoment(snapshot: Snapshot, decides: (later: Snapshot) => boolean) {
+  const { set, pods, nowMs } = snapshot;
+  const deadlineMs = secondsToMs(progressDeadlineSeconds(set));
+  const moments = pods.flatMap((pod) => [
+    runningSteadilyFromMs(pod),
+    pastPendingFromMs(pod),
+    brokenFromMs(pod, nowMs),
+    brokenFromMs(pod, nowMs) + deadlineMs,
+  ]);
+  moments.push(nowMs, (parseTime(set.status?.stop?.startTime) ?? Infinity) + deadlineMs);
+  return [...new Set(moments)]
+    .filter((atMs) => atMs >= nowMs && atMs < Infinity)
+    .toSorted((a, b) => a - b)
+    .slice(0, MOMENTS_MAX)
+    .find((atMs) => decides({ ...snapshot, nowMs: atMs }));
+}
