@@ -83,7 +83,7 @@ it('OS-342: the steps end the hold of pods that an earlier version has created',
   const body = { metadata: { annotations: { [HELD_BACK_ANNOTATION]: null } } };
   for (const name of ['web-0', 'web-1']) await kit.patchPod(name, body);
   await kubelet.runUntil(300);
-  expect(hold()?.message).toMatch(/from web-0, web-1 and that will not end/);
+  expect(hold()?.message).toMatch(/from web-0, web-1; that will not end/);
   await expectStepsToWork(kubelet);
 });
 

@@ -2,7 +2,7 @@
 // lacks its quorum meanwhile, this says when that ends, and how to end it now (OS-342).
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { secondsToMs } from '../../../../core/api/meta/duration.ts';
-import { controllerOf, isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
+import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { isStopped } from '../../../../core/api/ordinal/any-set.ts';
 import { formatTime, parseTime } from '../../../../core/base/pure/time.ts';
 import { findMembers } from '../../../../statefulset/controller/plan/find-members.ts';
@@ -26,19 +26,21 @@ import {
 } from '../../../../statefulset/controller/plan/rollout/trial.ts';
 import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { makeReason, truncatedListText, type Reason } from '../reason.ts';
-import { endHoldSteps } from './forced-rollout.ts';
+import { mayForceRollout, updateNowSteps } from './forced-rollout.ts';
+import { explainRepelled } from './repelling-pods.ts';
 
 /** Each look into the future plans the whole set, so only so many moments are tried. */
 const MOMENTS_MAX = 24;
 
 interface Ending {
+  /** Continues a sentence, so it begins with a space or a punctuation mark. */
   readonly text: string;
   /** Absent if the hold does not end by itself. */
   readonly atMs?: number;
 }
 
 export function explainHold(snapshot: Snapshot): Reason[] {
-  const { set, revisions, nowMs } = snapshot;
+  const { set, pods, revisions, nowMs } = snapshot;
   if (set.kind !== 'OrdinalSet' || isStopped(set) || isTerminating(set)) return [];
   const { members, downMembers } = findMembers(snapshot);
   if (!lacksQuorum(snapshot, members)) return [];
@@ -57,26 +59,31 @@ export function explainHold(snapshot: Snapshot): Reason[] {
 
   const { text, atMs } = endingOf(snapshot, downMembers);
   const names = truncatedListText(held.map(nameOf));
-  const owner = controllerOf(set);
+  const repelled = pods.find((pod) => explainRepelled(pod, snapshot));
   const reason = makeReason('HeldWithoutQuorum', {
-    message: `the set lacks its quorum, and keeps the new template from ${names} ${text}`,
-    opens: `remove the cause that keeps these pods down, because ${owner?.kind} ${owner?.name} would revert the steps that update them now`,
+    message: `the set lacks its quorum, and keeps the new template from ${names}${text}`,
+    opens: repelled
+      ? `see the steps for ${nameOf(repelled)}`
+      : "remove the cause that keeps these pods down, because the set's operator would revert the steps that update them now",
     opensAt: atMs === undefined ? undefined : formatTime(atMs),
     byItself: atMs !== undefined,
   });
-  return [owner ? reason : { ...reason, opens: endHoldSteps(set, held) }];
+  if (repelled || !mayForceRollout(set)) return [reason];
+  const introduction =
+    'if these pods need the new template, give it to them now. Check it first: with a faulty one, they stay down even when their present trouble ends';
+  return [{ ...reason, opens: updateNowSteps(set, held, introduction) }];
 }
 
 function endingOf(snapshot: Snapshot, downMembers: DownMembers | undefined): Ending {
   const { set } = snapshot;
   if (set.status?.failedRevision !== undefined)
-    return { text: 'because the update was undone; that will not end by itself' };
+    return { text: ', because the update was undone; that will not end by itself' };
   if (set.status?.stop) {
     const atMs = firstMoment(snapshot, (later) => plan(later).status.stop === undefined);
     return until(
       atMs,
       'when the start is over and one member may try it',
-      'until its start is over',
+      ' until its start is over',
     );
   }
   const holdEnds = [...(downMembers?.holdEnds.values() ?? [])];
@@ -86,7 +93,7 @@ function endingOf(snapshot: Snapshot, downMembers: DownMembers | undefined): End
       first.reason === 'QuorumOverdue' &&
       set.spec?.updateStrategy?.rollingUpdate?.onFailure === 'Undo';
     const unless = mayBeUndone ? ', unless the update is undone then' : '';
-    return { text: `until ${formatTime(first.atMs)} at the latest${unless}`, atMs: first.atMs };
+    return { text: ` until ${formatTime(first.atMs)} at the latest${unless}`, atMs: first.atMs };
   }
   const { unproven = [] } = downMembers?.trial ?? {};
   // A pod that has restarted may not keep running for as long as the others wait for that.
@@ -97,14 +104,14 @@ function endingOf(snapshot: Snapshot, downMembers: DownMembers | undefined): End
     return until(
       atMs,
       'when one member tries it',
-      'and that will not end while they stay as they are',
+      '; that will not end while they stay as they are',
     );
   const names = truncatedListText(unproven.map(({ podName }) => podName));
-  return until(atMs, 'if nothing changes', `and that will not end unless it works in ${names}`);
+  return until(atMs, 'if nothing changes', `; that will not end unless it works in ${names}`);
 }
 
 const until = (atMs: number | undefined, then: string, never: string): Ending =>
-  atMs === undefined ? { text: never } : { text: `until ${formatTime(atMs)}, ${then}`, atMs };
+  atMs === undefined ? { text: never } : { text: ` until ${formatTime(atMs)}, ${then}`, atMs };
 
 /** The first time at which the planner decides so, if the pods stay as they are. */
 function firstMoment(snapshot: Snapshot, decides: (later: Snapshot) => boolean) {

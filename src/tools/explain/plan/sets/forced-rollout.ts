@@ -31,15 +31,24 @@ function restoredStrategy(set: AnySet): Command {
   return patchCommand(set, { spec: { updateStrategy, ...policyOf(set, 'OrderedReady') } });
 }
 
-/** For pods that are down. They may never become ready, so no step waits for that. */
-export function endHoldSteps(set: AnySet, held: readonly Pod[]): Step[] {
-  const names = held.map(nameOf);
+/** An operator would restore its strategy. */
+export const mayForceRollout = (set: AnySet) =>
+  set.kind === 'OrdinalSet' &&
+  set.spec?.updateStrategy?.type === 'RollingUpdate' &&
+  !controllerOf(set);
+
+/**
+ * Gives these pods the new template. A plain deletion would bring them back with the old one. They
+ * may never become ready, so no step waits for that.
+ */
+export function updateNowSteps(set: AnySet, old: readonly Pod[], introduction: string): Step[] {
+  const names = old.map(nameOf);
   const inNamespace = ['-n', namespaceOf(set)];
   // The controller accepts the new strategy only once a start is over.
   const isAccepted = '--for=jsonpath={.status.accepted.spec.updateStrategy.type}=OnDelete';
   return [
     {
-      how: 'if these pods need the new template, give it to them now. Check it first: with a faulty one, they stay down even when their present trouble ends. Set the strategy OnDelete, and delete them:',
+      how: `${introduction}. For that, set the strategy OnDelete, and delete ${names.length === 1 ? 'the pod' : 'the pods'}:`,
       commands: [
         manualUpdates(set),
         kubectl('wait', set, isAccepted, '--timeout=5m'),
@@ -57,10 +66,7 @@ export function endHoldSteps(set: AnySet, held: readonly Pod[]): Step[] {
  * is the first such member, so that the steps are printed once.
  */
 export function forcedRolloutSteps(pod: Pod, { set, pods, revisions, nowMs }: Snapshot): Step[] {
-  const { updateStrategy } = set.spec ?? {};
-  // An operator would restore its strategy.
-  if (set.kind !== 'OrdinalSet' || updateStrategy?.type !== 'RollingUpdate' || controllerOf(set))
-    return [];
+  if (!mayForceRollout(set)) return [];
   const isUpdated = (one: Pod) => revisionOf(one) === nameOf(revisions.update);
   if (pod !== pods.find((one) => isUpdated(one) && runsUnready(one, nowMs))) return [];
   const old = pods.filter((one) => !isUpdated(one)).map(nameOf);

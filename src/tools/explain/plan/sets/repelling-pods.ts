@@ -9,6 +9,7 @@ import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { kubectl } from '../command.ts';
 import { makeReason, type Reason } from '../reason.ts';
+import { mayForceRollout, updateNowSteps } from './forced-rollout.ts';
 import { hasNewTemplate } from './replacement.ts';
 
 const termsOf = ({ spec }: Pod) =>
@@ -37,10 +38,13 @@ export function explainRepelled(pod: Pod, snapshot: Snapshot): Reason | undefine
   const price = isRunningReady(old)
     ? 'That member is down until its new pod has a node, which may cost the quorum'
     : 'It is not ready anyway';
-  return makeReason('RepelledByOldPod', {
+  const reason = makeReason('RepelledByOldPod', {
     message: `the required anti-affinity of ${nameOf(old)}, which has an old template, keeps this pod off its node`,
     since: lastTransitionTime,
     opens: `add a node, or delete ${nameOf(old)}. ${price}:`,
     commands: [kubectl('delete', old)],
   });
+  if (!mayForceRollout(snapshot.set)) return reason;
+  const introduction = `add a node, or give ${nameOf(old)} the new template. ${price}`;
+  return { ...reason, opens: updateNowSteps(snapshot.set, [old], introduction) };
 }
