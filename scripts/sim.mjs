@@ -159,11 +159,11 @@ async function work(file) {
     return simulation.run(scenarioFor(simulation, seed), bug);
   };
   const runSeed = async () => {
-    const { violation, plans, interruptions, trace } = await simulate();
+    const { violation, plans, interruptions, trace, holdEnds } = await simulate();
     // Real programs take part in these, so a replay may take another course.
     if (violation && isOfCommands && !options.move)
       say([`trace of seed ${seed}:`, ...trace].join('\n'));
-    process.send({ seed, violation, plans: plans ?? interruptions });
+    process.send({ seed, violation, plans: plans ?? interruptions, holdEnds });
   };
   process.on('message', (message) => {
     seed = message;
@@ -183,6 +183,7 @@ async function runMany(file, { first, more }) {
   let given = 0;
   let done = 0;
   let decisions = 0;
+  const holdEnds = {};
   const runJob = () =>
     new Promise((resolve) => {
       const child = fork(fileURLToPath(import.meta.url), [
@@ -218,6 +219,7 @@ async function runMany(file, { first, more }) {
       child.on('message', (result) => {
         done++;
         decisions += result.plans ?? 0;
+        for (const name of result.holdEnds ?? []) holdEnds[name] = (holdEnds[name] ?? 0) + 1;
         if (result.violation) {
           failed.push(result);
           say(`seed ${result.seed}: ${result.violation.invariant}: ${result.violation.message}`);
@@ -238,6 +240,8 @@ async function runMany(file, { first, more }) {
     `${done} seeds from ${first} in ${seconds.toFixed(0)} s: ${failed.length} failed, ` +
       `${decisions} ${counted()}`,
   );
+  for (const [name, count] of Object.entries(holdEnds))
+    say(`a held-back pod followed for its ${name} in ${count} seeds`);
   return failed;
 }
 

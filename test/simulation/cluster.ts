@@ -237,7 +237,7 @@ export class Cluster {
       moods,
       nodeName: name,
       paceMs,
-      statusOf: this.quorum?.containers.statusOf,
+      application: this.quorum?.containers,
     });
     return this.#supervise(name, this.#link('kubelet'), program);
   }

@@ -21,6 +21,8 @@ import {
   withStatefulSet,
 } from './quorum/ending.ts';
 import { LATE_NODES, lateNodes, untilNodesAccept } from './quorum/late-nodes.ts';
+import { catchesUp } from './quorum/outage-ending.ts';
+import { endOutage, prepareOutage, tellOutage } from './quorum/outages.ts';
 import { quorumAccidents, quorumEdits, stopAndStart } from './quorum/story.ts';
 import type { Voters } from './quorum/voters.ts';
 import { runningOrdinals } from './random-database.ts';
@@ -44,6 +46,8 @@ export interface RunResult {
   readonly elapsedMs: number;
   /** Decisions of the controller that were looked at. */
   readonly plans: number;
+  /** The cases of OS-342 that occurred. */
+  readonly holdEnds: readonly string[];
 }
 
 /** After the faults everything must be right within this time (back-off is up to 1,000 s). */
@@ -63,8 +67,12 @@ async function runFaults(scenario: Scenario, bug?: PlantedBug) {
   const check = () => observer.check();
   world.checks.push(check);
   observer.start();
+  const { outage } = scenario;
+  if (outage) await untilDone(cluster, prepareOutage(cluster, outage));
   createSets(cluster, scenario);
-  if (cluster.quorum) await formQuorum(cluster, cluster.quorum);
+  cluster.quorum?.start();
+  if (cluster.quorum && outage?.begins !== 'first-start') await formQuorum(cluster, cluster.quorum);
+  const story = outage && tellOutage(cluster, outage);
   schedule(cluster, scenario);
   cluster.database?.start();
   cluster.shards?.start();
@@ -72,7 +80,19 @@ async function runFaults(scenario: Scenario, bug?: PlantedBug) {
   await world.run(startMs + FAULTS_END_MS);
   if (!world.violation) cluster.heal();
   await untilNodesAccept(cluster);
+  if (story) await untilDone(cluster, story);
   return { cluster, observer };
+}
+
+/** Runs the world until the user has finished. */
+async function untilDone({ world }: Cluster, work: Promise<void>): Promise<void> {
+  let isDone = false;
+  work.then(
+    () => (isDone = true),
+    (error: unknown) => world.fail('comesRight', `the user failed: ${String(error)}`),
+  );
+  await world.run(world.elapsedMs + DATABASE_LIVENESS_MS, () => isDone);
+  if (!isDone && !world.violation) world.fail('comesRight', 'the user is still waiting');
 }
 
 export async function run(scenario: Scenario, { bug }: RunOptions = {}): Promise<RunResult> {
@@ -88,6 +108,7 @@ export async function run(scenario: Scenario, { bug }: RunOptions = {}): Promise
     digest: createHash('sha256').update(text).digest('hex'),
     elapsedMs: world.elapsedMs,
     plans: cluster.audits.reduce((sum, { plans }) => sum + plans, 0),
+    holdEnds: [...(cluster.quorum?.holdEnds ?? [])],
   };
 }
 
@@ -108,7 +129,6 @@ function createSets(cluster: Cluster, { seed, sets }: Scenario): void {
 
 /** The story begins with a database that works. */
 async function formQuorum({ world }: Cluster, database: Voters): Promise<void> {
-  database.start();
   const isUp = () =>
     database.set.status?.availableReplicas === runningOrdinals(database.set).length;
   await world.run(world.elapsedMs + FAULTS_END_MS, isUp);
@@ -194,13 +214,16 @@ async function comeRightAfterReverts(cluster: Cluster): Promise<void> {
 /** Unaided, the set does as well as a StatefulSet. With a corrected spec, it converges. */
 async function comeRightWithQuorum(cluster: Cluster): Promise<void> {
   const { world, scenario } = cluster;
+  const { outage } = scenario;
   if (!(await regainsQuorum(cluster))) {
     const { cluster: control } = await runFaults(withStatefulSet(scenario));
     const doesBetter = await regainsQuorum(control);
     const { violation } = control.world;
     if (violation) world.fail(violation.invariant, `with a StatefulSet: ${violation.message}`);
-    if (doesBetter) world.fail('neverWorse', describeState(cluster));
+    if (doesBetter && !(outage && (await catchesUp(cluster, outage))))
+      world.fail('neverWorse', describeState(cluster));
   }
+  if (outage && !world.violation) await untilDone(cluster, endOutage(cluster, outage));
   if (!world.violation) await correctAndConverge(cluster);
 }
 

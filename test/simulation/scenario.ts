@@ -2,7 +2,7 @@
 // is data, drawn before the run, so that single steps can be left out to find the short schedule
 // of a failure.
 import type { StatefulSet } from '../../src/core/api/generated/types.ts';
-import { ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
+import { ordinalSets, type AnySet } from '../../src/core/api/ordinal/any-set.ts';
 import { groupVersion, type ResourceDefinition } from '../../src/core/api/resource-definition.ts';
 import { statefulSets } from '../../src/core/api/resources.ts';
 import { seededRandom, type Random } from '../../src/core/base/random.ts';
@@ -11,6 +11,7 @@ import { DATABASE_FAULTS, databaseWorkloads } from './database-workloads.ts';
 import { faults } from './faults.ts';
 import { randomUserSet, WITH_HOLDS, WITH_PRUNING } from './mistakes/story.ts';
 import { LATE_NODES } from './quorum/late-nodes.ts';
+import { outageTemplate, randomOutage, type Outage } from './quorum/outages.ts';
 import { randomQuorumSet } from './quorum/random-quorum-set.ts';
 import { quorumAccidents, quorumDisasters, quorumEdits } from './quorum/story.ts';
 import { randomDatabase } from './random-database.ts';
@@ -63,6 +64,8 @@ export interface Scenario {
   readonly keepsSecrets?: boolean;
   /** The set is a twin without the member at this position, which is offline in the original. */
   readonly lacks?: number;
+  /** An edit meets an outage, and the steps have only faults (quorum/outages.ts). */
+  readonly outage?: Outage;
   readonly steps: readonly Step[];
 }
 
@@ -116,10 +119,27 @@ export function revertScenario(seed: number): Scenario {
   };
 }
 
-/**
- * One OrdinalSet whose members are ready only with a quorum. Half of the stories break a template.
- */
+/** One OrdinalSet whose members are ready only with a quorum. A fifth of the stories are outages. */
 export function quorumScenario(seed: number): Scenario {
+  if (seed % 5 !== 4) return editsAndAccidents(seed);
+  return outageScenario(seed, randomQuorumSet);
+}
+
+/** The holds that the user asks for are exceptions, so this set is not paused, and nobody is offline. */
+function outageScenario(seed: number, drawSet: (random: Random) => AnySet): Scenario {
+  const random = seededRandom(seed);
+  const outage = randomOutage(random);
+  const set = drawSet(random);
+  const { offline: _, ...ordinals } = set.spec?.ordinals ?? {};
+  const spec = { ...set.spec, template: outageTemplate(outage, 'old'), paused: false, ordinals };
+  const names = DATABASE_FAULTS.filter((name) => !name.startsWith('node-'));
+  const steps = drawSteps(random, { faults: names, workloads: { 'engine-crash': true } });
+  const sets = [{ ...set, spec } as StatefulSet];
+  return { ...editsAndAccidents(seed), outage, sets, steps: numbered(steps) };
+}
+
+/** Half of the stories break a template. */
+function editsAndAccidents(seed: number): Scenario {
   const random = seededRandom(seed);
   const { isDatabase: _, ...machines } = databaseScenario(seed);
   const draw = (names: readonly string[], most: number) =>
@@ -158,6 +178,11 @@ function withLateNodes(steps: readonly Step[], random: Random): readonly Step[] 
 
 /** The same database with an ordinary user. A quarter of the stories begin with a StatefulSet. */
 export function mistakeScenario(seed: number): Scenario {
+  if (seed % 5 === 3) {
+    const drawSet = (random: Random) =>
+      randomUserSet(random, { isAdopted: false, isCanary: false });
+    return { ...outageScenario(seed, drawSet), maxUnavailable: false, hasPolicy: true };
+  }
   const random = seededRandom(seed);
   const isAdopted = seed % 4 === 0;
   const prunes = seed % 3 === 0;
@@ -175,7 +200,7 @@ export function mistakeScenario(seed: number): Scenario {
   // Without hooks.leave, which an adopted set lacks, a removed member would stay a voter.
   if (!isAdopted && random.integer(2) === 0) steps.push(...draw(['mistake-then-scale'], 1));
   return {
-    ...quorumScenario(seed),
+    ...editsAndAccidents(seed),
     hasMistakes: true,
     hasPolicy: prunes || random.integer(2) === 0,
     keepsSecrets: random.integer(2) === 0,

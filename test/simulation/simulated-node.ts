@@ -78,8 +78,14 @@ export interface NodeProgramOptions {
   readonly nodeName: string;
   /** Starting and stopping a container takes so long at most, in milliseconds. */
   readonly paceMs: number;
-  /** A model of the application decides what its container reports. */
-  readonly statusOf?: ((pod: Pod) => ContainerStatus) | undefined;
+  readonly application?: Application | undefined;
+}
+
+/** A model that decides whether a pod can start, and what its containers report. */
+interface Application {
+  readonly canMount: (pod: Pod) => boolean;
+  readonly initStatusOf: (pod: Pod) => ContainerStatus | undefined;
+  readonly statusOf: (pod: Pod) => ContainerStatus;
 }
 
 /** Images that never get ready. */
@@ -199,7 +205,9 @@ class NodeAgent {
       return this.#report(pod, mood === 'failed' ? 'Failed' : 'Succeeded', false);
     }
     if (!this.#options.reality.processes.has(uid) && !(await this.#start(pod))) return;
-    const container = this.#options.statusOf?.(pod);
+    if (this.#options.application?.initStatusOf(pod)?.state?.running)
+      return pod.status?.initContainerStatuses ? undefined : this.#report(pod, 'Pending', false);
+    const container = this.#options.application?.statusOf(pod);
     const broken = container ? !container.ready : pod.spec?.containers[0]?.image === BROKEN_IMAGE;
     const ready = !broken && this.#options.moods.of(uid) === undefined;
     const isSeen = pod.status?.observedGeneration === pod.metadata.generation;
@@ -220,6 +228,7 @@ class NodeAgent {
     const others = [...reality.processes.values()].filter(({ node }) => node === nodeName);
     // An earlier pod of the name still ends: its end pokes us.
     if (others.some(({ podKey }) => podKey === keyOf(pod))) return false;
+    if (this.#options.application?.canMount(pod) === false) return false;
     const volumes = new Map<string, string>();
     for (const { persistentVolumeClaim } of pod.spec?.volumes ?? []) {
       if (!persistentVolumeClaim) continue;
@@ -281,9 +290,11 @@ class NodeAgent {
     const now = formatTime(this.#parts.process.clock.now());
     const conditions = withReady(current.status?.conditions ?? [], ready, now);
     const { generation: observedGeneration } = current.metadata;
-    const container = this.#options.statusOf?.(pod);
+    const container = this.#options.application?.statusOf(pod);
+    const init = this.#options.application?.initStatusOf(pod);
     const status = {
       ...current.status,
+      ...(init && { initContainerStatuses: [init] }),
       phase,
       conditions,
       observedGeneration,

@@ -1,7 +1,7 @@
 // Members with different keys cannot communicate, so a rotation needs the user. The user of an
 // OrdinalSet runs the commands that `why` prints, and that of a StatefulSet deletes the old pods.
 import { findCondition } from '../../../src/core/api/meta/conditions.ts';
-import { isObserved, nameOf } from '../../../src/core/api/meta/object.ts';
+import { isObserved, isTerminating, nameOf } from '../../../src/core/api/meta/object.ts';
 import { reportedStall } from '../../../src/core/api/ordinal/accepted-spec.ts';
 import { ordinalSets } from '../../../src/core/api/ordinal/any-set.ts';
 import {
@@ -37,7 +37,7 @@ export async function finishRotation(cluster: Cluster): Promise<void> {
   await settle(cluster);
 }
 
-const snapshotIn = (cluster: Cluster) =>
+export const snapshotIn = (cluster: Cluster) =>
   snapshotOf(withSetDefaults(cluster.quorum!.set), {
     nowMs: cluster.world.nowMs,
     options: DEFAULT_OPTIONS,
@@ -74,11 +74,8 @@ async function giveUpLeaves(cluster: Cluster): Promise<void> {
   }
 }
 
-async function runCommand(cluster: Cluster, { program, args }: Command): Promise<void> {
-  const { world, quorum } = cluster;
-  const isReady = () =>
-    isObserved(quorum!.set) &&
-    findCondition(quorum!.set.status?.conditions, 'Ready')?.status === 'True';
+export async function runCommand(cluster: Cluster, { program, args }: Command): Promise<void> {
+  const { world } = cluster;
   world.log('users', [program, ...args].join(' '));
   const [verb] = args;
   if (verb === 'patch') void changeSpec(cluster, JSON.parse(args.at(-1)!).spec);
@@ -88,9 +85,23 @@ async function runCommand(cluster: Cluster, { program, args }: Command): Promise
       cluster,
       args.find((word) => word.includes('='))!,
     );
-  else if (verb === 'wait') await world.run(world.elapsedMs + WAIT_MS, isReady);
+  else if (verb === 'wait') await world.run(world.elapsedMs + WAIT_MS, awaited(cluster, args));
   else if (verb !== 'backup') throw new Error(`the simulated user cannot run ${verb}`);
   await world.run(world.elapsedMs + COMMAND_MS);
+}
+
+/** The condition of a `kubectl wait`. */
+function awaited(cluster: Cluster, args: readonly string[]): () => boolean {
+  const set = () => cluster.quorum!.set;
+  if (args.includes('--for=create')) {
+    // `kubectl delete` has waited until the old pods were gone.
+    const names = () => podsOf(cluster).flatMap((pod) => (isTerminating(pod) ? [] : nameOf(pod)));
+    return () => args.slice(2, args.indexOf('-n')).every((name) => names().includes(name));
+  }
+  if (args.some((word) => word.endsWith('=OnDelete')))
+    return () => JSON.stringify(set().status?.accepted?.spec).includes('"OnDelete"');
+  return () =>
+    isObserved(set()) && findCondition(set().status?.conditions, 'Ready')?.status === 'True';
 }
 
 function annotateSet({ users, quorum }: Cluster, assignment: string): void {

@@ -53,13 +53,18 @@ export async function untilNodesAccept(cluster: Cluster): Promise<void> {
 }
 
 /** Keeps the taints of the node lifecycle controller. */
-async function setTaint(cluster: Cluster, name: string, isTainted: boolean): Promise<void> {
+export async function setTaint(
+  cluster: Cluster,
+  name: string,
+  isTainted: boolean,
+  taint = TAINT,
+): Promise<void> {
   const api = cluster.users.client.resource(nodes);
   for (;;) {
     try {
       const node = await api.get({ name });
-      const others = (node.spec?.taints ?? []).filter(({ key }) => key !== TAINT.key);
-      const taints = isTainted ? [...others, TAINT] : others;
+      const others = (node.spec?.taints ?? []).filter(({ key }) => key !== taint.key);
+      const taints = isTainted ? [...others, taint] : others;
       return void (await api.update({ ...node, spec: { ...node.spec, taints } }));
     } catch (error) {
       if (isNotFound(error)) return;

@@ -13,6 +13,7 @@ import type { Plan, Snapshot } from '../../../src/index.ts';
 import type { Cluster } from '../cluster.ts';
 import { isReady, ordinalOf } from '../plan-rules.ts';
 import { memberOrdinals, runningOrdinals } from '../random-database.ts';
+import { heldBackCase } from './held-back.ts';
 import { isMajority, type Voters } from './voters.ts';
 
 type Check = (database: Voters, snapshot: Snapshot, plan: Plan) => string | undefined;
@@ -21,6 +22,17 @@ const actionsOf = ({ stages }: Plan) =>
   stages.flatMap(({ tasks }) => tasks.flatMap(({ actions }) => actions));
 const ordinalsOf = (some: readonly Pod[]) => some.map((pod) => ordinalOf(nameOf(pod)));
 const imageOf = (pod: Pod) => pod.spec?.containers[0]?.image;
+
+/** The pods that the plan updates, and that OS-342 allows it to. */
+function endedHolds(snapshot: Snapshot, plan: Plan) {
+  const uids = actionsOf(plan).flatMap((action) =>
+    action.type === 'delete-pod' && action.why === 'update' ? action.uid : [],
+  );
+  return snapshot.pods.flatMap((pod) => {
+    const byCase = uids.includes(uidOf(pod)) && heldBackCase(snapshot, pod);
+    return byCase ? { pod, byCase } : [];
+  });
+}
 
 /** No decision takes away a quorum that its snapshot showed, unless the user asked for that. */
 const noHarm: Check = ({ voters }, { set, pods }, plan) => {
@@ -44,9 +56,11 @@ const noHarm: Check = ({ voters }, { set, pods }, plan) => {
  */
 function crashesDoNotSpread(): Check {
   const lastPods = new Map<string, Pod>();
-  /** The UIDs of pods that were deleted before any crash could be seen. */
+  /** The UIDs of pods that were deleted before any crash could be seen, or by OS-342. */
   const takenDown = new Set<string | undefined>();
-  return ({ containers }, { set, pods }, plan) => {
+  return ({ containers }, snapshot, plan) => {
+    const { set, pods } = snapshot;
+    for (const { pod } of endedHolds(snapshot, plan)) takenDown.add(uidOf(pod));
     for (const pod of pods) lastPods.set(nameOf(pod), pod);
     const crashing = pods.find(
       (pod) =>
@@ -69,7 +83,8 @@ function crashesDoNotSpread(): Check {
 }
 
 /** A faulty image that one member has reaches no further member whose pod only waits for a node. */
-const waitingIsNoFault: Check = ({ containers }, { set, pods }, plan) => {
+const waitingIsNoFault: Check = ({ containers }, snapshot, plan) => {
+  const { set, pods } = snapshot;
   const image = set.spec?.template.spec?.containers[0]?.image;
   const first = pods.find((pod) => imageOf(pod) === image && containers.defectOf(pod));
   const hasWorked = pods.some((pod) => imageOf(pod) === image && isReady(pod));
@@ -78,6 +93,7 @@ const waitingIsNoFault: Check = ({ containers }, { set, pods }, plan) => {
     (pod) =>
       !pod.spec?.nodeName &&
       !containers.defectOf(pod) &&
+      !heldBackCase(snapshot, pod) &&
       runningOrdinals(set).includes(ordinalOf(nameOf(pod))) &&
       actionsOf(plan).some(
         (one) => one.type === 'delete-pod' && one.why === 'update' && one.uid === uidOf(pod),
@@ -151,6 +167,7 @@ export function outcomeJudge(cluster: Cluster, database: Voters) {
       database.quorumGivenUp ??= noHarm(database, snapshot, plan);
       return;
     }
+    for (const { byCase } of endedHolds(snapshot, plan)) database.holdEnds.add(byCase);
     for (const [invariant, check] of Object.entries(checks)) {
       const message = check(database, snapshot, plan);
       if (message !== undefined) world.fail(invariant, message);

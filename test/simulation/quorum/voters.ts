@@ -12,6 +12,7 @@ import { ordinalOf } from '../plan-rules.ts';
 import { memberOrdinals } from '../random-database.ts';
 import { NAMESPACE } from '../random-set.ts';
 import { Containers } from './containers.ts';
+import type { HeldBackCase } from './held-back.ts';
 
 const TICK_MS = 1_000;
 const HOOK_MS = 2_000;
@@ -56,6 +57,10 @@ export class Voters {
   #serving: readonly Server[] = [];
   #leader: string | undefined;
   usedBytes = 0;
+  /** The administrator of a StatefulSet that is scaled to 0 removes no voter. */
+  keepsVoters = false;
+  /** The cases of OS-342 that have updated a pod. */
+  readonly holdEnds = new Set<HeldBackCase>();
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
@@ -128,6 +133,8 @@ export class Voters {
     const servers = this.#servers();
     for (const { pod, ordinal, volume } of servers) {
       this.containers.start(pod, volume);
+      const others = servers.flatMap((other) => (other.pod === pod ? [] : other.pod));
+      this.containers.meet(pod, others, this.#serving.length > 0);
       this.#volumes.set(ordinal, (this.#volumes.get(ordinal) ?? new Set()).add(volume));
     }
     const working = largestGroup(servers.filter(({ pod }) => this.containers.works(pod)));
@@ -140,7 +147,9 @@ export class Voters {
       // A StatefulSet has no hooks, so its administrator removes the voters that it has scaled
       // away.
       const isKept = (voter: number) =>
-        memberOrdinals(this.set).includes(voter) || servers.some((one) => one.ordinal === voter);
+        this.keepsVoters ||
+        memberOrdinals(this.set).includes(voter) ||
+        servers.some((one) => one.ordinal === voter);
       this.#commit(this.set.kind === 'StatefulSet' ? this.voters.filter(isKept) : this.voters);
     }
     for (const server of servers)
