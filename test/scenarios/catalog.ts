@@ -45,6 +45,7 @@ import {
   etcdSequences,
   tenDrainsScenario,
 } from './sequences/etcd.ts';
+import { replacedPoolScenarios } from './replaced-pool.ts';
 import { mongodbSequences } from './sequences/mongodb.ts';
 import type { Run } from './suite.ts';
 import { threeNightsScenario } from './three-nights.ts';
@@ -101,6 +102,7 @@ const written: readonly Scenario[] = [
   ...etcdRestoreSequences,
   ...etcdMistakeSequences,
   tenDrainsScenario,
+  ...replacedPoolScenarios,
   ...unhealthyBackupScenarios,
   ...[
     killedOperatorRestoreScenario,

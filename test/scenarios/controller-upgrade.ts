@@ -169,3 +169,9 @@ export const stoppedUpgradeScenario = upgradeFrom('stopped-upgrade', '549c6470e'
   keepsClaims: true,
   hasStops: true,
 });
+
+/** The last release whose pods did not say that they were held back. */
+export const heldBackUpgradeScenario = upgradeFrom('held-back-upgrade', '8ea5662fe', {
+  keepsClaims: true,
+  hasStops: true,
+});

@@ -2,7 +2,11 @@
 import { expect } from 'vitest';
 import { RACKS, Ring } from '../databases/cassandra-ring.ts';
 import { deleteWithClaims, TIMEOUT } from './backups.ts';
-import { releaseUpgradeScenario, stoppedUpgradeScenario } from './controller-upgrade.ts';
+import {
+  heldBackUpgradeScenario,
+  releaseUpgradeScenario,
+  stoppedUpgradeScenario,
+} from './controller-upgrade.ts';
 import { lateNodesScenario } from './late-nodes.ts';
 import { startMongodb } from './mongodb.ts';
 import { siteOf } from './operator-guides.ts';
@@ -217,5 +221,6 @@ export const stopScenarios = [
   stoppedCassandra,
   releaseUpgradeScenario,
   stoppedUpgradeScenario,
+  heldBackUpgradeScenario,
   lateNodesScenario,
 ];

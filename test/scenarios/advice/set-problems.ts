@@ -3,6 +3,7 @@ import { expect } from 'vitest';
 import { ON_POOL } from '../profiles.ts';
 import type { Stage } from '../scenario.ts';
 import { manifestOf } from '../test-set.ts';
+import { holdProblems } from './hold-problems.ts';
 import { rotationProblems } from './rotation-problems.ts';
 import {
   breakUpdate,
@@ -56,6 +57,7 @@ const rollouts: readonly Problem[] = [
     solved: allRun('1'),
   })),
   ...rotationProblems,
+  ...holdProblems,
   {
     name: 'partition',
     reasons: ['Partition'],

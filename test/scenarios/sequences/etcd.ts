@@ -59,6 +59,18 @@ exit 1`;
 
 const shell = (script: string) => ({ command: ['sh', '-c', script] });
 
+export const ETCD_CONTAINER = {
+  image: 'localhost/etcd:1',
+  ...shell(SERVE),
+  ...withMemory('256Mi'),
+  // It succeeds only with a quorum.
+  readinessProbe: {
+    httpGet: { path: '/health', port: 2379 },
+    periodSeconds: 2,
+    timeoutSeconds: 3,
+  },
+};
+
 const SET: SetOptions = {
   spec: {
     minAvailable: 'Majority',
@@ -69,17 +81,7 @@ const SET: SetOptions = {
     volumeGrowth: { limit: '1Gi' },
   },
   pod: ON_POOL,
-  container: {
-    image: 'localhost/etcd:1',
-    ...shell(SERVE),
-    ...withMemory('256Mi'),
-    // It succeeds only with a quorum.
-    readinessProbe: {
-      httpGet: { path: '/health', port: 2379 },
-      periodSeconds: 2,
-      timeoutSeconds: 3,
-    },
-  },
+  container: ETCD_CONTAINER,
 };
 
 const namesOf = (length: number) => Array.from({ length }, (_, ordinal) => `db-${ordinal}`);
