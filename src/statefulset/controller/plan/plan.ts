@@ -38,8 +38,12 @@ function planSet(snapshot: Snapshot): Plan {
   return report(snapshot, found, decided);
 }
 
+/** The set as the steps see it, which may have more members and fewer wishes than its spec. */
+export const runningSnapshot = (observed: Snapshot) =>
+  withExtraMembers(withoutAbandonedMigration(observed));
+
 function planRunningSet(observed: Snapshot): Plan {
-  const snapshot = withExtraMembers(withoutAbandonedMigration(observed));
+  const snapshot = runningSnapshot(observed);
   return withOrdinalSetRecords(snapshot, planSet(snapshot));
 }
 

@@ -1,5 +1,6 @@
 // What `why` says while a hold keeps a set without its quorum, and what its steps achieve.
 import { expect, it } from 'vitest';
+import type { Pod } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import {
   controllerRevisions,
@@ -85,6 +86,15 @@ it('OS-342: the steps end the hold of pods that an earlier version has created',
   await kubelet.runUntil(300);
   expect(hold()?.message).toMatch(/from web-0, web-1; that will not end/);
   await expectStepsToWork(kubelet);
+});
+
+it('OS-320: the extra member of an update counts as the one that tries the edit', async () => {
+  const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1 } } as const;
+  const story = NEEDED_EDITS['the old image hangs, and web-2 has no node'];
+  const hasNode = (pod: Pod) => nameOf(pod) !== 'web-3';
+  const kubelet = await beginStory(kit, { ...story, hasNode, spec: { updateStrategy } });
+  await kubelet.runUntil(100);
+  expect(hold()?.message).toMatch(/will not end unless it works in web-3/);
 });
 
 const HANGS_AT_START: Story = {

@@ -7,7 +7,7 @@ import { isStopped } from '../../../../core/api/ordinal/any-set.ts';
 import { formatTime, parseTime } from '../../../../core/base/pure/time.ts';
 import { findMembers } from '../../../../statefulset/controller/plan/find-members.ts';
 import { ordinalOf, revisionOf } from '../../../../statefulset/controller/plan/identity.ts';
-import { plan } from '../../../../statefulset/controller/plan/plan.ts';
+import { plan, runningSnapshot } from '../../../../statefulset/controller/plan/plan.ts';
 import type { DownMembers } from '../../../../statefulset/controller/plan/rollout/down-members.ts';
 import { isOnLostNode } from '../../../../statefulset/controller/plan/rollout/failed-revision.ts';
 import { progressDeadlineSeconds } from '../../../../statefulset/controller/plan/rollout/pending-pods.ts';
@@ -42,8 +42,9 @@ interface Ending {
 export function explainHold(snapshot: Snapshot): Reason[] {
   const { set, pods, revisions, nowMs } = snapshot;
   if (set.kind !== 'OrdinalSet' || isStopped(set) || isTerminating(set)) return [];
-  const { members, downMembers } = findMembers(snapshot);
-  if (!lacksQuorum(snapshot, members)) return [];
+  const running = runningSnapshot(snapshot);
+  const { members, downMembers } = findMembers(running);
+  if (!lacksQuorum(running, members)) return [];
   const { stop, failedRevision } = set.status ?? {};
   const wanted = failedRevision ?? nameOf(revisions.update);
   const isHeld = (pod: Pod) =>
@@ -99,7 +100,10 @@ function endingOf(snapshot: Snapshot, downMembers: DownMembers | undefined): End
   // A pod that has restarted may not keep running for as long as the others wait for that.
   const atMs = unproven.some(({ pod }) => pod && hasRestarted(pod))
     ? undefined
-    : firstMoment(snapshot, (later) => !!findMembers(later).downMembers?.toUpdate.size);
+    : firstMoment(
+        snapshot,
+        (later) => !!findMembers(runningSnapshot(later)).downMembers?.toUpdate.size,
+      );
   if (unproven.length === 0)
     return until(
       atMs,
