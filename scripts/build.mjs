@@ -1,7 +1,7 @@
 // Bundles the command and the library into dist/. One file a program makes a fast start: that is a
 // feature. Declarations come from tsc. Only the `dependencies` stay outside the bundles.
 import { spawnSync } from 'node:child_process';
-import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -180,6 +180,12 @@ await build({
   external: ['pg-native', 'cloudflare:sockets'],
   banner: requireBanner,
 });
+
+// It is compiled on the user's machine.
+copyFileSync(
+  join(root, 'src/cluster/host/resolver/pod-resolver.c'),
+  join(root, staging, 'pod-resolver.c'),
+);
 
 writeFileSync(join(root, staging, 'LICENSES.txt'), licences());
 

@@ -1,5 +1,6 @@
 // `ordinal apply --wait`: prints what happens to the pods, and then where the members are found.
-import { findNssWrapper } from '../../cluster/node/runtime/process/nss-wrapper.ts';
+import { canProvideResolver } from '../../cluster/host/resolver/provide-resolver.ts';
+import { findNssWrapper } from '../../cluster/node/runtime/process/resolver-variables.ts';
 import type { DaemonSet, Deployment } from '../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, uidOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { systemClock } from '../../core/base/clock.ts';
@@ -115,14 +116,14 @@ async function printOutcome({ client }: OpenCluster, { object, is, explanations 
 
 const WITHOUT_RESOLVER =
   'note: the pods run as plain processes, where programs cannot resolve their DNS names. Only ' +
-  '`getent hosts POD.SERVICE` can, in a pod or under `ordinal run`. To change that, install the ' +
-  'package libnss-wrapper, and restart the pods.\n';
+  '`getent hosts POD.SERVICE` can, in a pod or under `ordinal run`. To change that, install a ' +
+  'C compiler such as gcc, and restart the cluster and the pods.\n';
 
 function membersText(members: readonly Member[]): string {
   if (members.length === 0) return '';
   const arePlain = members.some(({ loopbackAddress }) => loopbackAddress !== undefined);
   // Only their own machine reaches such pods, so its library counts.
-  const lackNames = arePlain && findNssWrapper() === undefined;
+  const lackNames = arePlain && findNssWrapper() === undefined && !canProvideResolver();
   const rows = members.map(({ name, loopbackAddress, dnsName, claims }) => [
     name,
     loopbackAddress ?? dnsName ?? 'none (serviceName must name a headless Service)',

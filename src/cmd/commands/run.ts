@@ -11,7 +11,7 @@ export function runCommand(): Command {
     .description("run a program of this machine inside the cluster's network")
     .addHelpText(
       'after',
-      '\nWhere pods run as plain processes, programs need the package libnss-wrapper to resolve their DNS names. Without it, give them the address that `getent hosts` prints.',
+      '\nWhere pods run as plain processes, programs resolve their DNS names only if the machine has a C compiler or libnss-wrapper. Otherwise, give them the address that `getent hosts` prints.',
     )
     .usage('[options] -- PROGRAM [ARGUMENT...]')
     .argument('<program...>', 'the program and its arguments')

@@ -3,8 +3,9 @@ import { cpSync, rmSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { canProvideResolver } from '../../../src/cluster/host/resolver/provide-resolver.ts';
 import { skipWithout } from '../../../src/cluster/node/runtime/needs-tools.fixture.ts';
-import { findNssWrapper } from '../../../src/cluster/node/runtime/process/nss-wrapper.ts';
+import { findNssWrapper } from '../../../src/cluster/node/runtime/process/resolver-variables.ts';
 import { pod, shell, WAIT_FOR_TERM } from '../support/manifests.ts';
 import { describeWithKubectl, ordinal, TestServer } from '../support/server.ts';
 import { until } from '../support/until.ts';
@@ -61,9 +62,10 @@ describeWithKubectl('pods as plain processes', () => {
     expect(logs.output()).toBe('started\nstopping\n');
   });
 
-  test('with libnss-wrapper, a real Redis follows its primary by name to a new address', async (context) => {
+  test('a real Redis follows its primary by name to a new address', async (context) => {
     skipWithout(context, ['redis-server']);
-    context.skip(!findNssWrapper() && process.env['NOTHING_MISSING'] !== 'true');
+    const hasNames = canProvideResolver() || findNssWrapper() !== undefined;
+    context.skip(!hasNames && process.env['NOTHING_MISSING'] !== 'true');
     const script = `[ $HOSTNAME = kv-0 ] || set -- --replicaof kv-0.kv 6379
       exec redis-server --bind $POD_IP --protected-mode no --repl-diskless-sync-delay 0 "$@"`;
     const env = [{ name: 'POD_IP', valueFrom: { fieldRef: { fieldPath: 'status.podIP' } } }];

@@ -1,5 +1,5 @@
 // The layout of the data directory. The only writes outside it are the context that `up` adds to
-// the user's kubeconfig, and the cache of cache-directory.ts.
+// the user's kubeconfig, the cache of cache-directory.ts, and the library of provide-resolver.ts.
 import { existsSync, mkdirSync, readdirSync, statSync } from 'node:fs';
 import { homedir, userInfo } from 'node:os';
 import { dirname, isAbsolute, join, resolve } from 'node:path';

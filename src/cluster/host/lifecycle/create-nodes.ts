@@ -8,7 +8,7 @@ import { readDirectoryOrEmpty } from '../../../core/base/read-or-empty.ts';
 import type { EmbeddedNode, PodNetworkLink } from '../../embedded/machines.ts';
 import { addressPlan, type AddressPlan } from '../../node/runtime/cluster-network.ts';
 import { commandRunner } from '../../node/runtime/command-runner.ts';
-import { hostsFolder } from '../../node/runtime/process/nss-wrapper.ts';
+import { hostsFolder } from '../../node/runtime/process/resolver-variables.ts';
 import { dnsFile } from '../../node/runtime/process/pod-programs.ts';
 import type { ContainerRuntime } from '../../node/runtime/runtime.ts';
 import { clusterAddressPlan } from '../../node/runtime/sandbox/cluster-namespace.ts';
@@ -25,6 +25,7 @@ import {
   reserveLoopbackNetwork,
 } from '../../node/runtime/process/loopback-network.ts';
 import { runningPods } from '../../node/runtime/records.ts';
+import { provideResolver } from '../resolver/provide-resolver.ts';
 import { worksInMachineRoot } from '../directory/working-directories.ts';
 
 /**
@@ -55,11 +56,18 @@ export async function createNodes(
     options.runtime.name === 'process'
       ? addressPlan(recordedLoopbackNetwork(directory.runtime))
       : clusterAddressPlan(directory.runtime);
+  const resolver =
+    options.runtime.name === 'process' && options.nodes > 0
+      ? await provideResolver(hostsFolder(directory.runtime), (error) =>
+          logger.warn('cannot provide the resolver for the names of pods', { error }),
+        )
+      : undefined;
   for (let index = 0; index < options.nodes; index++) {
     const name = `ordinal-${index}`;
     const stateDir = join(directory.nodes, name);
     protectKubeletDirectory(stateDir);
-    const runtime = await createRuntime(options.runtime, { index, name, plan, directory, logger });
+    const node = { index, name, plan, directory, logger, resolver };
+    const runtime = await createRuntime(options.runtime, node);
     if (!runtime) break;
     const address = plan.nodeAddress(index);
     const podCable = runtime.name === 'sandbox' ? podCableOf(plan, index) : undefined;
@@ -86,6 +94,7 @@ async function createRuntime(
     plan: AddressPlan;
     directory: DataDirectory;
     logger: Logger;
+    resolver: string | undefined;
   },
 ): Promise<ContainerRuntime | undefined> {
   const { index, name, plan, directory, logger } = node;
@@ -102,6 +111,7 @@ async function createRuntime(
         podNetwork: plan.podNetwork,
         dnsFile: dnsFile(directory.runtime),
         hostsFolder: hostsFolder(directory.runtime),
+        resolver: node.resolver,
         worksInMachineRoot: worksInMachineRoot(directory),
       });
     }

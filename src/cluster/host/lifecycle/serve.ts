@@ -24,7 +24,7 @@ import {
   KUBERNETES_SERVICE_ADDRESS,
 } from '../../node/runtime/cluster-network.ts';
 import { connectTo } from '../../node/runtime/connect-to.ts';
-import { hostsFolder } from '../../node/runtime/process/nss-wrapper.ts';
+import { hostsFolder } from '../../node/runtime/process/resolver-variables.ts';
 import { dnsFile } from '../../node/runtime/process/pod-programs.ts';
 import { endClusterNamespace } from '../../node/runtime/sandbox/cluster-namespace.ts';
 import { createMachineHttp, type MachineHttp } from '../network/http-settings.ts';

@@ -27,7 +27,8 @@ const fine: MachineFacts = {
   packageManager: 'apt',
   hasUnifiedCgroups: true,
   hasNft: true,
-  hasNssWrapper: true,
+  hasResolver: true,
+  hasNssWrapper: false,
   missingIdTools: [],
   hasIdRange: true,
   freeId: 165_536,
@@ -72,10 +73,15 @@ test('doctor advises nftables if nft is missing and sandboxes work', () => {
   expect(remediesOf({ hasNft: false, sandbox: refused })).toEqual([]);
 });
 
-test('libnss-wrapper is suggested only where pods run as plain processes', () => {
-  expect(remediesOf({ hasNssWrapper: false })).toEqual([]);
-  expect(remediesOf({ hasNssWrapper: false, sandbox: refused })).toEqual([
-    'sudo apt install libnss-wrapper',
+test('where pods run as plain processes, doctor advises a compiler before libnss-wrapper', () => {
+  const compiler = expect.stringMatching(/^sudo apt install gcc libc6-dev /);
+  const lacking = { hasResolver: false, sandbox: refused };
+  expect(remediesOf({ hasResolver: false })).toEqual([]);
+  expect(remediesOf({ sandbox: refused })).toEqual([]);
+  expect(remediesOf({ ...lacking, hasNssWrapper: true })).toEqual([compiler]);
+  expect(remediesOf(lacking)).toEqual([
+    compiler,
+    expect.stringMatching(/^sudo apt install libnss-wrapper .*can crash/),
   ]);
 });
 

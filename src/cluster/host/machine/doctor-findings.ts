@@ -69,10 +69,10 @@ const PACKAGES: Readonly<Record<string, string>> = {
   tar: 'tar',
 };
 const OTHER_NAMES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-  apk: { uidmap: 'shadow-uidmap', 'libnss-wrapper': 'nss_wrapper' },
-  dnf: { iproute2: 'iproute', uidmap: 'shadow-utils', 'libnss-wrapper': 'nss_wrapper' },
-  pacman: { uidmap: 'shadow', hostname: 'inetutils', 'libnss-wrapper': 'nss_wrapper' },
-  zypper: { uidmap: 'shadow', 'libnss-wrapper': 'nss_wrapper' },
+  apk: { uidmap: 'shadow-uidmap', 'libc6-dev': 'musl-dev', 'libnss-wrapper': 'nss_wrapper' },
+  dnf: { iproute2: 'iproute', uidmap: 'shadow-utils', 'libc6-dev': 'glibc-devel', 'libnss-wrapper': 'nss_wrapper' },
+  pacman: { uidmap: 'shadow', hostname: 'inetutils', 'libc6-dev': 'glibc', 'libnss-wrapper': 'nss_wrapper' },
+  zypper: { uidmap: 'shadow', 'libc6-dev': 'glibc-devel', 'libnss-wrapper': 'nss_wrapper' },
 };
 const INSTALL = {
   apt: 'apt install',
@@ -139,11 +139,18 @@ const missingNft: Look = ({ sandbox, hasNft, ...facts }) => {
   };
 };
 
-const missingNssWrapper: Look = ({ sandbox, hasNssWrapper, ...facts }) => {
-  if (hasNssWrapper || sandbox.refusal === undefined) return undefined;
+const missingCompiler: Look = ({ sandbox, hasResolver, hasNssWrapper, ...facts }) => {
+  if (hasResolver || sandbox.refusal === undefined) return undefined;
+  const compiler = `${install(facts, ['gcc', 'libc6-dev'])}   # then restart the cluster and its pods`;
+  const cause = 'there is no working C compiler, so pods that run as plain processes';
+  const risk = 'can crash programs with threads';
+  if (hasNssWrapper) {
+    const problem = `${cause} resolve names with libnss-wrapper, which ${risk}`;
+    return { problem, remedies: [compiler] };
+  }
   return {
-    problem: 'pods that run as plain processes cannot resolve the DNS names of other pods',
-    remedies: [install(facts, ['libnss-wrapper'])],
+    problem: `${cause} cannot resolve the DNS names of other pods`,
+    remedies: [compiler, `${install(facts, ['libnss-wrapper'])}   # only without a compiler: it ${risk}`],
   };
 };
 
@@ -174,7 +181,7 @@ const OTHERS: readonly Look[] = [
   missingControlGroups,
   singleUserId,
   missingNft,
-  missingNssWrapper,
+  missingCompiler,
   fewWatches,
 ];
 

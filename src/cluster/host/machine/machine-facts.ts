@@ -4,8 +4,9 @@ import { existsSync, watch } from 'node:fs';
 import { userInfo } from 'node:os';
 import { systemErrorCode } from '../../../core/base/errors.ts';
 import { readTextOrEmpty } from '../../../core/base/read-or-empty.ts';
-import { findNssWrapper } from '../../node/runtime/process/nss-wrapper.ts';
+import { findNssWrapper } from '../../node/runtime/process/resolver-variables.ts';
 import { missingTools } from '../../node/runtime/command-runner.ts';
+import { canProvideResolver } from '../resolver/provide-resolver.ts';
 import { sandboxSettings } from './sandbox-settings.ts';
 import type { SandboxAbilities } from '../../node/runtime/sandbox/probe-sandbox.ts';
 
@@ -32,6 +33,8 @@ export interface MachineFacts {
   readonly hasUnifiedCgroups: boolean;
   /** Whether `nft` is installed, which routes Service traffic in the kernel. */
   readonly hasNft: boolean;
+  /** Whether our resolver for plain processes has been built, or a compiler can build it. */
+  readonly hasResolver: boolean;
   readonly hasNssWrapper: boolean;
   /** The missing tools among those that give a non-root user subordinate IDs. */
   readonly missingIdTools: readonly string[];
@@ -59,6 +62,7 @@ export function readMachineFacts(sandbox: SandboxAbilities): MachineFacts {
     packageManager: PACKAGE_MANAGERS.find((name) => missingTools([name]).length === 0),
     hasUnifiedCgroups: existsSync('/sys/fs/cgroup/cgroup.controllers'),
     hasNft: missingTools(['nft']).length === 0,
+    hasResolver: canProvideResolver(),
     hasNssWrapper: findNssWrapper() !== undefined,
     missingIdTools: missingTools(['newuidmap', 'newgidmap']),
     ...readIdRanges(username, uid),

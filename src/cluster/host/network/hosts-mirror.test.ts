@@ -6,7 +6,7 @@ import { afterAll, expect, test } from 'vitest';
 import { addressRecord } from '../../net/dns/plan/record.ts';
 import { namespaceRecords } from '../../net/dns/plan/service-records.ts';
 import { hostsText } from '../../node/runtime/process/hosts-text.ts';
-import { findNssWrapper, resolverVariables } from '../../node/runtime/process/nss-wrapper.ts';
+import { findNssWrapper, resolverVariables } from '../../node/runtime/process/resolver-variables.ts';
 import { writeHostsFiles } from './hosts-mirror.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ordinal-hosts-'));
@@ -39,15 +39,15 @@ test("the machine's entries are copied, without the lines that the library would
 });
 
 test('a container keeps its own LD_PRELOAD, and opts out with its own NSS_WRAPPER_HOSTS', () => {
-  const options = { hostsFile: join(folder, 'new'), library: '/nss.so' };
+  const options = { hostsFile: join(folder, 'new'), resolver: process.execPath };
   expect(resolverVariables({ LD_PRELOAD: '/own.so' }, options)['LD_PRELOAD']).toBe(
-    '/own.so:/nss.so',
+    `/own.so:${process.execPath}`,
   );
   expect(resolverVariables({ NSS_WRAPPER_HOSTS: '' }, options)).toEqual({});
 });
 
 test.skipIf(!findNssWrapper() && process.env['NOTHING_MISSING'] !== 'true')(
-  'a real program resolves the names of many pods, and keeps its host name and user',
+  'with libnss-wrapper, a real program resolves the names of many pods, and keeps its host name and user',
   () => {
     write();
     const script = `const { lookup } = require('node:dns/promises'), os = require('node:os');

@@ -5,7 +5,7 @@ import type { Logger } from '../../../core/base/logger.ts';
 import { readTextOrEmpty } from '../../../core/base/read-or-empty.ts';
 import type { ZoneContent, ZoneMirror } from '../../net/dns/cluster-dns.ts';
 import { hostsText } from '../../node/runtime/process/hosts-text.ts';
-import { writeHostsFile } from '../../node/runtime/process/nss-wrapper.ts';
+import { writeHostsFile } from '../../node/runtime/process/resolver-variables.ts';
 
 const SERVICES = '.svc.cluster.local';
 

@@ -8,10 +8,11 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import { hostDns } from '../../node/host-files.ts';
 import { DNS_SERVICE_ADDRESS } from '../../node/runtime/cluster-network.ts';
 import { TOOL_PATH } from '../../node/runtime/command-runner.ts';
-import { hostsFolder, resolverVariables } from '../../node/runtime/process/nss-wrapper.ts';
+import { hostsFolder, resolverVariables } from '../../node/runtime/process/resolver-variables.ts';
 import { dnsFile, writePodPrograms } from '../../node/runtime/process/pod-programs.ts';
 import { enterClusterNetwork } from '../../node/runtime/sandbox/cluster-namespace.ts';
 import { dataDirectory } from '../directory/data-directory.ts';
+import { provideResolver } from '../resolver/provide-resolver.ts';
 import { requestNetwork } from './network-request.ts';
 import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
 import { assertNotRootCluster } from '../lifecycle/root-cluster.ts';
@@ -95,9 +96,10 @@ async function runBesideProcesses({
   writePodPrograms(dir, { ...names, searches: clusterDomains(namespace) }, dnsFile(runtime));
   const [command = '', ...args] = argv;
   const hostsFile = join(hostsFolder(runtime), basename(namespace));
+  const resolver = await provideResolver(hostsFolder(runtime));
   const env = {
     ...process.env,
-    ...resolverVariables(process.env, { hostsFile }),
+    ...resolverVariables(process.env, { hostsFile, resolver }),
     PATH: `${dir}:${process.env['PATH'] ?? TOOL_PATH}`,
   };
   return await endAs(spawn(command, args, { stdio: 'inherit', env }), dir);

@@ -14,8 +14,9 @@ export const NAMES_MAX = 32_768;
 const MACHINE_LINES_MAX = 500;
 
 /**
- * The machine's entries are copied, because the library does not pass `gethostbyname` on to the
- * machine's resolver. For the same reason, each address is also a name of itself.
+ * The machine's entries are copied, because libnss_wrapper does not pass `gethostbyname` on to the
+ * machine's resolver. For the same reason, each address is also a name of itself. Our own resolver
+ * ignores both.
  */
 export function hostsText(
   entries: readonly HostsEntry[],
@@ -54,5 +55,6 @@ const labelCount = ({ name }: HostsEntry) => name.split('.').length;
 function shortNames(name: string, namespace: string | undefined): string[] {
   const [, local, place] = /^(.+)\.([^.]+)\.svc\.cluster\.local$/.exec(name) ?? [];
   if (local === undefined) return [];
-  return [`${local}.${place}.svc`, `${local}.${place}`, ...(place === namespace ? [local] : [])];
+  const names = [`${local}.${place}.svc`, `${local}.${place}`];
+  return place === namespace && local !== 'localhost' ? [...names, local] : names;
 }

@@ -5,7 +5,7 @@
 //   symbolic link $ORDINAL_ROOT/data, and programs are told to look there (volume-paths.ts).
 // - A pod has no host name, hosts file or resolv.conf of its own. Replacements for `hostname` and
 //   `getent` give scripts the pod's name and the cluster's DNS instead (pod-programs.ts), and a
-//   preloaded library gives other programs the names of pods (nss-wrapper.ts).
+//   preloaded library gives other programs the names of pods (resolver-variables.ts).
 // - Processes are not isolated, and the runtime enforces no resource limits.
 import { chmodSync, mkdirSync, statSync, symlinkSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
@@ -22,7 +22,7 @@ import { environmentOf, searchPath } from '../environment.ts';
 import { findExecutable } from '../find-executable.ts';
 import { RootView } from '../root-view.ts';
 import { pidsWithVariable } from './marked-processes.ts';
-import { resolverVariables } from './nss-wrapper.ts';
+import { resolverVariables } from './resolver-variables.ts';
 import { writePodPrograms } from './pod-programs.ts';
 import { withVolumePaths } from './volume-paths.ts';
 import { PodRuntime, type PodRuntimeOptions } from '../pod-runtime.ts';
@@ -46,6 +46,8 @@ export interface ProcessRuntimeOptions extends PodRuntimeOptions {
   readonly dnsFile: string;
   /** The folder with a hosts file for each namespace. */
   readonly hostsFolder: string;
+  /** The path of our own resolver, if it could be built. */
+  readonly resolver?: string | undefined;
   /** A container without a `workingDir` works in the machine's `/`, as in earlier releases. */
   readonly worksInMachineRoot?: boolean;
 }
@@ -80,8 +82,8 @@ export function processAbilities(): RuntimeAbilities {
       'Pods run as plain processes: their IP addresses are loopback addresses of this ' +
         'machine, and a program that binds to 0.0.0.0 occupies the port for all pods.',
       'Pods use the hostname and DNS of this machine; the commands `hostname` and ' +
-        '`getent hosts` behave as in a pod. With libnss-wrapper, most programs also resolve the ' +
-        'names of pods.',
+        '`getent hosts` behave as in a pod. If the machine has a C compiler or libnss-wrapper, ' +
+        'most programs also resolve the names of pods.',
       'Volumes are located under $ORDINAL_ROOT instead of at their mount paths, and their ' +
         'size is not enforced. Paths in commands, arguments and environment variables are ' +
         'rewritten, but paths in files are not.',
@@ -176,15 +178,16 @@ const PROGRAMS = 'programs';
 function programConfig(
   { pod, container, dir }: Pick<ExecRequest, 'pod' | 'container' | 'dir'>,
   argv: readonly string[],
-  { worksInMachineRoot, hostsFolder }: ProcessRuntimeOptions,
+  { worksInMachineRoot, hostsFolder, resolver }: ProcessRuntimeOptions,
 ): ContainerConfig {
   const { id, config } = container;
   const root = join(dir, 'rootfs');
   const told = withVolumePaths({ ...config, argv }, root);
   const given = Object.fromEntries(told.env.map(({ name, value }) => [name, value]));
-  const resolver = resolverVariables(given, { hostsFile: join(hostsFolder, pod.config.namespace) });
+  const hostsFile = join(hostsFolder, pod.config.namespace);
+  const preload = resolverVariables(given, { hostsFile, resolver });
   const own = [
-    ...Object.entries(resolver).map(([name, value]) => ({ name, value })),
+    ...Object.entries(preload).map(([name, value]) => ({ name, value })),
     { name: 'PATH', value: `${join(dir, PROGRAMS)}:${searchPath(told)}` },
     { name: 'ORDINAL_ROOT', value: root },
     { name: MARKER, value: id },

@@ -80,7 +80,7 @@ function lifeTests(context: RuntimeTestContext): void {
       { name: 'QUOTES', value: `it's "so" $HOME \`x\` \\` },
       { name: 'LINES', value: 'one\ntwo' },
       { name: 'my.dotted-name', value: '1' },
-      // Without this, a plain process also gets the variables of libnss_wrapper.
+      // Without this, a plain process also gets the variables of the preloaded resolver.
       { name: 'NSS_WRAPPER_HOSTS', value: '' },
     ];
     const config = { ...shellContainer(harness.dir, ''), argv: ['env', '-0'], env };

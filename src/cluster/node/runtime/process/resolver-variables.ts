@@ -1,6 +1,6 @@
-// Lets plain processes resolve the names of pods, where the machine has libnss_wrapper. That
-// library is preloaded, and answers from a hosts file before the machine's resolver is asked.
-import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
+// Lets plain processes resolve the names of pods. A preloaded library answers from a hosts file
+// before the machine's resolver is asked: our own resolver, or else the machine's libnss_wrapper.
+import { chmodSync, existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { machine } from 'node:os';
 import { dirname, join } from 'node:path';
 import { readTextOrEmpty } from '../../../../core/base/read-or-empty.ts';
@@ -16,31 +16,43 @@ export function findNssWrapper(): string | undefined {
 /** Each namespace has its own hosts file, because it has its own short names. */
 export const hostsFolder = (runtimeDirectory: string): string => join(runtimeDirectory, 'hosts');
 
-/** Replaces the file in one step, and only if it differs, because every program then reloads it. */
+/** Replaces the file in one step, and only if it differs, because libnss_wrapper then reloads it. */
 export function writeHostsFile(path: string, text: string): void {
   if (readTextOrEmpty(path) === text) return;
   mkdirSync(dirname(path), { recursive: true });
   const staging = `${path}.${process.pid}.new`;
-  writeFileSync(staging, text, { mode: 0o644 });
+  writeFileSync(staging, text);
+  // The users of all pods read it, whatever the umask is.
+  chmodSync(dirname(path), 0o755);
+  chmodSync(staging, 0o644);
   renameSync(staging, path);
 }
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
+interface ResolverOptions {
+  readonly hostsFile: string;
+  /** The path of our own resolver, if it could be built. */
+  readonly resolver?: string | undefined;
+}
+
 /**
- * The variables to add to those of a program. There are none if the library is missing, or if the
+ * The variables to add to those of a program. There are none if there is no library, or if the
  * program has its own NSS_WRAPPER_HOSTS, which opts out.
  */
 export function resolverVariables(
   own: Variables,
-  { hostsFile, library = findNssWrapper() }: { hostsFile: string; library?: string | undefined },
+  { hostsFile, resolver }: ResolverOptions,
 ): Record<string, string> {
+  const library = resolver !== undefined && existsSync(resolver) ? resolver : findNssWrapper();
   if (library === undefined || own['NSS_WRAPPER_HOSTS'] !== undefined) return {};
-  // The namespace may be too new for a file, and the library complains of a missing one.
+  const preload = [own['LD_PRELOAD'], library].filter(Boolean).join(':');
+  if (library === resolver) return { LD_PRELOAD: preload, ORDINAL_HOSTS_FILE: hostsFile };
+  // The namespace may be too new for a file, and libnss_wrapper complains of a missing one.
   if (!existsSync(hostsFile))
     writeHostsFile(hostsFile, hostsText([], { machineHosts: readTextOrEmpty('/etc/hosts') }));
   return {
-    LD_PRELOAD: [own['LD_PRELOAD'], library].filter(Boolean).join(':'),
+    LD_PRELOAD: preload,
     NSS_WRAPPER_HOSTS: hostsFile,
     // Its hash table does not grow.
     NSS_WRAPPER_MAX_HOSTENTS: String(2 * NAMES_MAX),
