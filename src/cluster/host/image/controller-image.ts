@@ -62,7 +62,8 @@ export async function buildControllerImage(root: string, options: ControllerImag
     const bytes = output === undefined ? undefined : writeImageArchive(images[0]!, { output, tag });
     const content = registryContentOf(images);
     const { signal } = new AbortController();
-    if (push) await client.push(reference, content, { signal, onProgress: pushProgress(report) });
+    const onProgress = pushProgress(report);
+    if (push) await client.push(reference, content, { signal, onProgress, onWarning });
     return { platforms, bytes, digest: content.tagged.digest };
   } finally {
     await client.close();

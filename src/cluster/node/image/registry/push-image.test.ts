@@ -29,6 +29,7 @@ let registry: MockRegistry;
 let tokens: MockRegistry;
 let storage: MockRegistry;
 let fault: RequestHook | undefined;
+let warnings: string[];
 
 beforeEach(async () => {
   [registry, tokens, storage] = await Promise.all([
@@ -37,6 +38,7 @@ beforeEach(async () => {
     startMockRegistry(),
   ]);
   fault = undefined;
+  warnings = [];
   tokens.behave(({ url, headers }, response) => {
     const mayPush = headers.authorization === `Basic ${btoa('me:secret')}` && url.includes('push');
     return Boolean(response.end(JSON.stringify({ token: mayPush ? 'writer' : 'reader' })));
@@ -70,7 +72,8 @@ async function push(name: string, password = 'secret') {
   const client = createTestClient({ keyring });
   const sent: unknown[] = [];
   const onProgress = ({ doneBytes }: { doneBytes: unknown }) => void sent.push(doneBytes);
-  const options = { signal: new AbortController().signal, onProgress };
+  const onWarning = (text: string) => void warnings.push(text);
+  const options = { signal: new AbortController().signal, onProgress, onWarning };
   await client
     .push(parseImageReference(`${registry.host}/team/app:1`), imageOf(name), options)
     .finally(() => void client.close());
@@ -90,6 +93,7 @@ test('the login goes only to the token service, and the token only to the regist
 test('the same push succeeds again without an upload, and another image does not get the tag', async () => {
   await push('first');
   expect(await push('first')).toEqual([undefined]);
+  expect(warnings).toEqual([]);
   await expect(push('second')).rejects.toThrow(/already has another image/);
   expect(tagWrites()).toHaveLength(1);
 });
@@ -134,3 +138,32 @@ test('a push fails if the registry does not serve what it has accepted', async (
     method === 'PUT' && url.includes('manifests') && Boolean(response.writeHead(201).end());
   await expect(push('first')).rejects.toThrow(/does not serve it/);
 });
+
+const refusingReads =
+  (statusCode: number, isRefused: () => boolean): RequestHook =>
+  ({ method, url }, response) => {
+    const refuses = method === 'GET' && url.includes('manifests') && isRefused();
+    if (refuses) sendRegistryError(response, statusCode, { message: 'not scanned' });
+    return refuses;
+  };
+
+test.each([412, 403])(
+  'a push succeeds with a warning if the registry then answers %i for its manifest',
+  async (statusCode) => {
+    fault = refusingReads(statusCode, () => tagWrites().length > 0);
+    await push('first');
+    expect(warnings).toEqual([expect.stringMatching(/accepted the image.*not scanned/)]);
+  },
+);
+
+test.each([
+  [403, { message: expect.stringContaining('needs read access') }],
+  [412, { action: expect.stringContaining('choose a new tag') }],
+])(
+  'a tag whose check gets %i is not written, and the error says why',
+  async (statusCode, error) => {
+    fault = refusingReads(statusCode, () => true);
+    await expect(push('first')).rejects.toMatchObject(error);
+    expect(tagWrites()).toEqual([]);
+  },
+);

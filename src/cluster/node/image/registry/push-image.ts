@@ -6,7 +6,7 @@ import { OrdinalError } from '../../../../core/base/errors.ts';
 import { digestOf } from '../digest.ts';
 import { discardResponseBody } from './http.ts';
 import { MANIFEST_TYPES } from './manifest.ts';
-import { invalidContentFailure } from './registry-failure.ts';
+import { invalidContentFailure, RegistryFailure } from './registry-failure.ts';
 import type { VerifiedContent } from './resolve-image.ts';
 import { withRetries } from './retrying.ts';
 import type { Session } from './session.ts';
@@ -30,6 +30,7 @@ export interface BlobProgress {
 export interface PushOptions {
   readonly signal: AbortSignal;
   readonly onProgress: (progress: BlobProgress) => void;
+  readonly onWarning?: (text: string) => void;
 }
 
 interface Push extends PushOptions {
@@ -51,10 +52,21 @@ export async function pushImage(content: ImageContent, tag: string, push: Push):
   for (const manifest of manifests) await putManifest(manifest.digest, manifest, push);
   // Somebody may have taken the tag during the upload. Some registries refuse any second write.
   if (await assertTagIsFree(tag, tagged.digest, push)) await putManifest(tag, tagged, push);
-  if ((await digestOfTag(tag, push)) !== tagged.digest) {
-    const { host } = push.session.endpoint;
-    throw invalidContentFailure(`${host} accepted the image, but does not serve it as ${tag}`);
+  await checkPushedTag(tag, tagged.digest, push);
+}
+
+/** A registry may refuse to serve an image that it has stored, as Harbor does before a scan. */
+async function checkPushedTag(tag: string, digest: string, push: Push): Promise<void> {
+  const { host } = push.session.endpoint;
+  try {
+    if ((await digestOfTag(tag, push)) === digest) return;
+  } catch (error) {
+    if (!(error instanceof RegistryFailure)) throw error;
+    return push.onWarning?.(
+      `${host} accepted the image, but it could not be read back, so nodes may not be able to pull it yet: ${error.message}`,
+    );
   }
+  throw invalidContentFailure(`${host} accepted the image, but does not serve it as ${tag}`);
 }
 
 /** Returns false if the tag already has this image. */

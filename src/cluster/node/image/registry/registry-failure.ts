@@ -11,6 +11,8 @@ export interface FailureDetails {
   readonly notFound?: boolean;
   /** The status was 401 or 403. Anonymous users also get that for images that do not exist. */
   readonly denied?: boolean;
+  /** The status with which the registry refused the request. */
+  readonly statusCode?: number;
   /** What the user can do about it, one sentence. */
   readonly advice?: string | undefined;
   /** Set for a transient failure: the minimum delay before a retry, which may be 0. */
@@ -23,6 +25,7 @@ export class RegistryFailure extends Error {
   readonly kind: FailureKind;
   readonly notFound: boolean;
   readonly denied: boolean;
+  readonly statusCode: number | undefined;
   readonly advice: string | undefined;
   readonly retryAfterMs: number | undefined;
 
@@ -33,6 +36,7 @@ export class RegistryFailure extends Error {
     this.kind = kind;
     this.notFound = notFound;
     this.denied = denied;
+    this.statusCode = details.statusCode;
     this.advice = advice;
     this.retryAfterMs = retryAfterMs;
   }

@@ -53,7 +53,7 @@ export async function failureOf(
     const advice = 'Check the name and the tag.';
     return new RegistryFailure('missing', `not found (${said})`, { notFound: true, advice });
   }
-  if (statusCode === 401 || statusCode === 403) return deniedFailure(host, said);
+  if (statusCode === 401 || statusCode === 403) return deniedFailure(host, said, statusCode);
   if (statusCode === 407) {
     const advice =
       'Add the credentials to HTTP_PROXY or HTTPS_PROXY: http://USER:PASSWORD@HOST:PORT.';
@@ -70,16 +70,18 @@ export async function failureOf(
     : undefined;
   return new RegistryFailure('failing', `the registry returned an error: ${said}${status}`, {
     advice,
+    statusCode,
     ...details,
   });
 }
 
 /** Uses containerd's message, which users search for. */
-function deniedFailure(host: string, said: string): RegistryFailure {
+function deniedFailure(host: string, said: string, statusCode: number): RegistryFailure {
   const login = host === 'docker.io' ? 'docker login' : `docker login ${host}`;
   const rule = 'pull access denied, repository does not exist or may require authorization';
   return new RegistryFailure('missing', `${rule} (${said})`, {
     denied: true,
+    statusCode,
     advice: `Check the name; for a private image, log in (${login}) or specify an imagePullSecret.`,
   });
 }
