@@ -66,7 +66,7 @@ install_for_pods() {
   debian ip:iproute2 nft:nftables unshare:util-linux newuidmap:uidmap script:bsdutils pgrep:procps hostname:hostname \
     mkfs.ext4:e2fsprogs mkfs.xfs:xfsprogs git:git curl:curl jq:jq openssl:openssl socat:socat \
     busybox:busybox-static redis-server:redis-server /usr/lib/postgresql:postgresql patroni:patroni \
-    "/usr/lib/$(uname -m)-linux-gnu/libnss_wrapper.so":libnss-wrapper &&
+    "/usr/lib/$(uname -m)-linux-gnu/libnss_wrapper.so":libnss-wrapper gcc:gcc /usr/include/netdb.h:libc6-dev &&
     conda_program kubectl kubernetes-client=1.34 'Client Version: v1\.34\.' version --client &&
     conda_program helm 'kubernetes-helm=4' '^v4\.' version --short
 }

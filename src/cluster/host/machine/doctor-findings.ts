@@ -70,8 +70,18 @@ const PACKAGES: Readonly<Record<string, string>> = {
 };
 const OTHER_NAMES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   apk: { uidmap: 'shadow-uidmap', 'libc6-dev': 'musl-dev', 'libnss-wrapper': 'nss_wrapper' },
-  dnf: { iproute2: 'iproute', uidmap: 'shadow-utils', 'libc6-dev': 'glibc-devel', 'libnss-wrapper': 'nss_wrapper' },
-  pacman: { uidmap: 'shadow', hostname: 'inetutils', 'libc6-dev': 'glibc', 'libnss-wrapper': 'nss_wrapper' },
+  dnf: {
+    iproute2: 'iproute',
+    uidmap: 'shadow-utils',
+    'libc6-dev': 'glibc-devel',
+    'libnss-wrapper': 'nss_wrapper',
+  },
+  pacman: {
+    uidmap: 'shadow',
+    hostname: 'inetutils',
+    'libc6-dev': 'glibc',
+    'libnss-wrapper': 'nss_wrapper',
+  },
   zypper: { uidmap: 'shadow', 'libc6-dev': 'glibc-devel', 'libnss-wrapper': 'nss_wrapper' },
 };
 const INSTALL = {
@@ -150,7 +160,10 @@ const missingCompiler: Look = ({ sandbox, hasResolver, hasNssWrapper, ...facts }
   }
   return {
     problem: `${cause} cannot resolve the DNS names of other pods`,
-    remedies: [compiler, `${install(facts, ['libnss-wrapper'])}   # only without a compiler: it ${risk}`],
+    remedies: [
+      compiler,
+      `${install(facts, ['libnss-wrapper'])}   # only without a compiler: it ${risk}`,
+    ],
   };
 };
 

@@ -6,7 +6,10 @@ import { afterAll, expect, test } from 'vitest';
 import { addressRecord } from '../../net/dns/plan/record.ts';
 import { namespaceRecords } from '../../net/dns/plan/service-records.ts';
 import { hostsText } from '../../node/runtime/process/hosts-text.ts';
-import { findNssWrapper, resolverVariables } from '../../node/runtime/process/resolver-variables.ts';
+import {
+  findNssWrapper,
+  resolverVariables,
+} from '../../node/runtime/process/resolver-variables.ts';
 import { writeHostsFiles } from './hosts-mirror.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ordinal-hosts-'));

@@ -3,6 +3,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { machine } from 'node:os';
 import { join } from 'node:path';
+import { systemClock } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { readTextOrEmpty } from '../../../core/base/read-or-empty.ts';
 import { cacheDirectory, readCache, writeCache } from '../directory/cache-directory.ts';
@@ -16,10 +17,11 @@ const SYSTEM_CACHE = '/var/cache/ordinal';
 const libraryKey = () =>
   `resolver-${contentHash([resolverSource(), machine(), readTextOrEmpty('/etc/os-release')].join())}.so`;
 
-/** A failure counts until the compiler changes, or the headers of the C library are installed. */
+/** A failure counts for the day, unless the compiler changes or the C headers are installed. */
 function failureKey(compiler: string): string {
   const tools = [compiler, statSync(compiler).mtimeMs, existsSync('/usr/include/netdb.h')];
-  return `resolver-${contentHash([libraryKey(), ...tools].join())}.failed`;
+  const day = new Date(systemClock.now()).toDateString();
+  return `resolver-${contentHash([libraryKey(), ...tools, day].join())}.failed`;
 }
 
 /** Whether the resolver has been built, or there is a compiler with which that has not failed. */
