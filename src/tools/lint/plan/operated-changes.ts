@@ -1,5 +1,6 @@
 // Compares two versions of the custom resources of databases, by the catalog's rows for operators.
 import { compareQuantities, parseQuantity } from '../../../core/api/meta/quantity.ts';
+import { jsonText } from '../../../core/api/meta/exact-json.ts';
 import type { Json, KubernetesObject } from '../../../core/api/meta/object.ts';
 import {
   fieldsAt,
@@ -39,8 +40,9 @@ export function fieldProblems(change: Change, conditions: readonly FieldRule['wh
 
 function problemsOf(rule: FieldRule, { operator, old, next }: OperatedChange): Problem[] {
   return rule.fields.flatMap((field) => {
-    const present = fieldsAt(next, field);
-    const former = [...fieldsAt(old, field)];
+    const valuesOf = rule.when === 'changes' ? wholeValuesAt : fieldsAt;
+    const present = valuesOf(next, field);
+    const former = [...valuesOf(old, field)];
     const isFatal = rule.needsOne && !former.some(([path]) => present.has(path));
     return former.flatMap(([path, from]): Problem | [] => {
       const to = present.get(path);
@@ -56,6 +58,13 @@ function problemsOf(rule: FieldRule, { operator, old, next }: OperatedChange): P
       };
     });
   });
+}
+
+/** A list counts as one value, so that an added or removed item is a change too. */
+function wholeValuesAt(object: KubernetesObject, field: string): Map<string, Json> {
+  const found = [...fieldsAt(object, field.replace(/\[\]$/, ''))];
+  const whole = (value: Json) => (Array.isArray(value) ? jsonText(value) : value);
+  return new Map(found.map(([path, value]) => [path, whole(value)]));
 }
 
 const APPLIES: Record<FieldRule['when'], (from: Json, to: Json | undefined) => boolean> = {

@@ -3,6 +3,7 @@ import {
   fieldsAt,
   conditionHolds,
   operatedVersionOf,
+  scalarText,
 } from '../../../catalog/plan/operated-store.ts';
 import {
   OPERATOR_REJECTS,
@@ -13,10 +14,12 @@ import {
   adviceFor,
   isBefore,
   judgeVersions,
+  parseVersion,
   versionTexts,
   type UpgradeVerdict,
   type Version,
 } from '../../../catalog/plan/versions.ts';
+import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { Change, Rule } from '../change.ts';
 import type { Problem } from '../finding.ts';
 import { operatedChanges, type OperatedChange } from '../operated-changes.ts';
@@ -47,8 +50,7 @@ function problemOf(pair: OperatedChange, change: Change): Problem | undefined {
     };
   }
   const own = verdict.kind === 'downgrade' ? operator.onDowngrade : upgradeReaction(operator, to);
-  const reaction =
-    own ?? (operator.guardsVersion && verdict.isCertain ? OPERATOR_REJECTS : undefined);
+  const reaction = operator.guardsVersion ? guardReaction(pair, { verdict, from, to, own }) : own;
   const advice = { how: reaction?.advice ?? operatedAdvice(pair, verdict) };
   const found = { ...about, steps: [keep, advice] };
   if (reaction) {
@@ -62,6 +64,48 @@ function problemOf(pair: OperatedChange, change: Change): Problem | undefined {
     severity: verdict.isCertain && help === undefined ? 'error' : 'warning',
     message: `${what}, which ${verdict.effect}.${help ?? alone}`,
   };
+}
+
+interface VersionChange {
+  readonly verdict: UpgradeVerdict;
+  readonly from: Version;
+  readonly to: Version;
+  /** What the catalog says about the operator. */
+  readonly own: OperatorReaction | undefined;
+}
+
+/** Such an operator looks at the data, of which the manifests may show the compatibility version. */
+function guardReaction(
+  { old, next }: OperatedChange,
+  { verdict, from, to, own }: VersionChange,
+): OperatorReaction | undefined {
+  const [present, wanted] = [old, next].map(compatibilityVersionOf);
+  // It changes the compatibility version first if both releases support the new one.
+  const changesFirst = wanted !== undefined && supports(from, wanted) && supports(to, wanted);
+  if (present !== undefined && !supports(to, present) && !changesFirst) {
+    const effect = `rejects that while the data has the featureCompatibilityVersion ${present}`;
+    return { ...own, severity: 'error', effect };
+  }
+  if (own || !verdict.isCertain) return own;
+  if (verdict.kind !== 'unprepared') return OPERATOR_REJECTS;
+  return {
+    severity: 'warning',
+    effect: `carries that out if the data has the featureCompatibilityVersion ${from[0]}.0, and otherwise changes no member`,
+    advice: 'Take a backup first, because it is the only supported way back.',
+  };
+}
+
+function compatibilityVersionOf(object: KubernetesObject): string | undefined {
+  const [value] = fieldsAt(object, 'spec.featureCompatibilityVersion').values();
+  const text = scalarText(value) ?? '';
+  return /^\d+\.\d$/.test(text) ? text : undefined;
+}
+
+/** MongoDB 8.0 opens the data of 7.x and 8.0, and 8.3 only that of 8.x. */
+function supports(release: Version, compatibilityVersion: string): boolean {
+  const [major = 0, minor = 0] = release;
+  const [dataMajor = 0] = parseVersion(compatibilityVersion);
+  return dataMajor >= (minor > 0 ? major : major - 1) && !isBefore(release, compatibilityVersion);
 }
 
 function upgradeReaction(operator: Operator, to: Version): OperatorReaction | undefined {
