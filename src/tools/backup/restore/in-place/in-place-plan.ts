@@ -111,7 +111,7 @@ export async function planInPlace(
   for (const one of operated) await checkDatabase(client, one, work);
   const added = operated.flatMap((one) => surplusMembers(one, { view, members }));
   const plan = { workloads, missing, members: [...members, ...added], operated };
-  if (!isOfClaim) refuseNewerData({ ...plan, view, refuse }, backup, work);
+  if (!isOfClaim) refuseNewerData({ ...plan, view, refuse, subject }, backup, work);
   else if (workloads.some((one) => isSet(one) && (one.spec?.replicas ?? 1) > 1))
     work.warn(`only PVC ${subject.name} is restored; members that replicate undo this or diverge`);
   refuseOtherPods({ ...plan, view, refuse, subject }, stored);
@@ -175,6 +175,7 @@ function refuseMembersElsewhere(workload: KubernetesObject, refuse: Refuse): voi
 interface PlanCheckContext extends InPlacePlan {
   readonly view: NamespaceView;
   readonly refuse: Refuse;
+  readonly subject: SetName;
 }
 
 const restoredNames = ({ members }: InPlacePlan) =>
@@ -186,17 +187,27 @@ const restoredNames = ({ members }: InPlacePlan) =>
  * Refuses the restore if an active member has a PVC that is not in the backup. That member would
  * replicate its newer data back to the restored members.
  */
-function refuseNewerData(
+export function refuseNewerData(
   plan: PlanCheckContext,
-  { info }: ReadBackup,
-  { warn }: OperationContext,
+  { info }: Pick<ReadBackup, 'info'>,
+  { warn }: Pick<OperationContext, 'warn'>,
 ): void {
-  const { workloads, view, refuse } = plan;
+  const { workloads, view, refuse, subject } = plan;
   const sets = workloads.filter(isSet);
   const restored = restoredNames(plan);
-  const rest = view.claims.filter((claim) => !restored.includes(nameOf(claim)));
-  // These PVCs were created by the restore that is now being undone, so they had no previous data
-  // to store.
+  const templates = workloads.flatMap(namedPodTemplatesOf).map(([, template]) => template);
+  const isNamed = (claim: KubernetesObject) =>
+    templates.some((template) => namedClaims(template).has(nameOf(claim)));
+  const rest = view.claims
+    .filter((claim) => !restored.includes(nameOf(claim)))
+    .filter(
+      (claim) =>
+        subject.kind === 'Namespace' ||
+        isNamed(claim) ||
+        sets.some((set) => isMemberClaim(claim, set)),
+    );
+  // These PVCs were created from the backup whose restore is now being undone, so they had no
+  // previous data to store.
   const recreated = rest.filter(
     (claim) =>
       info.previous &&
@@ -219,15 +230,12 @@ function refuseNewerData(
       'choose another backup. Or store the present data with `ordinal backup`, scale these members away, and restore the earlier backup by its name. Scaling down can delete their PVCs, and undoing the restore does not bring those back',
     );
   if (recreated.length > 0)
-    warn(`${lacks(recreated)}, which had none then; it keeps what the restore has written`);
+    warn(`${lacks(recreated)}, which a restore has created, so it keeps its present data`);
   if (ofMembers.length > 0)
     warn(
       `${lacks(ofMembers)}; before you scale up, back them up with \`ordinal backup\` and then delete them`,
     );
-  const templates = workloads.flatMap(namedPodTemplatesOf).map(([, template]) => template);
-  const named = others.filter((claim) =>
-    templates.some((one) => namedClaims(one).has(nameOf(claim))),
-  );
+  const named = others.filter(isNamed);
   if (named.length > 0) warn(`${lacks(named)}, so it keeps its present data`);
 }
 
@@ -248,10 +256,7 @@ export function stallNote(set: AnySet): string[] {
  * Throws if a pod that the restore must not stop uses one of the PVCs. The restore stops only pods
  * that belong to the named application and that will be recreated.
  */
-function refuseOtherPods(
-  plan: PlanCheckContext & { readonly subject: SetName },
-  stored: readonly KubernetesObject[],
-): void {
+function refuseOtherPods(plan: PlanCheckContext, stored: readonly KubernetesObject[]): void {
   const { workloads, view, refuse, subject } = plan;
   const claims = restoredNames(plan);
   const own = claimWorkloads(claims, { live: workloads, stored: [], pods: [] });
