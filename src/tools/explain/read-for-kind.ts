@@ -1,4 +1,5 @@
 // Reads the facts needed to explain one kind, or all kinds.
+import { claimNames } from '../../core/api/core/volume/claims-of-pod.ts';
 import type { Pod, Ingress } from '../../core/api/generated/types.ts';
 import {
   nameOf,
@@ -143,8 +144,11 @@ const WITH_CLAIMS: readonly (ExplainedKind | undefined)[] = [
  * Reads the Released volumes that are retained and can be mounted. They only add notes, and few
  * users may list them, so a missing permission is not reported.
  */
-async function readReleased({ client, kind }: FactsRequest, { claims, volumes }: ClusterFacts) {
-  if (!claims?.length || !WITH_CLAIMS.includes(kind)) return undefined;
+async function readReleased({ client, kind }: FactsRequest, facts: ClusterFacts) {
+  const { claims, volumes } = facts;
+  const isAboutClaims = Boolean(claims?.length) && WITH_CLAIMS.includes(kind);
+  const mayLackClaim = facts.pods.some((pod) => !pod.spec?.nodeName && claimNames(pod).length > 0);
+  if (!isAboutClaims && !mayLackClaim) return undefined;
   const all =
     volumes ?? (await listOf(client, persistentVolumes, {}).catch(ignoring(isNotFoundOrForbidden)));
   const released = all?.filter(

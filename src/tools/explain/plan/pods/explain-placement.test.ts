@@ -181,3 +181,67 @@ it('a ReadWriteOncePod PVC that another pod uses is explained with that pod', ()
   expect(reason?.message).toContain('ReadWriteOncePod, and pod holder uses it');
   expect(reason?.opens[0]?.how).toMatch(/^stop holder/);
 });
+
+describe('the volume of a pod', () => {
+  const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }];
+  const volumeWith = (name: string, spec: object) => ({
+    apiVersion: 'v1',
+    kind: 'PersistentVolume',
+    metadata: { name },
+    spec,
+  });
+
+  it('is named before an empty PVC if it is Released', () => {
+    const releasedVolumes = [
+      volumeWith('mine', { claimRef: { namespace: 'shop', name: 'data' } }),
+      volumeWith('foreign', { claimRef: { namespace: 'other', name: 'data' } }),
+      volumeWith('unrelated', { claimRef: { namespace: 'shop', name: 'logs' } }),
+    ];
+    const [reason] = explain({ volumes }, { releasedVolumes });
+    expect(reason?.opens).toEqual([
+      {
+        how: expect.stringContaining('PersistentVolume mine is Released'),
+        commands: ['ordinal reassign pv/mine --to data -n shop'],
+      },
+      { how: expect.stringContaining('empty volume instead'), commands: [] },
+    ]);
+  });
+
+  /** The volume is on node a, and the pod may run only on node b. */
+  function remedyWith({ mode = 'Immediate', isReady = true, key = 'kubernetes.io/hostname' }) {
+    const matchExpressions = [{ key, operator: 'In', values: ['a'] }];
+    const nodeAffinity = { required: { nodeSelectorTerms: [{ matchExpressions }] } };
+    const holder = buildNode('a', { labels: { zone: 'a' } });
+    const conditions = [{ type: 'Ready', status: isReady ? 'True' : 'Unknown' }];
+    const annotations = { 'pv.kubernetes.io/bind-completed': 'yes' };
+    const claim: PersistentVolumeClaim = {
+      apiVersion: 'v1',
+      kind: 'PersistentVolumeClaim',
+      metadata: { name: 'data', namespace: 'shop', annotations },
+      spec: { volumeName: 'pv' },
+      status: { phase: 'Bound' },
+    };
+    const storageClass = { metadata: { name: 'fast' }, volumeBindingMode: mode } as StorageClass;
+    const [reason] = explain(
+      { volumes, nodeSelector: { 'kubernetes.io/hostname': 'b' } },
+      {
+        nodes: [{ ...holder, status: { ...holder.status, conditions } }, buildNode('b')],
+        claims: [claim],
+        volumes: [volumeWith('pv', { storageClassName: 'fast', nodeAffinity })],
+        storageClasses: [storageClass],
+      },
+    );
+    return reason?.opens[0]?.how;
+  }
+
+  it('on a healthy node is blamed on its class only if that binds immediately', () => {
+    expect(remedyWith({})).toMatch(/run on a, .*StorageClass fast .*WaitForFirstConsumer/);
+    expect(remedyWith({ mode: 'WaitForFirstConsumer' })).toMatch(/run on a, where its volume is$/);
+  });
+
+  it('is a reason to delete a Node only if it is tied to one that is not ready', () => {
+    expect(remedyWith({ isReady: false })).toContain('delete the Node');
+    expect(remedyWith({})).not.toContain('delete');
+    expect(remedyWith({ isReady: false, key: 'zone' })).not.toContain('delete');
+  });
+});

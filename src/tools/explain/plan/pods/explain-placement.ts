@@ -28,6 +28,7 @@ import {
 } from '../../../../core/api/ordinal/restore-blocker.ts';
 import { countWithNoun } from '../../../../core/base/pure/text.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
+import { explainMissingClaim } from '../volumes/missing-claim.ts';
 import { explainClaim } from '../volumes/explain-claim.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { kubectl, plainKubectl, whyCommand } from '../command.ts';
@@ -147,11 +148,7 @@ function explainClaims(pod: Pod, facts: ClusterFacts): Reason[] {
         ...recoveries,
       });
     }
-    return makeReason('ClaimMissing', {
-      message: `PVC ${name} does not exist`,
-      since: pod.metadata.creationTimestamp,
-      opens: 'create the PVC; a set creates only the PVCs of its volumeClaimTemplates',
-    });
+    return explainMissingClaim(pod, name, facts);
   });
 }
 
@@ -164,7 +161,7 @@ function explainNodes(pod: Pod, facts: ClusterFacts): Reason {
   if (view && decision && !decision.node) {
     const own = schedulerPodInfo(pod);
     if (decision.unfit.length > 0)
-      return explainRefusal(own, lastingCauses(pod, decision.unfit, view), since);
+      return explainRefusal(own, lastingCauses(pod, decision.unfit, view), { facts, since });
     return makeReason('NoNodeFits', {
       message: decision.message.replace(/\.$/, ''),
       since,
@@ -216,11 +213,11 @@ function lastingCauses(pod: Pod, unfit: readonly UnfitNode[], view: ClusterView)
 }
 
 function explainRefusal(
-  facts: SchedulerPodInfo,
+  pod: SchedulerPodInfo,
   unfit: readonly UnfitNode[],
-  since: string | undefined,
+  { facts, since }: { facts: ClusterFacts; since?: string | undefined },
 ): Reason {
-  const parts = explainUnfitNodes(facts, unfit);
+  const parts = explainUnfitNodes(pod, unfit, facts);
   const isCordoned = isOnlyCordoned(unfit);
   const ways = isCordoned ? parts.filter(({ command }) => command) : parts;
   return makeReason('NoNodeFits', {
@@ -303,7 +300,7 @@ export function createSchedulingSimulator(facts: ClusterFacts): SchedulingSimula
     // PVCs that are created with the pod get their volumes wherever it is scheduled.
     const decision = chooseNode({ ...own, claims: own.claims.filter(isThere) }, view);
     if (!decision.node) {
-      return decision.unfit.length > 0 ? explainRefusal(own, decision.unfit, undefined) : undefined;
+      return decision.unfit.length > 0 ? explainRefusal(own, decision.unfit, { facts }) : undefined;
     }
     const spec = { containers: [], ...pod.spec, nodeName: decision.node.name };
     on.setPod({ ...pod, spec });

@@ -19,6 +19,8 @@ import {
 import { VOLUME_NODE_AFFINITY_MISMATCH } from '../../../../cluster/controllers/scheduler/plan/pod-volumes.ts';
 import { forbiddingTaint } from '../../../../core/workload/plan/taints.ts';
 import { type Command, plainKubectl } from '../command.ts';
+import type { ClusterFacts } from '../facts.ts';
+import { unreachableVolumeRemedy } from './volume-reach.ts';
 import { lastApplied } from '../../../../core/api/meta/patch/last-applied.ts';
 
 export interface UnfitNodesReason {
@@ -52,6 +54,7 @@ export function isOnlyCordoned(unfit: readonly UnfitNode[]): boolean {
 export function explainUnfitNodes(
   pod: SchedulerPodInfo,
   unfit: readonly UnfitNode[],
+  facts: ClusterFacts,
 ): UnfitNodesReason[] {
   const groups = new Map<string, SchedulerNodeInfo[]>();
   for (const { node, reasons } of unfit) {
@@ -59,7 +62,14 @@ export function explainUnfitNodes(
   }
   return [...groups]
     .toSorted(([, left], [, right]) => right.length - left.length)
-    .map(([reason, nodes]) => explainGroup(pod, reason, nodes));
+    .map(([reason, nodes]) =>
+      reason === VOLUME_NODE_AFFINITY_MISMATCH
+        ? {
+            text: `${namesOf(nodes)} cannot access its volume, which is on another node`,
+            remedy: unreachableVolumeRemedy(pod.pod, facts),
+          }
+        : explainGroup(pod, reason, nodes),
+    );
 }
 
 function explainGroup(
@@ -104,13 +114,6 @@ function explainGroup(
       };
     case PORTS_TAKEN:
       return explainTakenPort(pod, nodes);
-    case VOLUME_NODE_AFFINITY_MISMATCH:
-      return {
-        text: `${names} cannot access its volume, which is on another node`,
-        remedy:
-          'make the node that has the volume available; if that ' +
-          'node is permanently gone, delete the Node, and then restore or replace the member',
-      };
     default:
       return { text: `${names}: ${reason}`, remedy: 'provide a node without this restriction' };
   }
