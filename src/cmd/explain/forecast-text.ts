@@ -62,15 +62,17 @@ function valueText(value: Json | undefined): string {
 
 function rolloutLines(rollout: Rollout<string>, isAround: boolean): string[] {
   const { steps, replicas, leastAvailable, takesMs, isMeasured, stuck } = rollout;
-  const { newClaims, grownClaims, migratedClaims, mayRestart, runsHooks } = rollout;
+  const { newClaims, grownClaims, migratedClaims, mayRestart, runsHooks, waitingRemovals } =
+    rollout;
   const end = rollout.reachesEnd
     ? `done in ${aboutText(takesMs)}`
     : 'the rollout will not complete';
-  const isQuiet = steps.length === 0 && mayRestart.length === 0;
+  const isQuiet = steps.length === 0 && mayRestart.length === 0 && !waitingRemovals;
   const untouched = rollout.reachesEnd ? '  no pod is affected' : '  no pod is affected for now';
   const quiet = isAround ? '  after these steps, the set restarts no pod' : untouched;
   const lines = isQuiet ? [quiet] : stepLines(steps);
   if (isAround && !isQuiet) lines.unshift('  after these steps:');
+  if (waitingRemovals) lines.push(`  the scale-down waits to remove ${listText(waitingRemovals)}`);
   if (newClaims.length > 0) lines.push(`  new PVCs: ${listText(newClaims)}`);
   if (grownClaims.length > 0) lines.push(`  PVCs to expand: ${listText(grownClaims)}`);
   if (mayRestart.length > 0) {

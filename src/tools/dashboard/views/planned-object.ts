@@ -43,7 +43,7 @@ function valueText(value: Json | undefined): string {
 }
 
 function rolloutNotes(rollout: Rollout<string>, isNew: boolean): string[] {
-  const { steps, takesMs, reachesEnd, isMeasured } = rollout;
+  const { steps, takesMs, reachesEnd, isMeasured, waitingRemovals } = rollout;
   const listed = (what: string, names: readonly string[]) =>
     names.length > 0 && `${what}: ${names.join(', ')}`;
   const moves = steps.length > 0;
@@ -51,7 +51,8 @@ function rolloutNotes(rollout: Rollout<string>, isNew: boolean): string[] {
   const stops = steps.some(({ does }) => does === 'restart' || does === 'end');
   const time = takesMs < 1000 ? 'less than 1s' : `about ${durationText(takesMs)}`;
   return [
-    !moves && !mayMove && 'no pod is affected',
+    !moves && !mayMove && !waitingRemovals && 'no pod is affected',
+    listed('pods that the scale-down waits to remove', waitingRemovals ?? []),
     listed('pods that restart if their file systems cannot grow while mounted', rollout.mayRestart),
     (moves || mayMove) && !isNew && availabilityText(rollout),
     moves && reachesEnd && isMeasured.start && `done in ${time}`,

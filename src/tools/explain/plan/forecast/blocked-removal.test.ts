@@ -20,8 +20,26 @@ it('plan and why say that a scale-down waits until a remaining member is ready',
     pods: [broken, memberOf(live, 1), memberOf(live, 2)],
     revisions: [{ ...NEW_REVISION, metadata, data: revisionData(live) }],
   });
-  const planned = forecastSet({ live, wanted }, facts).rollout.stuck.map(({ how }) => how);
+  const { rollout } = forecastSet({ live, wanted }, facts);
+  expect(rollout).toMatchObject({ reachesEnd: false, waitingRemovals: ['web-1', 'web-2'] });
+  const planned = rollout.stuck.map(({ how }) => how);
   expect(planned).toContain('web-1…2 will be removed once web-0 is ready');
   const [, others] = explainSet(wanted, facts).members;
   expect(others?.waits[0]?.message).toContain('removed once web-0 is ready');
+});
+
+it('a scale-down of a healthy set does not wait', () => {
+  const live = withObservedStatus(buildSet());
+  const wanted = { ...live, spec: { ...live.spec, replicas: 1 } } as StatefulSet;
+  const metadata = { name: 'web-new', labels: { app: 'web' } };
+  const facts = buildFacts({
+    pods: [0, 1, 2].map((ordinal) => memberOf(live, ordinal)),
+    revisions: [{ ...NEW_REVISION, metadata, data: revisionData(live) }],
+  });
+  const { rollout } = forecastSet({ live, wanted }, facts);
+  expect([rollout.reachesEnd, rollout.waitingRemovals, rollout.stuck]).toEqual([
+    true,
+    undefined,
+    [],
+  ]);
 });

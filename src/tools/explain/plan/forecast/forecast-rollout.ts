@@ -8,6 +8,8 @@ import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { limitFaults } from '../../../../core/api/ordinal/set-limits.ts';
 import { explainWait } from '../sets/explain-gate.ts';
 import type { Snapshot, Wait } from '../../../../statefulset/controller/plan/snapshot.ts';
+import { ordinalOf } from '../../../../statefulset/controller/plan/identity.ts';
+import { isSurgeMember } from '../../../../statefulset/controller/plan/rollout/surge.ts';
 import { snapshotOf } from '../sets/engine-view.ts';
 import { isLeavingWait, stepsForFailingLeave } from '../sets/explain-leaving.ts';
 import { createSchedulingSimulator } from '../pods/explain-placement.ts';
@@ -48,6 +50,8 @@ export interface Rollout<C = Command> {
   readonly runsHooks: boolean;
   /** False if the rollout stops at a pod that does not become ready. */
   readonly reachesEnd: boolean;
+  /** The pods that a scale-down does not remove for now. `stuck` says what they wait for. */
+  readonly waitingRemovals?: readonly string[];
   /** The steps for pods that the rollout cannot reach without intervention. */
   readonly stuck: readonly Step<C>[];
 }
@@ -125,6 +129,8 @@ export function rolloutOf(
   );
   const mayRestart = [...running, ...returning];
   const reverts = new Map(explainTemplateReverts(snapshot));
+  const waitingRemovals = waitingRemovalsOf(set, seen.pods);
+  const isBlocked = left.length > 0 || seen.blocked.size > 0 || seen.waits.some(isLeavingWait);
   const rollout: Rollout = {
     steps: seen.steps,
     leastAvailable: Math.min(seen.leastAvailable, leastDuringRestarts(set, mayRestart.length)),
@@ -136,7 +142,8 @@ export function rolloutOf(
     mayRestart,
     migratedClaims: seen.migratedClaims,
     runsHooks: seen.runsHooks,
-    reachesEnd: left.length === 0 && seen.blocked.size === 0 && !seen.waits.some(isLeavingWait),
+    reachesEnd: !isBlocked && waitingRemovals.length === 0,
+    ...(waitingRemovals.length > 0 && { waitingRemovals }),
     stuck: [
       ...left.map((pod) => stepForBroken(pod, snapshot)),
       ...seen.waits.flatMap((wait) => blockedRemoval(snapshot, wait)),
@@ -198,16 +205,25 @@ function stepForBlocked([podName, { reason, message, opens }]: [string, Reason])
   return { how: `${podName} ${what}: ${message}. To fix this: ${remedies}`, commands };
 }
 
-/** Explains the members that a scale-down cannot remove, because a remaining one is not ready. */
-function blockedRemoval({ set }: Snapshot, { gate, ordinals, object, waitsFor }: Wait): Step[] {
-  if (gate !== 'SlotsFirst') return [];
-  const who = ordinals ? rangeText(set, ordinals) : objectDisplayName(object);
-  return [
-    {
-      how: `${who} will be removed once ${objectDisplayName(waitsFor.object)} is ready`,
-      commands: [],
-    },
-  ];
+function waitingRemovalsOf(set: AnySet, remaining: readonly Pod[]): string[] {
+  const { indexOf } = desiredOrdinals(set);
+  return remaining.filter((pod) => indexOf(ordinalOf(pod)) < 0 && !isSurgeMember(pod)).map(nameOf);
+}
+
+/** Explains what the members that a scale-down cannot remove wait for. */
+function blockedRemoval(snapshot: Snapshot, wait: Wait): Step[] {
+  const { set } = snapshot;
+  const { gate, ordinals, waitsFor } = wait;
+  if (!ordinals || desiredOrdinals(set).indexOf(ordinals.first) >= 0) return [];
+  const hasOwnStep = isLeavingWait(wait) || HOLDS.includes(gate);
+  if (hasOwnStep || gate === 'HigherCondemned') return [];
+  const who = rangeText(set, ordinals);
+  if (gate === 'SlotsFirst') {
+    const how = `${who} will be removed once ${objectDisplayName(waitsFor.object)} is ready`;
+    return [{ how, commands: [] }];
+  }
+  const reason = explainWait(snapshot, wait);
+  return reason ? [{ how: `${who}: ${reason.message}`, commands: [] }] : [];
 }
 
 const rangeText = (set: AnySet, { first, last }: NonNullable<Wait['ordinals']>) =>
