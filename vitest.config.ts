@@ -13,7 +13,10 @@ const UNITS_ALONE = [
 ];
 
 /** They are in test/, and quick enough to run with the unit tests. */
-const QUICK = ['test/{repository,budget}/*.test.ts', 'test/controllers/stored-data.test.ts'];
+const QUICK = [
+  'test/{repository,budget}/*.test.ts',
+  'test/controllers/{changed-config,operator-guide-edits,stored-data}.test.ts',
+];
 
 /** Each needs a process of its own. CI's ordinary run leaves them out. */
 const LONG_ALONE = [

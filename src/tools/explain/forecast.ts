@@ -10,6 +10,8 @@ import type { Client } from '../../core/client/client.ts';
 import { STATEFUL_SETS } from '../../statefulset/controller/set-kind.ts';
 import { changedFields, type FieldChange } from '../../core/api/meta/changed-fields.ts';
 import { notesOnNewBudget } from './forecast-budget.ts';
+import { changedConfigKeys, withRestartWarnings } from './forecast-restarts.ts';
+import type { ConfigKey } from './plan/forecast/start-time-config.ts';
 import { withLostDatabases } from './forecast-stops.ts';
 import { terminatingClaimWarnings } from './plan/volumes/deleted-claims.ts';
 import type { SetForecast } from './plan/forecast/forecast-set.ts';
@@ -89,6 +91,7 @@ export async function forecast(
   const { clock, namespace, writeStep: write = writeStep, foresee } = options;
   const kinds = new KindFinder(client);
   const forecasts: Forecast[] = [];
+  const changedConfigs = new Map<Forecast, readonly ConfigKey[]>();
   for (const manifest of manifests) {
     const kind = await kinds.find(manifest);
     const known = { object: `${manifest.kind}/${nameOf(manifest)}` };
@@ -108,14 +111,13 @@ export async function forecast(
         onUnfinished: options.onUnfinished,
         hasNewSchema: hasNewSchema(manifest, kind, forecasts),
       };
-      const { sets = [], ...alone } = await forecastOne(manifest, target);
+      const { sets = [], configKeys, ...alone } = await forecastOne(manifest, target);
       const own = afterEarlier(alone, forecasts);
       const ofSets =
         (await forecast(client, sets, { ...options, ...place }).catch(options.onUnfinished)) ?? [];
-      forecasts.push(
-        { ...known, ...place, ...own, ...writeNotes(own, write) },
-        ...ofSets.filter(({ change }) => change !== 'none'),
-      );
+      const written = { ...known, ...place, ...own, ...writeNotes(own, write) };
+      if (configKeys) changedConfigs.set(written, configKeys);
+      forecasts.push(written, ...ofSets.filter(({ change }) => change !== 'none'));
       continue;
     }
     const served = await kinds.kindsIn(manifest.apiVersion);
@@ -126,7 +128,8 @@ export async function forecast(
       : ({ change: 'create', untried } as const);
     forecasts.push({ ...known, ...verdict, fields: [] });
   }
-  return forecasts;
+  const { pruned = [] } = options;
+  return await withRestartWarnings(forecasts, changedConfigs, { client, write, pruned });
 }
 
 /** Whether the manifests change the object's CRD, which the dry run cannot take into account. */
@@ -170,7 +173,11 @@ interface Target {
   readonly hasNewSchema: boolean;
 }
 
-type OwnForecast = Omit<Forecast, 'object' | 'namespace'> & Partial<Pick<OperatorForecast, 'sets'>>;
+interface OwnForecast extends Omit<Forecast, 'object' | 'namespace'> {
+  readonly sets?: OperatorForecast['sets'];
+  /** The changed keys of a ConfigMap or a Secret. */
+  readonly configKeys?: readonly ConfigKey[];
+}
 
 async function forecastOne(manifest: KubernetesObject, target: Target): Promise<OwnForecast> {
   const { kind, namespace, clock, given } = target;
@@ -187,6 +194,8 @@ async function forecastOne(manifest: KubernetesObject, target: Target): Promise<
     ...(refusal === undefined ? {} : { refusal }),
     ...(untried === undefined ? {} : { untried }),
   };
+  const configKeys = live && known.change === 'update' ? changedConfigKeys(live, wanted) : [];
+  if (configKeys.length > 0) return { ...known, configKeys };
   const tried = { ...attempt, live, wanted, placed, path, changes, known };
   return (await forecastEffects(tried, target).catch(target.onUnfinished)) ?? known;
 }
