@@ -14,11 +14,13 @@ import { abandonedMigration } from './migration-problems.ts';
 import { otherCommands } from './other-commands.ts';
 import { otherKinds } from './other-kinds.ts';
 import { expectAdviceToEnd } from './advice-ends.ts';
+import { changedConfig, misplacedVolumes, waitingScaleDown } from './ordinary-mistakes.ts';
 import { restoreRefusals } from './restore-refusals.ts';
 
 export const problems: readonly Problem[] = [
   ...databaseProblems,
   ...volumeProblems,
+  ...misplacedVolumes,
   abandonedMigration,
   ...setProblems,
   ...leaveProblems,
@@ -38,6 +40,8 @@ const rows: readonly Row[] = [
   })),
   changeOfKind,
   renamedTemplate,
+  changedConfig,
+  waitingScaleDown,
   ...otherCommands,
   ...restoreRefusals,
   ...otherKinds,
