@@ -82,7 +82,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     'ordinal backup list /mnt/backups',
     'ordinal backup list /mnt/backups sts/web --max-age 26h --output json',
   ],
-  'backup verify': ['ordinal backup verify /mnt/backups sts/db --run pg_isready'],
+  'backup verify': [`ordinal backup verify /mnt/backups sts/web --run 'test -s /data/index.html'`],
   'backup files': ['ordinal backup files /mnt/backups sts/web'],
   'backup extract': [
     'ordinal backup extract /mnt/backups sts/web --to out --path data-web-0/index.html',
