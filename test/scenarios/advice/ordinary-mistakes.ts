@@ -45,7 +45,8 @@ export const waitingScaleDown: Scenario = {
     await namespace.kubectl('wait', 'pod/db-0', '--for=condition=Ready=false', '--timeout=120s');
     const file = saveManifest(stage, { spec: { replicas: 1 } });
     const { stdout } = await runOrdinal(stage, 'plan', '-f', file);
-    expect(stdout).toMatch(/the scale-down waits.*\n.*db-1 will be removed once db-0 is ready/);
+    expect(stdout).toContain('the scale-down waits to remove db-1');
+    expect(stdout).toContain('db-1 will be removed once db-0 is ready');
     expect(stdout).not.toContain('no pod is affected');
     await namespace.kubectl('apply', '-f', file);
     await namespace.kubectl('wait', db.word, '--for=jsonpath={.status.observedGeneration}=2');
