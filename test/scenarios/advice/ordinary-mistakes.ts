@@ -77,7 +77,7 @@ const releasedVolume: Problem = {
   solved: ({ db }) => db.running([0]),
 };
 
-/** Creates a class of the cluster's local volumes whose name is that of the namespace and `mode`. */
+/** Creates a class of local volumes with this binding mode, and returns claims that use it. */
 async function createClass({ cluster, namespace }: Stage, mode: string, more: object = {}) {
   const text = await cluster.api.kubectl(['get', 'storageclass', cluster.localClass, '-o=json']);
   const metadata = { name: `${namespace.name}-${mode.toLowerCase()}` };

@@ -129,7 +129,9 @@ async function fromEngine(base: BaseImage, command?: EngineCommand): Promise<Nod
 }
 
 function programFiles(root: string): Record<string, string> {
-  const bundles = readdirSync(join(root, 'dist')).filter((file) => /\.(cjs|txt|json)$/.test(file));
+  const bundles = readdirSync(join(root, 'dist')).filter((file) =>
+    /\.(c|cjs|txt|json)$/.test(file),
+  );
   const paths = [
     'bin/ordinal.js',
     'bin/package.json',

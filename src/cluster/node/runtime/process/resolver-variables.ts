@@ -16,7 +16,7 @@ export function findNssWrapper(): string | undefined {
 /** Each namespace has its own hosts file, because it has its own short names. */
 export const hostsFolder = (runtimeDirectory: string): string => join(runtimeDirectory, 'hosts');
 
-/** Replaces the file in one step, and only if it differs, because libnss_wrapper then reloads it. */
+/** Replaces the file in one step, and only if it differs, because libnss_wrapper reloads it. */
 export function writeHostsFile(path: string, text: string): void {
   if (readTextOrEmpty(path) === text) return;
   mkdirSync(dirname(path), { recursive: true });

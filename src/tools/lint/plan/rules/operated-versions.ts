@@ -74,7 +74,7 @@ interface VersionChange {
   readonly own: OperatorReaction | undefined;
 }
 
-/** Such an operator looks at the data, of which the manifests may show the compatibility version. */
+/** Such an operator goes by the data's compatibility version, which the manifests may show. */
 function guardReaction(
   { old, next }: OperatedChange,
   { verdict, from, to, own }: VersionChange,
