@@ -64,9 +64,8 @@ function rolloutLines(rollout: Rollout<string>, isAround: boolean): string[] {
   const { steps, replicas, leastAvailable, takesMs, isMeasured, stuck } = rollout;
   const { newClaims, grownClaims, migratedClaims, mayRestart, runsHooks, waitingRemovals } =
     rollout;
-  const end = rollout.reachesEnd
-    ? `done in ${aboutText(takesMs)}`
-    : 'the rollout will not complete';
+  const done = `${waitingRemovals ? 'these steps take' : 'done in'} ${aboutText(takesMs)}`;
+  const end = rollout.reachesEnd ? done : 'the rollout will not complete';
   const isQuiet = steps.length === 0 && mayRestart.length === 0 && !waitingRemovals;
   const untouched = rollout.reachesEnd ? '  no pod is affected' : '  no pod is affected for now';
   const quiet = isAround ? '  after these steps, the set restarts no pod' : untouched;

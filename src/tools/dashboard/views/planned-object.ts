@@ -55,7 +55,7 @@ function rolloutNotes(rollout: Rollout<string>, isNew: boolean): string[] {
     listed('pods that the scale-down waits to remove', waitingRemovals ?? []),
     listed('pods that restart if their file systems cannot grow while mounted', rollout.mayRestart),
     (moves || mayMove) && !isNew && availabilityText(rollout),
-    moves && reachesEnd && isMeasured.start && `done in ${time}`,
+    moves && reachesEnd && !waitingRemovals && isMeasured.start && `done in ${time}`,
     !reachesEnd && 'the rollout will not complete',
     moves &&
       !isMeasured.start &&

@@ -21,7 +21,7 @@ it('plan and why say that a scale-down waits until a remaining member is ready',
     revisions: [{ ...NEW_REVISION, metadata, data: revisionData(live) }],
   });
   const { rollout } = forecastSet({ live, wanted }, facts);
-  expect(rollout).toMatchObject({ reachesEnd: false, waitingRemovals: ['web-1', 'web-2'] });
+  expect(rollout.waitingRemovals).toEqual(['web-1', 'web-2']);
   const planned = rollout.stuck.map(({ how }) => how);
   expect(planned).toContain('web-1…2 will be removed once web-0 is ready');
   const [, others] = explainSet(wanted, facts).members;

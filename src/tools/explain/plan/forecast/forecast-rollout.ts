@@ -130,7 +130,6 @@ export function rolloutOf(
   const mayRestart = [...running, ...returning];
   const reverts = new Map(explainTemplateReverts(snapshot));
   const waitingRemovals = waitingRemovalsOf(set, seen.pods);
-  const isBlocked = left.length > 0 || seen.blocked.size > 0 || seen.waits.some(isLeavingWait);
   const rollout: Rollout = {
     steps: seen.steps,
     leastAvailable: Math.min(seen.leastAvailable, leastDuringRestarts(set, mayRestart.length)),
@@ -142,7 +141,7 @@ export function rolloutOf(
     mayRestart,
     migratedClaims: seen.migratedClaims,
     runsHooks: seen.runsHooks,
-    reachesEnd: !isBlocked && waitingRemovals.length === 0,
+    reachesEnd: left.length === 0 && seen.blocked.size === 0 && !seen.waits.some(isLeavingWait),
     ...(waitingRemovals.length > 0 && { waitingRemovals }),
     stuck: [
       ...left.map((pod) => stepForBroken(pod, snapshot)),
