@@ -24,6 +24,7 @@ const FILES = [
   'sets/repelling-pods',
   'volumes/explain-claim',
   'volumes/explain-full-volume',
+  'volumes/missing-claim',
   'volumes/unbound-claim-steps',
 ];
 
