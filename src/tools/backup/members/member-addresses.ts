@@ -1,0 +1,85 @@
+// Finds the names and addresses of a set's members in their settings. Pure.
+import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { OWN_ORDINAL, ownDomainOf, ownHostOf, POD_IP } from './member-settings.ts';
+
+/**
+ * `short` is a name such as `db-0.db`, which each namespace resolves to its own pod. `qualified`
+ * also has the namespace or another domain, so it leads to the same pod from everywhere.
+ */
+export type AddressForm = 'short' | 'qualified' | 'pod-ip' | 'unknown';
+
+/** A variable that is not known, or a placeholder of `printf`. */
+const UNRESOLVED = String.raw`\$\(\([^()]{0,40}\)\)|\$\(\w+\)|\$\{[^{}]{0,40}\}|\$\w+|%[ds]`;
+/** MinIO writes a range as `{0...3}`. */
+const ORDINAL = String.raw`${OWN_ORDINAL}|\d+|\{\d+\.+\d+\}|${UNRESOLVED}`;
+const LABEL = String.raw`(?:[a-z0-9-]|${UNRESOLVED})+`;
+const FILE_NAME =
+  /\.(pem|crt|key|p12|jks|co?nf|cfg|ini|json|ya?ml|toml|xml|properties|env|sh|sql|txt|log|pid)$/;
+/** The addresses on which a server listens, and those for its clients, are not its peers'. */
+const NOT_FOR_PEERS =
+  /(listen|bind|client[-_]urls|endpoints|metrics)[\w.-]{0,40}["']?[=: ]+["']?[^\s-]\S*/gi;
+const ANNOUNCED_IP = new RegExp(
+  String.raw`(advertise|announce|broadcast|node_?name|peer|cluster|member|--uri)[\w.-]{0,40}["']?[=: ]+\S{0,200}${POD_IP}`,
+  'i',
+);
+
+interface MemberHost {
+  readonly isOwn: boolean;
+  /** The labels after the pod's name. */
+  readonly domain: readonly string[];
+}
+
+const escaped = (name: string) => name.replaceAll(/\W/g, String.raw`\$&`);
+
+/** A pod's name counts as a host name if a domain or a port follows it, and it is not in a path. */
+function memberHostsIn(settings: string, set: AnySet): MemberHost[] {
+  const pattern = new RegExp(
+    String.raw`(?<![\w.-]|[^/]/)${escaped(nameOf(set))}-(${ORDINAL})((?:\.${LABEL})+|(?=:\d))`,
+    'g',
+  );
+  return [...settings.replaceAll(/["']/g, '').matchAll(pattern)]
+    .filter(([, , domain = '']) => !FILE_NAME.test(domain))
+    .map(([, ordinal, domain = '']) => ({
+      isOwn: ordinal === OWN_ORDINAL,
+      domain: domain.split('.').slice(1),
+    }));
+}
+
+/** A member's own name, from the downward API, says nothing about the others. */
+export const namesAnotherMember = (settings: string, set: AnySet) =>
+  memberHostsIn(settings, set).some(({ isOwn }) => !isOwn);
+
+/** The form that reaches farthest, among those in which the settings give a member's address. */
+export function addressFormIn(allSettings: string, set: AnySet): AddressForm {
+  const settings = allSettings.replaceAll(NOT_FOR_PEERS, '');
+  if (ANNOUNCED_IP.test(settings)) return 'pod-ip';
+  const forms = new Set(memberHostsIn(settings, set).map((host) => formOf(host, set)));
+  if (forms.has('qualified')) return 'qualified';
+  if (forms.size > 0 && !forms.has('unknown')) return 'short';
+  // A script may put the names together from the domain of the Service.
+  const service = escaped(set.spec?.serviceName || nameOf(set));
+  const domain = new RegExp(
+    String.raw`(?<![\w-])${service}\.${escaped(namespaceOf(set))}(?![\w-])`,
+  );
+  return domain.test(settings) ? 'qualified' : 'unknown';
+}
+
+function formOf({ domain }: MemberHost, set: AnySet): AddressForm {
+  const isUnresolved = (label: string) => /[$%]/.test(label);
+  const [first = '', ...rest] = domain;
+  // The Service may have the name of the namespace, as in `etcd-0.etcd`.
+  if (rest.length > 0 || (first === namespaceOf(set) && first !== set.spec?.serviceName))
+    return 'qualified';
+  return isUnresolved(first) ? 'unknown' : 'short';
+}
+
+/** The name of RabbitMQ's Erlang node, with `OWN_ORDINAL` for the member's ordinal. */
+export function nodeNameIn(settings: string, set: AnySet): string {
+  const given = [...settings.matchAll(/\b(?:RABBITMQ_)?NODE_?NAME=["']?([^\s"']+)/g)];
+  const own = given.filter(([text]) => /^(RABBITMQ_|NODENAME)/.test(text));
+  const name = own.at(-1)?.[1] ?? 'rabbit';
+  if (name.includes('@')) return name;
+  const isLong = /USE_LONGNAME=["']?true/.test(settings);
+  return `${name}@${ownHostOf(set)}${isLong ? `.${ownDomainOf(set)}` : ''}`;
+}

@@ -1,0 +1,140 @@
+// The one answer to whether the members of a set depend on each other, and how they are named.
+// Copies, refreshes, verifications and moves ask it. Pure.
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { dataRecordsOf } from '../../../core/api/ordinal/data-records.ts';
+import { memberClaimParts, ordinalsOf } from '../../../core/api/ordinal/members.ts';
+import { findLeaderElectionRole } from '../../../core/workload/plan/api-election.ts';
+import { isBelow } from '../../catalog/plan/data/data-paths.ts';
+import { allContainers, mountsOf, podWorkloadOf } from '../../catalog/plan/data/workload.ts';
+import type { Database } from '../../catalog/plan/database.ts';
+import { PEER_FACTS, type StoredPeers } from '../../catalog/plan/peers.ts';
+import { isClaim } from '../objects/stored-objects.ts';
+import { databasesOfSet } from '../restore/copies/databases-of-set.ts';
+import { runsPatroni } from '../restore/copies/patroni.ts';
+import { isCoordinationRecord } from '../restore/in-place/coordination-records.ts';
+import { databaseOf } from '../restore/operators/own-databases.ts';
+import {
+  addressFormIn,
+  namesAnotherMember,
+  nodeNameIn,
+  type AddressForm,
+} from './member-addresses.ts';
+import { memberSettingsOf } from './member-settings.ts';
+
+export interface StoredAddresses {
+  readonly database: string;
+  readonly form: AddressForm;
+  /** A guess may warn, but only a certainty may refuse. */
+  readonly isCertain: boolean;
+}
+
+export interface Membership {
+  readonly hasSeveral: boolean;
+  /** Why several members have to reach each other, as a clause. Undefined if nothing shows that. */
+  readonly dependence: string | undefined;
+  /** Set if the data of several members holds their addresses. */
+  readonly addresses: StoredAddresses | undefined;
+  /** No set with another name can take the data over, even from a single member. */
+  readonly isBoundToName: boolean;
+  /** The database because of which it is bound, if that is known. */
+  readonly boundDatabase: string | undefined;
+  /** The name of the node, for a server that finds its data by that name. */
+  readonly node: { readonly database: string; readonly name: string } | undefined;
+  /** Set if replicas keep the address of their primary in their data. */
+  readonly primary: { readonly database: string; readonly setting: string } | undefined;
+  /** The members record their leader outside their volumes: in these ConfigMaps, if any. */
+  readonly coordination: { readonly records: readonly string[] } | undefined;
+  /** The Role with which the members may elect their leader through the Kubernetes API. */
+  readonly electionRole: string | undefined;
+}
+
+/** `objects` are those around the set, from a cluster or from a backup. */
+export function membershipOf(set: AnySet, objects: readonly KubernetesObject[]): Membership {
+  const near = objects.filter((object) => namespaceOf(object) === namespaceOf(set));
+  const settings = memberSettingsOf(set, near);
+  const databases = databasesOfSet(set);
+  const facts = databases.map(({ name }) => ({ database: name, ...PEER_FACTS[name] }));
+  const hasSeveral = countMembers(set, near) > 1;
+  const hasData = podWorkloadOf(set).disks.length > 0;
+  const isPatroni = runsPatroni(set);
+  const records = near.filter((object) => isCoordinationRecord(object, [set])).map(nameOf);
+  const addresses = hasSeveral && hasData ? storedAddressesOf(set, databases, settings) : undefined;
+  const boundDatabase = isPatroni
+    ? 'Patroni'
+    : (databaseOf(set)?.kind ?? facts.find(({ holdsOwnName }) => holdsOwnName)?.database);
+  const broker = hasData ? facts.find(({ hasNodeDirectory }) => hasNodeDirectory) : undefined;
+  // Patroni writes the address of the primary anew at each start.
+  const replicated =
+    hasSeveral && !isPatroni ? facts.find(({ primarySetting }) => primarySetting) : undefined;
+  const role = findLeaderElectionRole(set, near);
+  return {
+    hasSeveral,
+    dependence: hasSeveral ? dependenceOf(set, { databases, settings, addresses }) : undefined,
+    addresses,
+    isBoundToName: boundDatabase !== undefined || records.length > 0 || !!dataRecordsOf(set),
+    boundDatabase,
+    node: broker && { database: broker.database, name: nodeNameIn(settings, set) },
+    primary: replicated && { database: replicated.database, setting: replicated.primarySetting! },
+    coordination: isPatroni || records.length > 0 ? { records } : undefined,
+    electionRole: role && nameOf(role),
+  };
+}
+
+/** A set that is scaled to zero has the members whose PVCs it has left. */
+function countMembers(set: AnySet, near: readonly KubernetesObject[]): number {
+  const ofClaims = near
+    .filter(isClaim)
+    .flatMap((claim) => memberClaimParts(nameOf(claim), set)?.ordinal ?? []);
+  return ordinalsOf(set).length || new Set(ofClaims).size;
+}
+
+function storedAddressesOf(
+  set: AnySet,
+  databases: readonly Database[],
+  settings: string,
+): StoredAddresses | undefined {
+  for (const { name } of databases) {
+    const peers = PEER_FACTS[name]?.stored?.find(({ when }) => when?.test(settings) ?? true);
+    if (!peers) continue;
+    const isByPodIp = peers.byPodIp !== undefined && !peers.byPodIp.unless?.test(settings);
+    return {
+      database: peers.title ?? name,
+      form: isByPodIp ? 'pod-ip' : addressFormIn(settings, set),
+      isCertain: peers.isCertain === true && isKeptOnPvc(set, peers, settings),
+    };
+  }
+  return undefined;
+}
+
+function isKeptOnPvc(set: AnySet, { file }: StoredPeers, settings: string): boolean {
+  if (!file) return true;
+  const workload = podWorkloadOf(set);
+  const mounts = allContainers(workload).flatMap((container) =>
+    workload.disks.flatMap((disk) => mountsOf(container, disk)),
+  );
+  return [...settings.matchAll(file)].some(([path]) =>
+    mounts.some(({ mountPath }) => isBelow(path, mountPath)),
+  );
+}
+
+interface Evidence extends Pick<Membership, 'addresses'> {
+  readonly databases: readonly Database[];
+  readonly settings: string;
+}
+
+/** The settings with which a clustered database runs by itself. */
+const SINGLE_NODE = /single-node/;
+
+function dependenceOf(set: AnySet, evidence: Evidence): string | undefined {
+  const { databases, settings, addresses } = evidence;
+  if (addresses) return `the data of ${addresses.database} holds their addresses`;
+  if (runsPatroni(set)) return 'Patroni replicates between them';
+  if (namesAnotherMember(settings, set)) return "their settings have a member's host name";
+  const clustered = databases.find(({ members: { quorum, isSharded } = {} }) => {
+    const votes = quorum === true || quorum?.test(settings) === true;
+    return votes || isSharded === true;
+  });
+  if (!clustered || SINGLE_NODE.test(settings)) return undefined;
+  return `they form a cluster of ${clustered.name}`;
+}

@@ -1,0 +1,72 @@
+// What the data of each database records about its members. A copy of such data leads to the
+// original's members. The other databases of the catalog take their peers from their settings at
+// each start, or have none.
+
+export interface StoredPeers {
+  /** What the messages call it, if that is not the name of the database. */
+  readonly title?: string;
+  /** Matches the settings under which the data holds the addresses. Absent: it always does. */
+  readonly when?: RegExp;
+  /** The addresses are pod IPs, unless the settings match `unless`. */
+  readonly byPodIp?: { readonly unless?: RegExp };
+  /** Matches the path of the file with the addresses, which need not be on a PVC. Has the flag `g`. */
+  readonly file?: RegExp;
+  /** A copy is refused. Without this, only the documentation says so, and a copy gets a warning. */
+  readonly isCertain?: true;
+}
+
+export interface PeerFacts {
+  /** The first entry whose `when` matches applies. */
+  readonly stored?: readonly StoredPeers[];
+  /** Even the data of a single member holds its name, so no other set can take it over. */
+  readonly holdsOwnName?: true;
+  /** The setting in which the data of a replica keeps the address of its primary. */
+  readonly primarySetting?: string;
+  /** The server looks for its data in a directory that is named after its Erlang node. */
+  readonly hasNodeDirectory?: true;
+}
+
+const CASSANDRA: PeerFacts = { holdsOwnName: true, stored: [{ byPodIp: {}, isCertain: true }] };
+const MYSQL: PeerFacts = { primarySetting: 'SOURCE_HOST or MASTER_HOST' };
+
+const SENTINEL: StoredPeers = {
+  title: 'Sentinel',
+  when: /--sentinel\b|(redis|valkey|keydb)-sentinel\s|sentinel\W+monitor\s/,
+  byPodIp: { unless: /announce-hostnames\W+yes/ },
+  file: /\/[\w./-]{0,200}sentinel[\w.-]{0,50}\.conf\b/g,
+};
+/** The members of a cluster store each other's IP addresses in `nodes.conf`. */
+const REDIS_CLUSTER: StoredPeers = { when: /cluster[-_]enabled\W+yes|REDIS_NODES=/i, byPodIp: {} };
+const LIKE_REDIS: PeerFacts = { stored: [REDIS_CLUSTER, SENTINEL] };
+
+/** By the name of the catalog's entry. */
+export const PEER_FACTS: Readonly<Record<string, PeerFacts>> = {
+  Cassandra: CASSANDRA,
+  // Only Keeper has a Raft log. The replicas of a table are recorded there.
+  ClickHouse: { stored: [{ title: 'ClickHouse Keeper', when: /raft_configuration/ }] },
+  CockroachDB: { stored: [{ when: /--join\b|COCKROACH_JOIN/ }] },
+  Consul: { stored: [{ byPodIp: {} }] },
+  // The shard maps name the nodes.
+  CouchDB: { stored: [{ when: /NODENAME=|-s?name\s|seedlist/ }] },
+  etcd: { holdsOwnName: true, stored: [{ isCertain: true }] },
+  // A static quorum is in the settings. A dynamic one is in the metadata log.
+  Kafka: { stored: [{ when: /controller[._]quorum[._]bootstrap[._]servers/i }] },
+  KeyDB: LIKE_REDIS,
+  MariaDB: MYSQL,
+  MongoDB: { holdsOwnName: true, stored: [{ when: /repl(ica)?[-_]?set/i, isCertain: true }] },
+  MySQL: MYSQL,
+  PostgreSQL: { primarySetting: 'primary_conninfo' },
+  Qdrant: { stored: [{ when: /--(uri|bootstrap)\b|CLUSTER__ENABLED=true|\bp2p:/ }] },
+  RabbitMQ: { holdsOwnName: true, hasNodeDirectory: true, stored: [{ isCertain: true }] },
+  Redis: {
+    stored: [
+      { ...REDIS_CLUSTER, isCertain: true },
+      { ...SENTINEL, isCertain: true },
+    ],
+  },
+  Redpanda: { stored: [{}] },
+  ScyllaDB: CASSANDRA,
+  Valkey: LIKE_REDIS,
+  Vault: { stored: [{ when: /storage\W+raft\b/ }] },
+  ZooKeeper: { stored: [{ when: /reconfig_?enabled\W+(true|yes)|dynamicConfigFile/i }] },
+};
