@@ -61,6 +61,20 @@ export function refreshCommand(restore: DecidedRestore) {
   );
 }
 
+/** The command that restores an isolated copy instead of the copy that this restore is for. */
+export function isolatedCopyCommand(restore: DecidedRestore) {
+  const { decision, options } = restore;
+  const { source } = restoreRecordFor(restore);
+  const namespace = decision.from.namespace ?? '';
+  const { name = 'copy', namespace: named = namespace } = decision.target ?? {};
+  // The namespace of a copy that is refreshed has workloads, so it cannot be isolated.
+  const isUnused = named !== namespace && decision.purpose === 'create-copy';
+  const own = isUnused ? named : `${namespace}-${name}`.replaceAll('.', '-');
+  const subject = options.set ? [options.set] : [];
+  const places = ['-n', namespace, '--new-namespace', own];
+  return commandOf('ordinal', 'restore', source, ...subject, ...places, '--isolated');
+}
+
 /** The word for what the backup was taken of, such as `sts/db` or `mongodb/shop`. */
 function subjectOf({ info, objects }: ReadBackup, namespace: string): string {
   const set = objects.find((one) => isSet(one) && keyOf(one) === info.set);

@@ -18,6 +18,7 @@ import { DamagedBackup, scopeName, scopeOf, ignoreDamaged } from '../format/back
 import { recordedIdentity } from '../format/cluster-id.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
 import { commandFailureOf, storeFailure, storeSuccess } from '../format/verifications.ts';
+import { copiedSetsOf } from '../members/copy-risks.ts';
 import { knownObjectsOf } from '../objects/known-objects.ts';
 import { ownerOfSets } from '../objects/operated-objects.ts';
 import { CLAIM_SUBJECT, parseNonSetSubject, setKeyOf, type SetName } from '../objects/set-name.ts';
@@ -30,6 +31,7 @@ import { openBackup, warnOfLeftOut, type BackupSource } from '../restore/open-ba
 import { removeExpiredBackups } from '../retention/remove-old.ts';
 import { hasRules, type RetentionPolicy } from '../retention/retention.ts';
 import { openLocation } from '../storage/open-location.ts';
+import { refuseJoiningCopy, withEmptyBrokers } from './copied-members.ts';
 import { emptyDatabaseText } from './plan/empty-databases.ts';
 import type { ObservedPod } from './plan/server-crash.ts';
 import { verdictOf, type MemberResult, type Observation, type Verdict } from './plan/verdict.ts';
@@ -187,6 +189,9 @@ async function examine(
   const startable = { ...inClass, objects: inClass.objects.map(started) };
   const selected = selectObjects(startable, { set: original, newNamespace: namespace });
   const parts = verificationScopeOf(selected, original, options.runIn);
+  const sets = copiedSetsOf(parts.wanted, backup.objects);
+  if (options.withoutIsolation)
+    await refuseJoiningCopy(cluster.client, { sets, backup }, work.warn);
   report.notExamined =
     parts.notStarted.length > 0 ? [`not started: ${parts.notStarted.join(', ')}`] : [];
   for (const { object, volume } of parts.unused) {
@@ -197,7 +202,8 @@ async function examine(
   }
   const doubts = emptyDatabasesOf(backup, parts.workloads, original.namespace);
   const onSeen = (seen: Observation) => {
-    const { result, reason, culprits = [] } = verdictOf(seen, doubts);
+    const verdict = withEmptyBrokers(verdictOf(seen, doubts), { sets, seen }, options.run);
+    const { result, reason, culprits = [] } = verdict;
     Object.assign(report, { reason, members: seen.members, volumes: seen.claims.length });
     if (result === 'passed') {
       const weakness = missingProbeCaveat(seen.working.filter((pod) => claimNames(pod).length > 0));

@@ -1,16 +1,16 @@
 // The precautions against objects that would affect the original once a restore has created them.
-import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { ignoring, isForbidden } from '../../../../core/api/meta/status-error.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { isClaim, titleOf } from '../../objects/stored-objects.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
 import { waysToReachOriginal, originalNamesOf, sharedFilesOf } from './reach.ts';
 import { isolationChanges } from '../isolated/isolation-changes.ts';
-import { quotedCommand } from '../../../../core/base/pure/command.ts';
+import { quoted } from '../../../../core/base/pure/command.ts';
 import { isMemberClaim, isSet } from '../../objects/set-objects.ts';
-import { runsPatroni } from '../copies/patroni.ts';
-import { coordinationRecords, isCoordinationRecord } from '../in-place/coordination-records.ts';
-import { restoreRecordFor } from '../restore-command.ts';
+import { membershipOf } from '../../members/membership.ts';
+import { coordinationRecords } from '../in-place/coordination-records.ts';
+import { isolatedCopyCommand } from '../restore-command.ts';
 import { isForCopy } from '../plan/decide-restore.ts';
 import { warning, type CheckedRestore, type Concern, type Selected } from './precaution.ts';
 
@@ -95,13 +95,13 @@ async function sharedRecordTexts(
     if (skipped || !original || !isSet(original) || namespaceOf(object) !== namespaceOf(original))
       continue;
     const live = await coordinationRecords(client, [original]).catch(ignoring(isForbidden));
-    const stored = backup.objects.filter((one) => isCoordinationRecord(one, [original]));
-    const names = [...new Set([...(live ?? []), ...stored].map(nameOf))];
+    const { coordination } = membershipOf(original, [...(live ?? []), ...backup.objects]);
+    if (!coordination) continue;
+    const names = [...new Set(coordination.records)];
     const claims = backup.objects.filter(
       (one) =>
         isClaim(one) && namespaceOf(one) === namespaceOf(original) && isMemberClaim(one, original),
     );
-    if (names.length === 0 && !runsPatroni(original)) continue;
     if (!(await someExists([original, ...claims], exists))) continue;
     const where = names.length > 0 ? `ConfigMap ${names.join(', ')}` : "Patroni's store";
     texts.push(`${titleOf(object)} would share the original's coordination records in ${where}`);
@@ -110,23 +110,8 @@ async function sharedRecordTexts(
 }
 
 function sharesRecords(texts: readonly string[], restore: CheckedRestore): OrdinalError {
-  const { decision, options } = restore;
-  const { source } = restoreRecordFor(restore);
-  const namespace = decision.from.namespace ?? '';
-  const own = `${namespace}-${decision.target?.name}`.replaceAll('.', '-');
-  const subject = options.set ? [options.set] : [];
-  const words = [
-    'restore',
-    source,
-    ...subject,
-    '-n',
-    namespace,
-    '--new-namespace',
-    own,
-    '--isolated',
-  ];
   const message = `the copy could join the original and take over as its leader: ${texts.join('; ')}`;
-  const action = `restore an isolated copy, from which you can also get single tables back, with ${quotedCommand('ordinal', ...words)}; or add --may-reach-original`;
+  const action = `restore an isolated copy, from which you can also get single tables back, with ${quoted(isolatedCopyCommand(restore))}; or add --may-reach-original`;
   return new OrdinalError('ORD_RESTORE_REACH', message, { action });
 }
 

@@ -1,15 +1,11 @@
 // Refuses the refresh of a set with another name than the original's, if the data would not fit it.
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { dataRecordsOf } from '../../../../core/api/ordinal/data-records.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
+import { membershipOf } from '../../members/membership.ts';
 import { isSet } from '../../objects/set-objects.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
-import { databasesOfSet } from '../copies/databases-of-set.ts';
 import { namesInDataError } from '../copies/open-refresh.ts';
-import { runsPatroni } from '../copies/patroni.ts';
-import { isCoordinationRecord } from '../in-place/coordination-records.ts';
-import { databaseOf } from '../operators/own-databases.ts';
 import type { CheckedRestore } from './precaution.ts';
 
 /** Throws OrdinalError `ORD_RESTORE_IN_PLACE`. */
@@ -18,26 +14,18 @@ export function refreshUnderOtherName({ decision, refresh }: CheckedRestore): []
   const stored = refresh?.stored.find(isSet);
   if (!refresh || !stored || name === undefined || name === nameOf(stored)) return [];
   const live = refresh.workloads.filter(isSet).find((one) => nameOf(one) === name);
-  const hasRecords = refresh.original.objects.some((one) => isCoordinationRecord(one, [stored]));
   for (const set of live ? [stored, live] : [stored]) {
-    const database = databaseWithNames(set);
-    if (database) throw namesInDataError(`${database} in ${titleOf(set)}`);
+    const { boundDatabase } = membershipOf(set, []);
+    if (boundDatabase) throw namesInDataError(`${boundDatabase} in ${titleOf(set)}`);
   }
-  if (hasRecords || dataRecordsOf(stored)) throw namesInDataError(titleOf(stored));
+  if (membershipOf(stored, refresh.original.objects).isBoundToName)
+    throw namesInDataError(titleOf(stored));
   if (live && templatesOf(live) !== templatesOf(stored)) {
     const message = `the claim templates of ${titleOf(live)} (${templatesOf(live)}) do not match those in the backup (${templatesOf(stored)}), so nothing was changed`;
     const action = 'create the copy with claim templates of the same names and volume modes';
     throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
   }
   return [];
-}
-
-function databaseWithNames(set: AnySet): string | undefined {
-  if (runsPatroni(set)) return 'Patroni';
-  return (
-    databaseOf(set)?.kind ??
-    databasesOfSet(set).find(({ members }) => members?.areNamedInData)?.name
-  );
 }
 
 function templatesOf({ spec }: AnySet): string {

@@ -4,11 +4,10 @@ import type { NetworkPolicy } from '../../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { quoted, quotedCommand } from '../../../../core/base/pure/command.ts';
+import { membershipOf } from '../../members/membership.ts';
 import { isSet } from '../../objects/set-objects.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
 import { DNS_RULES } from '../../verify/isolation.ts';
-import { databasesOfSet } from '../copies/databases-of-set.ts';
-import { runsPatroni } from '../copies/patroni.ts';
 import { isForCopy } from '../plan/decide-restore.ts';
 import { refreshCommand } from '../restore-command.ts';
 import { REACHES_ORIGINAL } from './check-new-objects.ts';
@@ -20,17 +19,17 @@ export async function replicasOfOriginal(restore: CheckedRestore): Promise<Conce
   if (!isForCopy(decision) || isCutOff) return [];
   const concerns: Concern[] = [];
   const sets = selected.flatMap(({ wanted }) => wanted.map(({ object }) => object)).filter(isSet);
-  for (const stored of sets.filter(({ spec }) => (spec?.replicas ?? 1) > 1)) {
+  for (const stored of sets) {
     const set =
       refresh?.workloads.filter(isSet).find((one) => nameOf(one) === nameOf(stored)) ?? stored;
-    const database = databasesOfSet(stored).find(({ members }) => members?.primarySetting);
-    // Patroni writes the setting anew at each start.
-    if (!database || runsPatroni(set)) continue;
+    const { primary } = membershipOf(stored, []);
+    // The copy may run Patroni although the original does not.
+    if (!primary || membershipOf(set, []).coordination) continue;
     const policy = policyFor(set, {
       isBesideOriginal: decision.from.namespace === namespaceOf(set) && decision.origin !== 'other',
     });
     if (await restore.exists(policy)) continue;
-    const risk = `the replicas of ${titleOf(set)} may connect to the primary of the ${decision.isPromotion ? 'copy' : 'original'}, because ${database.name} keeps its address in the data, as ${database.members?.primarySetting}`;
+    const risk = `the replicas of ${titleOf(set)} may connect to the primary of the ${decision.isPromotion ? 'copy' : 'original'}, because ${primary.database} keeps its address in the data, as ${primary.setting}`;
     concerns.push({
       message: `warning: ${risk}. Point that setting at their own primary${decision.isPromotion ? '' : cutOffAdvice(restore, policy)}`,
       doubt: options.mayReachOriginal || decision.isPromotion ? undefined : REACHES_ORIGINAL,

@@ -23,6 +23,7 @@ import type { CheckedRestore, Concern, Precaution } from './precaution.ts';
 import { objectsForRefresh } from '../copies/open-refresh.ts';
 import type { PrecautionOptions } from '../restore-options.ts';
 import { direction, objections, recoveryInOtherCluster } from './check-direction.ts';
+import { membersOfCopy } from './check-members.ts';
 import { refreshUnderOtherName } from './check-other-name.ts';
 import { replicasOfOriginal } from './check-replicas.ts';
 
@@ -38,6 +39,7 @@ const PRECAUTIONS: readonly Precaution[] = [
   possibleIsolation,
   sharedFiles,
   sharedRecords,
+  membersOfCopy,
   reachOfNewObjects,
   copiedDatabases,
   reachOfRefreshedCopy,

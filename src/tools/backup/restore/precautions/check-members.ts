@@ -1,0 +1,91 @@
+// The precautions against a copy whose data leads to the original's members, or that would not find
+// its data.
+import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import { OrdinalError } from '../../../../core/base/errors.ts';
+import { quoted } from '../../../../core/base/pure/command.ts';
+import {
+  copiedSetsOf,
+  emptyStartOf,
+  joinRiskOf,
+  withMembership,
+  type CopiedSet,
+  type JoinRisk,
+} from '../../members/copy-risks.ts';
+import { mayReachCluster } from '../../members/may-reach-cluster.ts';
+import { isSet } from '../../objects/set-objects.ts';
+import { isForCopy } from '../plan/decide-restore.ts';
+import { isolatedCopyCommand } from '../restore-command.ts';
+import { REACHES_ORIGINAL } from './check-new-objects.ts';
+import { warning, type CheckedRestore, type Concern } from './precaution.ts';
+
+const NOT_CHECKED =
+  'addresses in volumes are not checked, so the members of the copy may connect to those of the original; --isolated with --new-namespace is the safe way to rehearse';
+
+/** Throws OrdinalError `ORD_RESTORE_REACH` or `ORD_RESTORE_NAME`. */
+export async function membersOfCopy(restore: CheckedRestore): Promise<Concern[]> {
+  const { decision, refresh, options } = restore;
+  // A promotion returns the data to the members that it names.
+  if (!isForCopy(decision) || decision.isPromotion || refresh?.hasBegun) return [];
+  const isCutOff = refresh ? refresh.isolation === 'complete' : restore.isIsolated;
+  const sets = refresh
+    ? refreshedSets(restore)
+    : restore.selected.flatMap(({ backup, wanted }) => copiedSetsOf(wanted, backup.objects));
+  const emptyStarts = sets.flatMap((copied) => emptyStartOf(copied) ?? []);
+  if (isCutOff) return [...emptyStarts, ...sets.flatMap(lostPeersOf)].map(warning);
+  const risks = await reachableRisks(sets, restore);
+  const certain = risks.filter(({ isCertain }) => isCertain).map(({ reason }) => reason);
+  if (emptyStarts.length > 0) throw startsEmpty([...emptyStarts, ...certain], restore);
+  if (certain.length > 0 && !options.mayReachOriginal) throw joinsOriginal(certain, restore);
+  const concerns = risks.map(({ reason }) => ({
+    ...warning(`the copy may join the original, because ${reason}; --isolated prevents that`),
+    doubt: options.mayReachOriginal ? undefined : REACHES_ORIGINAL,
+  }));
+  // Every refresh says that volumes are not checked.
+  const hasSeveral = !refresh && sets.some(({ original }) => original.hasSeveral);
+  return concerns.length === 0 && hasSeveral ? [{ message: NOT_CHECKED }] : concerns;
+}
+
+/** The copy's own sets count, because a refresh leaves their settings as they are. */
+function refreshedSets({ refresh, decision, backup }: CheckedRestore): CopiedSet[] {
+  const { stored = [], workloads = [], original } = refresh ?? {};
+  return stored.filter(isSet).flatMap((set) => {
+    const name = decision.target?.name ?? nameOf(set);
+    const copy = [...workloads, ...backup.objects]
+      .filter(isSet)
+      .find((candidate) => nameOf(candidate) === name);
+    if (!copy) return [];
+    return {
+      original: withMembership(set, original?.objects ?? []),
+      copy: withMembership(copy, backup.objects),
+    };
+  });
+}
+
+async function reachableRisks(sets: readonly CopiedSet[], { cluster, decision }: CheckedRestore) {
+  const risks: JoinRisk[] = [];
+  for (const copied of sets) {
+    const risk = joinRiskOf(copied);
+    const place = { origin: decision.origin, namespace: namespaceOf(copied.original.set) };
+    if (risk && (await mayReachCluster(cluster.client, place))) risks.push(risk);
+  }
+  return risks;
+}
+
+function lostPeersOf(copied: CopiedSet): string[] {
+  const risk = joinRiskOf(copied);
+  const isElsewhere = namespaceOf(copied.original.set) !== namespaceOf(copied.copy.set);
+  if (!risk?.isCertain || !isElsewhere) return [];
+  return [`the members of the copy may not find each other, because ${risk.reason}`];
+}
+
+function joinsOriginal(reasons: readonly string[], restore: CheckedRestore): OrdinalError {
+  const message = `the copy could join the original and damage it, so nothing was changed: ${reasons.join('; ')}`;
+  const action = `restore an isolated copy with ${quoted(isolatedCopyCommand(restore))}; or restore into another cluster that is not linked; or add --may-reach-original`;
+  return new OrdinalError('ORD_RESTORE_REACH', message, { action });
+}
+
+function startsEmpty(reasons: readonly string[], restore: CheckedRestore): OrdinalError {
+  const message = `nothing was changed: ${reasons.join('; ')}`;
+  const action = `restore it under its own name and namespace in another cluster. For only its files, restore an isolated copy with ${quoted(isolatedCopyCommand(restore))}`;
+  return new OrdinalError('ORD_RESTORE_NAME', message, { action });
+}
