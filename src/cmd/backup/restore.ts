@@ -15,6 +15,7 @@ import { textTable } from '../text-table.ts';
 import { warn } from '../until-interrupted.ts';
 import { type CopyIsolation } from '../../tools/backup/restore/isolated/isolate-copy.ts';
 import { commandWriter } from '../../core/shell/command-writer.ts';
+import { MESH_KEYS } from '../../tools/backup/verify/without-mesh.ts';
 import { terminalConfirmation } from '../confirm.ts';
 import { announceChange } from '../chosen-cluster.ts';
 import { isForCopy, type RestoreDecision } from '../../tools/backup/restore/plan/decide-restore.ts';
@@ -124,12 +125,13 @@ function withWrittenCommands(isolation: CopyIsolation, options: RestoreCommandOp
   return {
     ...isolation,
     lift: written(isolation.lift),
+    rejoinMesh: (isolation.rejoinMesh ?? []).map(written),
     cleanUp: (isolation.cleanUp ?? []).map(written),
   };
 }
 
 function isolationText(isolation: CopyIsolation): string {
-  const { namespace, notIsolated, lift, reachIfLifted, cleanUp = [] } = isolation;
+  const { namespace, notIsolated, lift, reachIfLifted, rejoinMesh = [], cleanUp = [] } = isolation;
   const lines = [
     `NetworkPolicies let the pods of namespace ${namespace} reach only each other and DNS.`,
     ...notIsolated.map((one) => `Not isolated: ${one}.`),
@@ -139,6 +141,8 @@ function isolationText(isolation: CopyIsolation): string {
     ...reachIfLifted.map((one) => `Would then reach the original: ${one}.`),
     'To lift the isolation anyway, run:',
     `  ${lift}`,
+    `The copy opts out of service meshes. To opt in again after that, remove ${MESH_KEYS.join(', ')} from the labels and annotations of its pod templates${rejoinMesh.length > 0 ? ", or return to the original's values with:" : '.'}`,
+    ...rejoinMesh.map((line) => `  ${line}`),
     'A rehearsal does not need that. It normally ends by deleting the workloads, so that no pod outlives the NetworkPolicies, and then the namespace with all that is in it:',
     ...cleanUp.map((line) => `  ${line}`),
   ];

@@ -7,14 +7,9 @@ import type {
   OwnerReference,
   Pod,
 } from '../../../core/api/generated/types.ts';
-import {
-  ignoring,
-  isAlreadyExists,
-  isNotFound,
-  isNotFoundOrForbidden,
-} from '../../../core/api/meta/status-error.ts';
+import { ignoring, isAlreadyExists, isNotFound } from '../../../core/api/meta/status-error.ts';
 import { networkPolicies } from '../../../core/api/other-resources.ts';
-import { endpointSlices, pods } from '../../../core/api/resources.ts';
+import { pods } from '../../../core/api/resources.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
@@ -27,6 +22,7 @@ import { repeatIfBroken } from '../../../core/volume-copy/broken-script.ts';
 import { sha256 } from '../format/backup-format.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
 import { apiPolicyPrefix, ISOLATION_LABEL } from '../plan/isolation-policy.ts';
+import { apiServerRules, type ApiAddress } from './api-server-rules.ts';
 import { CONNECT_MS_MAX, GATE_TARGETS, OPEN_TARGETS_SCRIPT } from './gate-scripts.ts';
 import { needsStartGate, saveStartGate } from './start-gate.ts';
 
@@ -69,6 +65,8 @@ export interface Isolation {
   readonly apiUsers: readonly LabelSelector[];
   /** The labels of the helper pods, if they fetch the data from the storage. */
   readonly fetchers?: Readonly<Record<string, string>> | undefined;
+  /** Asks a running pod where it finds the API server. */
+  readonly askPod?: () => Promise<ApiAddress | undefined>;
 }
 
 /**
@@ -79,7 +77,7 @@ export async function isolate(client: Client, isolation: Isolation): Promise<voi
   const { scratch, policy: name, apiUsers } = isolation;
   const values = [scratch.owner.uid];
   const inside = { matchExpressions: [{ key: OUTSIDE, operator: 'NotIn', values }] };
-  const api = apiUsers.length > 0 ? await apiServerRules(client) : [];
+  const api = apiUsers.length > 0 ? await apiServerRules(client, isolation.askPod) : [];
   await createPolicy(client, isolation, {
     metadata: { name },
     spec: {
@@ -146,30 +144,6 @@ export function labelFetchingHelpers(
   return { backup: { ...backup, reader: { ...reader, helper } }, fetchers };
 }
 
-/** Policies see the API server's own addresses, not the one of its Service. */
-async function apiServerRules(client: Client): Promise<NetworkPolicyEgressRule[]> {
-  const rule = (address: string, port: number) => ({
-    to: [{ ipBlock: { cidr: `${address}/${address.includes(':') ? 128 : 32}` } }],
-    ports: [{ protocol: 'TCP', port }],
-  });
-  const slice = await client
-    .resource(endpointSlices)
-    .get({ namespace: 'default', name: 'kubernetes' })
-    .catch(ignoring(isNotFoundOrForbidden));
-  if (slice) {
-    const addresses = (slice.endpoints ?? []).flatMap((endpoint) => endpoint.addresses);
-    return addresses.map((address) => rule(address, slice.ports?.[0]?.port ?? 443));
-  }
-  // The fallback is `/api`, which every user may read. It lists only the API server that handles
-  // the request.
-  const versions = await client.transport.request({ method: 'GET', path: '/api' });
-  type Versions = { serverAddressByClientCIDRs?: { serverAddress: string }[] };
-  return ((versions as Versions).serverAddressByClientCIDRs ?? []).flatMap(({ serverAddress }) => {
-    const [, address, port] = /^\[?([\d.]+|[\da-f:]+)\]?:(\d+)$/.exec(serverAddress) ?? [];
-    return address ? [rule(address, Number(port))] : [];
-  });
-}
-
 interface Probe {
   readonly helper: Helper;
   readonly pod: Pod;
@@ -226,7 +200,7 @@ async function isolateProbe(
   }
   if (!(await becomes(probes, true, work))) return 'two test pods could not reach each other';
   const before = (await needsStartGate(client)) ? await openTargetsOf(inside) : undefined;
-  await isolate(client, isolation);
+  await isolate(client, { ...isolation, askPod: () => apiAddressOf(inside) });
   await closeProbe(client, isolation, inside.helper);
   const isBlocked = await becomes(probes, false, work);
   if ((await Promise.all(probes.map(isListening))).includes(false))
@@ -301,6 +275,12 @@ async function openTargetsOf(probe: Probe) {
   const node = addressIn(probe.pod.status?.hostIP) ?? '';
   const output = await outputOf(probe, `NODE_IP=${node} node -e '${OPEN_TARGETS_SCRIPT}'`);
   return GATE_TARGETS.filter((target) => output.includes(target));
+}
+
+async function apiAddressOf(probe: Probe): Promise<ApiAddress | undefined> {
+  const output = await outputOf(probe, 'echo "$KUBERNETES_SERVICE_HOST $KUBERNETES_SERVICE_PORT"');
+  const [, address, port] = /^([\d.]+|[\da-f:]+) (\d+)$/.exec(output.trim()) ?? [];
+  return address ? { address, port: Number(port) } : undefined;
 }
 
 async function outputOf({ helper }: Probe, script: string): Promise<string> {

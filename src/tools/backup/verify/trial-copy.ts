@@ -17,6 +17,7 @@ import { isSet, overrideVariantsOf } from '../objects/set-objects.ts';
 import { memberClaimParts, ordinalsOf } from '../../../core/api/ordinal/members.ts';
 import { withPodSpec } from '../objects/claim-users.ts';
 import { sharedVolumesOf, volumeText } from '../objects/shared-volumes.ts';
+import { withoutMesh } from './without-mesh.ts';
 
 /** The copy gets NetworkPolicies of its own, and needs no PodDisruptionBudget. */
 const COPIED_KINDS = new Set([
@@ -100,7 +101,7 @@ export function confineToNamespace<T extends KubernetesObject>(
   // A DNS controller would publish the copy under the names of the original.
   const annotations = object.kind === 'Service' ? {} : Object.fromEntries(others);
   const metadata = { ...object.metadata, annotations };
-  return { ...withPodSpec(confined(local), confinedPod), metadata } as T;
+  return withoutMesh({ ...withPodSpec(confined(local), confinedPod), metadata } as T);
 }
 
 export const isExternalName = (object: KubernetesObject) =>

@@ -33,6 +33,7 @@ import {
 } from '../../plan/isolation-policy.ts';
 import { applyCopyQuota } from '../../verify/copy-quota.ts';
 import { withStartGate } from '../../verify/start-gate.ts';
+import { MESH_KEYS, meshOptInPatch } from '../../verify/without-mesh.ts';
 import { isCustom } from '../../../catalog/plan/judge-recovery.ts';
 import { selectionOf, type RestoreDecision } from '../plan/decide-restore.ts';
 import { objectsToRestore } from './isolated-objects.ts';
@@ -51,6 +52,8 @@ export interface CopyIsolation {
   readonly notIsolated: readonly string[];
   /** The command that deletes the NetworkPolicies, the quota and the start gate's ConfigMap. */
   readonly lift: string;
+  /** After `lift`, these commands return the workloads that had asked for a service mesh to it. */
+  readonly rejoinMesh?: readonly string[];
   /** Clauses that say what reaches the original after `lift`, once the CronJobs are resumed too. */
   readonly reachIfLifted: readonly string[];
   /** The commands that delete the copy and its namespace, in their order. */
@@ -157,7 +160,8 @@ export async function withIsolation<T>(
       reach.map((text) => `${titleOf(object)} ${text}`),
     );
     const cleanUp = cleanUpCommands(copy).map(commandLine);
-    const report = { namespace, notIsolated, lift, reachIfLifted, cleanUp };
+    const rejoinMesh = rejoinMeshCommands(copy).map(commandLine);
+    const report = { namespace, notIsolated, lift, rejoinMesh, reachIfLifted, cleanUp };
     return { ...(await restore(backup)), isolation: report };
   } finally {
     await job.remove();
@@ -189,7 +193,11 @@ function apiUsersOf(wanted: readonly ObjectToRestore[]): LabelSelector[] {
     const workload = { ...object, spec: { template } };
     const needs = template ? workloadObjects(objects, workload) : [];
     const isBound = needs.some(({ kind }) => kind === 'RoleBinding');
-    return isBound ? { matchLabels: template?.metadata?.labels ?? {} } : [];
+    // The policy also has to select the pods of a copy that does not opt out of a mesh.
+    const labels = Object.entries(template?.metadata?.labels ?? {}).filter(
+      ([key]) => !MESH_KEYS.includes(key),
+    );
+    return isBound ? { matchLabels: Object.fromEntries(labels) } : [];
   });
 }
 
@@ -213,6 +221,17 @@ function liftCommand(
 ): Command {
   const kinds = `networkpolicy${hasQuota ? ',resourcequota' : ''}${hasGate ? ',configmap' : ''}`;
   return commandOf('kubectl', 'delete', kinds, '-n', namespace, '-l', OWN_POLICIES);
+}
+
+/** The template of a Job cannot be changed. */
+function rejoinMeshCommands({ namespace, wanted }: IsolatedCopy): Command[] {
+  return wanted.flatMap(({ object, original = object, skipped }) => {
+    const patch = skipped || object.kind === 'Job' ? undefined : meshOptInPatch(original);
+    if (!patch) return [];
+    const name = `${object.kind.toLowerCase()}/${nameOf(object)}`;
+    const change = ['--type', 'merge', '-p', JSON.stringify(patch)];
+    return commandOf('kubectl', 'patch', name, '-n', namespace, ...change);
+  });
 }
 
 /**

@@ -17,6 +17,7 @@ import { isSet } from '../../objects/set-objects.ts';
 import { podSpecsOf, sharedVolumesOf, volumeText } from '../../objects/shared-volumes.ts';
 import { groupKindOf } from '../../objects/stored-objects.ts';
 import { confineToNamespace, isExternalName } from '../../verify/trial-copy.ts';
+import { withoutMesh } from '../../verify/without-mesh.ts';
 import { resumeAdvice } from '../../objects/stored-jobs.ts';
 import {
   selectObjects,
@@ -85,7 +86,8 @@ export function isolatedObjects(
         'its operator, and what that does for it, is not isolated',
         ...operatorCaText(object),
       ];
-      return { ...wanted, object: withOperatorCa(object), reach, caveat: caveats.join('; ') };
+      const confined = withoutMesh(withOperatorCa(object));
+      return { ...wanted, object: confined, reach, caveat: caveats.join('; ') };
     }
     const reason = reasonToLeaveOut(object, isOperatorObject);
     if (reason) return { ...wanted, skipped: { by: 'isolation', reason } };

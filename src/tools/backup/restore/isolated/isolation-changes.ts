@@ -3,6 +3,7 @@
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import type { SetName } from '../../objects/set-name.ts';
+import { MESH_KEYS } from '../../verify/without-mesh.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
 import { isolatedObjects } from './isolated-objects.ts';
 
@@ -32,9 +33,9 @@ export function isolationChanges(
     if (isSkipped) return [];
     if (skipped)
       return { object, text: `is copied; --isolated leaves it out, because ${skipped.reason}` };
-    const fields = changedFields(object, confined).filter(
-      (one) => !WITHOUT_EFFECT.some((pattern) => pattern.test(one)),
-    );
+    const fields = changedFields(object, confined)
+      .filter((field) => !WITHOUT_EFFECT.some((pattern) => pattern.test(field)))
+      .filter((field) => !MESH_KEYS.some((key) => field.endsWith(key)));
     if (fields.length === 0) return [];
     return {
       object,
