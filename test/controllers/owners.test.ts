@@ -47,12 +47,12 @@ beforeAll(async () => {
   );
 });
 
-async function kustomization(name: string, namespaces: string[]) {
+async function kustomization(name: string, namespaces: string[], labels = {}) {
   const entries = namespaces.map((one) => ({ id: `${one}_web_apps_Deployment` }));
   const object = {
     apiVersion: `${GROUP}/v1`,
     kind: 'Kustomization',
-    metadata: { namespace: 'default', name },
+    metadata: { namespace: 'default', name, labels },
     status: { inventory: { entries } },
   };
   await clientOf().resource(kustomizations).create(object);
@@ -153,6 +153,25 @@ test('reassign refuses while Flux would recreate the PVC, and leaves it suspende
   expect((await ownersOf(web)).map(isSuspended)).toEqual([true]);
   expect(warnings.at(-1)).toMatch(/stays suspended, .*\n.*"suspend":null/);
 });
+
+test.each([
+  ['child', 'parent', /^Flux Kustomization default\/parent applies (?![^]*stays suspended)/],
+  ['own-parent', 'own-parent', /^suspended [^]*stays suspended/],
+])(
+  'reassign promises that %s stays suspended only if no other object applies it',
+  async (name, parent, text) => {
+    await kustomization(name, [name], marks(parent));
+    await deployment(name, name);
+    const claim = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', ...claimOf(name, 'files') };
+    const warnings: string[] = [];
+    await suspendClaimOwners(
+      claim,
+      { namespace: name, from: 'files', to: 'new' },
+      { client: clientOf(), suspend: true, warn: (warning) => warnings.push(warning) },
+    );
+    expect(warnings.join('\n')).toMatch(text);
+  },
+);
 
 test('two commands that have read an owner at the same time do not undo each other', async () => {
   await kustomization('raced', ['first', 'second']);

@@ -13,6 +13,7 @@ import { OrdinalError } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
 import { findOwners } from '../owners/find-owners.ts';
+import { fluxParentWarnings } from '../owners/plan/flux-parents.ts';
 import { canSuspend, isSuspended, resumeCommands } from '../owners/plan/suspension.ts';
 import { isSuspendedByOrdinal, suspendCommands } from '../owners/plan/suspension.ts';
 import { suspendOwners } from '../owners/suspend-owners.ts';
@@ -55,6 +56,8 @@ export async function suspendClaimOwners(
   }
   const known = owners.filter(canSuspend);
   const active = known.filter((one) => !isSuspended(one));
+  const parents = fluxParentWarnings(known);
+  for (const parent of parents) warn(parent);
   if (active.length > 0 && !suspend) {
     const action = `run${suspendCommands(active)}or add --suspend. When ${change}, resume it with${resumeCommands(active)}but not before`;
     const message = `${active.map(({ title }) => title).join(' and ')} ${danger}`;
@@ -73,8 +76,12 @@ export async function suspendClaimOwners(
   ];
   if (all.length === 0) return;
   const titles = all.map(({ title }) => title).join(' and ');
+  const state =
+    parents.length > 0
+      ? 'is suspended now, and this command does not resume it'
+      : 'stays suspended, also if this command fails';
   warn(
-    `${titles} stays suspended, also if this command fails. Once the volume is reassigned, do not resume it until ${change}. To resume it, run${resumeCommands(all).trimEnd()}`,
+    `${titles} ${state}. Once the volume is reassigned, do not resume it until ${change}. To resume it, run${resumeCommands(all).trimEnd()}`,
   );
 }
 

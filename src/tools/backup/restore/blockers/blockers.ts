@@ -200,7 +200,7 @@ export class Blockers {
     if (isSafe || owners.length === 0)
       return await resumeOwners(this.#client, { purpose, owners, report });
     report(
-      `what --suspend has suspended stays so until a restore succeeds; to resume it now, run${resumeCommands(owners).trimEnd()}`,
+      `Ordinal does not resume what --suspend has suspended until a restore succeeds; to resume it now, run${resumeCommands(owners).trimEnd()}`,
     );
   }
 

@@ -7,6 +7,7 @@ import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { apiOf, asOwner, findOwners } from '../../../owners/find-owners.ts';
 import { canSuspend, isSuspended, isSuspendedByOrdinal } from '../../../owners/plan/suspension.ts';
+import { fluxParentWarnings } from '../../../owners/plan/flux-parents.ts';
 import { resumeCommands, suspendCommands, type Owner } from '../../../owners/plan/suspension.ts';
 import { refuseHarmfulSuspension, suspendOwners } from '../../../owners/suspend-owners.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
@@ -54,6 +55,7 @@ export async function stopUnblockableWorkloads(
   const owners = await ownersOf(client, workloads);
   refuseBarePods(unblockable, owners);
   const active = owners.filter((one) => !isSuspended(one));
+  for (const parent of fluxParentWarnings(owners)) work.warn(`warning: ${parent}`);
   refuseUnlessSuspendable(unblockable, named, active);
   if (unblockable.isDryRun) return;
 
