@@ -24,9 +24,9 @@ import { nearlyFullRule } from './rules/nearly-full.ts';
 import { membersOnOneNodeRule } from './rules/one-node.ts';
 import { staticLintRules } from './rules/standing.ts';
 import { unfinishedRestoresRule } from './rules/unfinished-restores.ts';
-import { releasedVolumesRule, unusedClaimsRule } from './rules/unused.ts';
+import { movedClaimsRule, releasedVolumesRule, unusedClaimsRule } from './rules/unused.ts';
 import { scratchCopyAcceptanceFinder } from './scratch.ts';
-import { volumesOf } from './volume.ts';
+import { isLeftByMove, volumesOf } from './volume.ts';
 
 export interface AuditAcceptance extends AcceptanceTarget {
   readonly reason: string;
@@ -53,7 +53,7 @@ const REPORTED_BY: Record<AuditOnlyRuleName, readonly AuditRule[]> = {
   'volume-nearly-full': [nearlyFullRule],
   'members-on-one-node': [membersOnOneNodeRule],
   'volume-released': [releasedVolumesRule],
-  'pvc-unused': [unusedClaimsRule],
+  'pvc-unused': [unusedClaimsRule, movedClaimsRule],
 };
 const RULES = [
   ...new Set(Object.values(REPORTED_BY).flat()),
@@ -87,7 +87,10 @@ export function judgeCluster(inventory: Inventory, criteria: AuditCriteria): Aud
   };
   const reasonInScratch = scratchCopyAcceptanceFinder(facts);
   const rank = ranker(facts);
+  const left = new Set<object>(volumes.filter(isLeftByMove).map(({ claim }) => claim));
   const findings = RULES.flatMap((rule) => rule(facts))
+    // Nothing else matters about a PVC whose data has moved away.
+    .filter(({ rule, object }) => rule === 'pvc-unused' || !left.has(object))
     .map((finding): AuditFinding => {
       const accepted = reasonOfUser(finding, criteria.accepted) ?? reasonInScratch(finding);
       return accepted === undefined ? finding : { ...finding, accepted };

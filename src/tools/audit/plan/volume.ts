@@ -18,6 +18,13 @@ import { kindAndNameOf } from '../../lint/plan/object-names.ts';
 import { podWorkloadOf } from '../../catalog/plan/data/workload.ts';
 import { createdMsOf, listOf, WORKLOAD_RESOURCES, type Inventory } from './inventory.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import {
+  annotationOf,
+  COPY_OF_ANNOTATION,
+  hasMovedGate,
+  MOVE_OWNER_ANNOTATION,
+  PLACEHOLDER_FOR_ANNOTATION,
+} from '../../../core/api/ordinal/move-record.ts';
 import { ordinalsIn, parseOrdinals } from '../../../core/api/ordinal/ordinal-ranges.ts';
 import { operatorFinder, type OperatorResource } from './operators.ts';
 
@@ -97,6 +104,19 @@ function referencesIn(inventory: Inventory) {
 export const CLAIM_USER_RESOURCES = ['pods', 'cronjobs.batch', ...WORKLOAD_RESOURCES];
 
 export const isUsed = ({ pods, workloads }: Volume) => pods.length + workloads.length > 0;
+
+/**
+ * Whether a move has left the PVC with outdated data. It is in use again if its set no longer stands
+ * for one in another cluster, and a move that is under way may still need it.
+ */
+export function isLeftByMove({ claim, set, workloads, pods }: Volume): boolean {
+  if (annotationOf(claim, COPY_OF_ANNOTATION) === undefined) return false;
+  const isLeft = (user: KubernetesObject) =>
+    annotationOf(user, PLACEHOLDER_FOR_ANNOTATION) !== undefined &&
+    annotationOf(user, MOVE_OWNER_ANNOTATION) === undefined;
+  const users = set ? [set, ...workloads] : workloads;
+  return users.every(isLeft) && pods.every(({ spec }) => hasMovedGate(spec));
+}
 
 export const isBound = ({ claim }: Volume) => claim.status?.phase === 'Bound';
 

@@ -9,12 +9,12 @@ import { kindAndNameOf, listText } from '../../../lint/plan/object-names.ts';
 import { isExpendable, managingResourcesOf, serverKeyOf } from '../content.ts';
 import type { AuditedVolume, AuditFinding, AuditRule, AuditInput } from '../finding.ts';
 import { DEFAULT_MAX_AGE_MS } from '../max-age.ts';
-import { isBound, isTemporary } from '../volume.ts';
+import { isBound, isLeftByMove, isTemporary } from '../volume.ts';
 import { isUnused } from './unused.ts';
 import { exclusionsOf } from '../backups/exclusions.ts';
 
 export const needsBackup = (volume: AuditedVolume) =>
-  isBound(volume) && !isTemporary(volume) && !volume.backups.isTarget;
+  isBound(volume) && !isTemporary(volume) && !isLeftByMove(volume) && !volume.backups.isTarget;
 
 export const backupsRule: AuditRule = (facts) =>
   facts.volumes

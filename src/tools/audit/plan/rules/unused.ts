@@ -13,6 +13,7 @@ import { isAnyUnread, type Inventory } from '../inventory.ts';
 import { isCustom } from '../operators.ts';
 import {
   isBound,
+  isLeftByMove,
   isTemporary,
   isUsed,
   CLAIM_USER_RESOURCES,
@@ -30,6 +31,7 @@ export const isUnused = (volume: AuditedVolume, inventory: Inventory) =>
 export const unusedClaimsRule: AuditRule = ({ volumes, inventory }) =>
   volumes
     .filter((volume) => isUnused(volume, inventory) && !isTerminating(volume.claim))
+    .filter((volume) => !isLeftByMove(volume))
     .map((volume) => {
       const { claim, set } = volume;
       const owner = claim.metadata.ownerReferences?.find(({ name }) => name !== set?.metadata.name);
@@ -49,6 +51,23 @@ export const unusedClaimsRule: AuditRule = ({ volumes, inventory }) =>
         steps: [stepForUnused(volume)],
       };
     });
+
+export const movedClaimsRule: AuditRule = ({ volumes }) =>
+  volumes
+    .filter((volume) => isLeftByMove(volume) && !isTerminating(volume.claim))
+    .map(({ claim, set }) => ({
+      rule: 'pvc-unused',
+      severity: 'warning',
+      object: claim,
+      related: set ? [set] : [],
+      message: `A move to another cluster has left this PVC of ${formatBinary(capacityOf(claim))} behind. Its data is outdated, and needs no backup here.`,
+      steps: [
+        {
+          how: 'When you are sure that the set runs in the other cluster and will not return, delete it:',
+          commands: [kubectlInNamespaceOf(claim, 'delete', `pvc/${nameOf(claim)}`)],
+        },
+      ],
+    }));
 
 /** Backup tools mount a repository only while they run, and do not always name it in an object. */
 const NAMED_REPOSITORY = /backup|dump|restic|kopia|borg|volsync|(^|-)repo(sitory)?\d*(-|$)/;
