@@ -20,12 +20,16 @@ export function moveCommand(): Command {
     .addOption(
       new Option(
         '--one-by-one',
-        'move members one at a time, even if they may elect a leader through the Kubernetes API',
+        'move members one at a time, even if they cannot reach each other or may elect a leader through the Kubernetes API',
       ).conflicts('atOnce'),
     )
     .option(
+      '--allow-different-config',
+      'move without asking although Secrets or ConfigMaps of the pods differ between the clusters',
+    )
+    .option(
       '--storage-class <name>',
-      'StorageClass of the new PVCs (default: the class with the same name, or else the default class)',
+      'StorageClass of the new PVCs (default: the class that the claim template names if the target has it, or else the default class)',
       nonEmpty,
     )
     .option(

@@ -1,6 +1,11 @@
 // The output texts of `ordinal move`.
 import { formatBytes } from '../../core/api/meta/byte-size.ts';
-import { nameOf } from '../../core/api/meta/object.ts';
+import { helmReleaseOf, releaseNamespaceOf } from '../../core/api/meta/helm-release.ts';
+import { nameOf, namespaceOf } from '../../core/api/meta/object.ts';
+import { commandOf } from '../../core/base/pure/command.ts';
+import { append } from '../../core/base/pure/lists.ts';
+import { commandWriter } from '../../core/shell/command-writer.ts';
+import { abbreviatedList } from '../../core/volume-copy/plan/tar-messages.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
 import { isUnexamined } from '../../core/volume-guard/plan/reason.ts';
 import { plainKubectl } from '../../tools/explain/plan/command.ts';
@@ -61,7 +66,8 @@ export function finishedMoveText(
   access: ClusterOptions,
 ): string {
   const arrived = `${name.name} runs at ${to.name}\n`;
-  if (!left) return arrived;
+  const schedule = `A backup schedule stays behind in ${from.name}, where it can no longer back the set up. Schedule backups in ${to.name}.\n`;
+  if (!left) return arrived + schedule;
   const [original] = annotationOf(left.set, PLACEHOLDER_FOR_ANNOTATION)?.split(' ') ?? [];
   const claims = left.claims.filter(
     (claim) => annotationOf(claim, COPY_OF_ANNOTATION) === original && !isUnexamined(claim),
@@ -76,15 +82,37 @@ export function finishedMoveText(
   return (
     `${arrived}${from.name} still has the set${data}. ` +
     `The scheduling gate ${MOVED_GATE} keeps its pods from starting. To remove the set, run:\n` +
-    `  ${removal}\n`
+    `  ${removal}\n${releaseText(left, access)}${schedule}`
   );
+}
+
+function releaseText({ set }: SideView, access: ClusterOptions): string {
+  const release = helmReleaseOf(set);
+  if (release === undefined) return '';
+  const namespace = releaseNamespaceOf(set) ?? namespaceOf(set);
+  const removal = commandWriter(access).command(
+    commandOf('helm', 'uninstall', release, '-n', namespace),
+  );
+  return (
+    `After that, an upgrade of the Helm release ${release} there would start a second, empty set. ` +
+    `To remove the release there, with all its other workloads and their PVCs, run:\n  ${removal}\n`
+  );
+}
+
+function classesText({ targetClaims }: Preview, to: string): string {
+  const names = new Map<string, string[]>();
+  for (const claim of targetClaims)
+    append(names, claim.spec?.storageClassName || 'none', nameOf(claim));
+  const parts = [...names].map(([name, claims]) => `${name} for ${abbreviatedList(claims)}`);
+  return parts.length > 0 ? `StorageClass in ${to}: ${parts.join('; ')}\n` : '';
 }
 
 export function planText(
   { from, to, name }: MoveRequest,
-  { objects, remarks, record }: Preview,
+  preview: Preview,
   members: readonly MemberForecast[],
 ): string {
+  const { objects, remarks, record } = preview;
   const rows = members.map((member) => [
     member.pod,
     member.claims.join(',') || '-',
@@ -104,6 +132,7 @@ export function planText(
     objects.length > 0
       ? `Objects to create in ${to.name} if they are missing: ${objects.join(', ')}\n`
       : '',
+    classesText(preview, to.name),
     `\n${textTable([['MEMBER', 'PVCS', 'DATA', 'COPY', 'DOWNTIME', 'STEPS'], ...rows])}\n`,
     `${formatBytes(sum(({ bytes }) => bytes))} in about ${total}, `,
     `at ${formatBytes(ASSUMED_BYTES_PER_SECOND)}/s if members start as fast as they did last time.\n`,

@@ -13,17 +13,19 @@ import { programPath } from '../../cluster/host/program-path.ts';
 import type { PodOperations } from '../../tools/move/pod-operations.ts';
 import { move } from '../../tools/move/move.ts';
 import { forecastOf } from '../../tools/move/plan/forecast.ts';
-import type { MoveSettings } from '../../tools/move/plan/obstacles.ts';
+import type { MoveSettings } from '../../tools/move/plan/pre-move-state.ts';
+import { operatedMoveAdvice } from '../../tools/move/plan/operated-recipe.ts';
 import { helperPodOperations } from '../../tools/move/helper-pod-operations.ts';
 import { preview } from '../../tools/move/preview.ts';
 import { readSideView, type MoveCluster } from '../../tools/move/site.ts';
 import type { MoveRequest } from '../../tools/move/move-state.ts';
+import { terminalConfirmation } from '../confirm.ts';
 import { claimUsagesOf, readNodeSummaries } from '../df.ts';
 import { printStartMessage } from '../first-line.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
 import { finishedMoveText, ASSUMED_BYTES_PER_SECOND, eventText, planText } from './move-text.ts';
 import { withRequestTimeout } from '../../tools/move/request-timeout.ts';
-import { clusterArguments } from '../../core/shell/command-writer.ts';
+import { clusterArguments, commandWriter } from '../../core/shell/command-writer.ts';
 import { contextText } from '../chosen-cluster.ts';
 
 export interface MoveCommandOptions extends ClusterOptions {
@@ -34,6 +36,7 @@ export interface MoveCommandOptions extends ClusterOptions {
   readonly atOnce?: boolean;
   readonly oneByOne?: boolean;
   readonly storageClass?: string;
+  readonly allowDifferentConfig?: boolean;
   readonly image?: string;
   readonly timeout: number;
 }
@@ -44,7 +47,7 @@ const PROGRESS_BYTES_MIN = 10_000_000;
 const print = (text: string) => void process.stdout.write(text);
 
 export async function moveSet(words: string, options: MoveCommandOptions): Promise<void> {
-  const { otherKubeconfig: kubeconfig = options.kubeconfig, storageClass, image } = options;
+  const { otherKubeconfig: kubeconfig = options.kubeconfig, image } = options;
   const silence = new AbortController();
   const open = (which: ClusterOptions, name: string) => {
     const cluster = openCluster(which);
@@ -64,7 +67,7 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
   });
   if (!name || name.custom) {
     throw new OrdinalError('ORD_MOVE_REFUSED', `"${words}" is not a StatefulSet or an OrdinalSet`, {
-      action: 'specify one as sts/web or oset/web',
+      action: name ? operatedMoveAdvice(name.kind) : 'specify one as sts/web or oset/web',
     });
   }
   const { context } = here.connection as KubeconfigConnection;
@@ -77,7 +80,7 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
   };
   const isBack = options.back === true;
   const request = { from: isBack ? second : first, to: isBack ? first : second, name, isBack };
-  const settings = { isAtOnce: options.oneByOne ? false : options.atOnce, storageClass };
+  const settings = settingsOf(options);
   let passed = 0;
   const onPassed = (bytes: number) => void (passed += bytes);
   const said = new Set<string>();
@@ -87,7 +90,8 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
   const agent = readFileSync(programPath('move-agent'));
   const clusterOf = (site: MoveCluster) => (site === first ? here : there);
   const operations = helperPodOperations({ ...work, clusterOf, set: name, agent, onPassed });
-  if (options.dryRun) return await printPlan(request, settings, operations);
+  if (options.dryRun)
+    return print(commandWriter(options).message(await planOf(request, settings, operations)));
 
   // This interval also keeps the process alive, which timers of the system clock do not.
   setInterval(() => {
@@ -97,6 +101,7 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
     ...work,
     ...settings,
     operations,
+    confirm: confirmationOnce(signal),
     clock: systemClock,
     mover: `${hostname()}-${process.pid}-${nameSuffix(systemRandom)}`,
     tell(event) {
@@ -113,22 +118,38 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
   if (arrival.losses) throw lossOf(arrival.losses);
 }
 
+const settingsOf = (options: MoveCommandOptions): MoveSettings => ({
+  isAtOnce: options.oneByOne ? false : options.atOnce,
+  storageClass: options.storageClass,
+  allowsDifferentConfig: options.allowDifferentConfig,
+});
+
+/** A move looks at both clusters again after a conflict, but does not repeat its question. */
+function confirmationOnce(signal: AbortSignal) {
+  const ask = terminalConfirmation(signal);
+  if (!ask) return undefined;
+  const answers = new Map<string, boolean>();
+  return async (question: string) => {
+    const answer = answers.get(question) ?? (await ask(question));
+    answers.set(question, answer);
+    return answer;
+  };
+}
+
 function lossOf(losses: readonly string[]): OrdinalError {
   const message = `the move is over, but data may have been lost: ${losses.join('; ')}`;
   const action = 'check the data of these members before you delete anything in the old cluster';
   return new OrdinalError('ORD_MOVE_LOSS', message, { action });
 }
 
-async function printPlan(
+async function planOf(
   request: MoveRequest,
   settings: MoveSettings,
   operations: PodOperations,
-): Promise<void> {
+): Promise<string> {
   const seen = await preview(request, settings, operations);
   if (!seen)
-    return print(
-      `${request.name.name} already runs in ${request.to.name}; there is nothing to move\n`,
-    );
+    return `${request.name.name} already runs in ${request.to.name}; there is nothing to move\n`;
   // Without permission to query nodes, the PVCs' sizes are used.
   const fills = claimUsagesOf(
     seen.side.claims,
@@ -138,5 +159,5 @@ async function printPlan(
     fills.flatMap(({ claim, usedBytes: used }) => (used === undefined ? [] : [[claim, used]])),
   );
   const members = forecastOf({ ...seen, usedBytes, bytesPerSecond: ASSUMED_BYTES_PER_SECOND });
-  print(planText(request, seen, members));
+  return planText(request, seen, members);
 }

@@ -606,7 +606,7 @@ export const ERRORS_BY_TOPIC = {
     },
     ORD_MOVE_REFUSED: {
       cause:
-        'The move cannot start or continue safely, for example because a PVC in the target cluster contains other data.',
+        'The move cannot start or continue safely, for example because its members would not find each other, or a PVC in the target cluster contains other data.',
       remedy: 'Remove the obstacle that the message names, and run the same command again.',
     },
   },

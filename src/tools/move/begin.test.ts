@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isConflict } from '../../core/api/meta/status-error.ts';
+import { isConflict, statusError } from '../../core/api/meta/status-error.ts';
 import { PLACEHOLDER_FOR_ANNOTATION } from '../../core/api/ordinal/move-record.ts';
 import { statefulSets } from '../../core/api/resources.ts';
 import { ManualClock } from '../../core/base/manual-clock.ts';
@@ -40,6 +40,22 @@ test('the move continues if an outdated set is gone before it is deleted', async
   expect(move.sets()).toEqual([]);
   expect(await move.begin()).toBe(true);
   expect(move.sets()).toHaveLength(1);
+});
+
+test('a terminal is asked before members move between unlinked clusters, and may decline', async () => {
+  const route = { from: siteOf('a', 1), to: siteOf('b', 2), name };
+  const set = await setClientOf(route.from, name).create(setWith({}));
+  const operations = { checkAdmission: async () => {} } as unknown as PodOperations;
+  const questions: string[] = [];
+  const confirm = async (question: string) => questions.push(question) > 1;
+  const options = { operations, mover: 'test', warn: () => {}, confirm };
+  route.to.api.beforeRequest = async ({ path }) => {
+    if (path.includes('serviceexports')) throw statusError('NotFound', path);
+  };
+  await expect(beginMove(route, set, options)).rejects.toThrow('declined');
+  expect(questions).toEqual(['Move although the members may not find each other?']);
+  expect(route.to.api.list(statefulSets)).toEqual([]);
+  expect(await beginMove(route, set, options)).toBe(true);
 });
 
 test('a set that is gone before it is patched is a conflict, which the move retries', async () => {

@@ -1,5 +1,6 @@
 // Prepares a move by creating the set's dependencies and an empty set in the target cluster. Each
 // step is idempotent, and the record that marks the move as begun is written last.
+import type { PersistentVolumeClaim } from '../../core/api/generated/types.ts';
 import { isTerminating, nameOf, uidOf } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
@@ -8,10 +9,11 @@ import { createTargetObjects, portableObjectsOf } from './bring-objects.ts';
 import { copyRequestOf } from './copy-order.ts';
 import { refuseLostDatabases } from './lost-databases.ts';
 import type { PodOperations } from './pod-operations.ts';
+import { concernsOf, type MoveConcern } from './plan/concerns.ts';
 import { overriddenFieldManagersOf } from './plan/held-owners.ts';
 import { emptyTargetSet } from './plan/new-objects.ts';
 import { obstaclesOf, moveWarningsOf, sharedClaims } from './plan/obstacles.ts';
-import type { PreMoveState, MoveSettings } from './plan/obstacles.ts';
+import type { PreMoveState, MoveSettings } from './plan/pre-move-state.ts';
 import {
   annotationOf,
   overriddenFieldsOf,
@@ -31,11 +33,15 @@ import { schedulingGatePatch } from './plan/placeholders.ts';
 import { specHashesOf } from './plan/updates.ts';
 import { changeSet, patchSet, objectNameOf, readSet, setClientOf, isSameSet } from './site.ts';
 import { surveyClusters, type MoveEndpoints } from './survey.ts';
+import { tryTargetClaims } from './target-claims.ts';
 
 export interface BeginMoveOptions extends MoveSettings {
   readonly operations: PodOperations;
+  /** A unique ID of this command. */
   readonly mover: string;
   readonly warn: (message: string) => void;
+  /** Asks the user. Undefined without a terminal. */
+  readonly confirm?: ((question: string) => Promise<boolean>) | undefined;
 }
 
 /** Throws OrdinalError `ORD_MOVE_REFUSED` for the first obstacle. */
@@ -44,12 +50,30 @@ export function refuseObstacles(survey: PreMoveState, settings: MoveSettings): v
   if (obstacle) throw new OrdinalError('ORD_MOVE_REFUSED', obstacle.message, obstacle);
 }
 
-/** Throws with the server's reason if either cluster would refuse a pod of the move. */
+/** A script is refused where a terminal must be asked, and is only warned otherwise. */
+export function refuseUnconfirmable(concerns: readonly MoveConcern[]): void {
+  const refusal = concerns.find((concern) => concern.refusal)?.refusal;
+  if (refusal) throw new OrdinalError('ORD_MOVE_REFUSED', refusal.message, refusal);
+}
+
+async function confirmConcerns(concerns: readonly MoveConcern[], options: BeginMoveOptions) {
+  if (!options.confirm) refuseUnconfirmable(concerns);
+  for (const { warning } of concerns) options.warn(warning);
+  const doubts = concerns.flatMap(({ doubt }) => doubt ?? []);
+  if (doubts.length === 0 || !options.confirm) return;
+  if (await options.confirm(`Move although ${doubts.join(', and ')}?`)) return;
+  throw new OrdinalError('ORD_MOVE_REFUSED', 'the move was declined, and changed nothing');
+}
+
+/**
+ * Throws with the server's reason if either cluster would refuse a pod or a PVC of the move.
+ * Returns the PVCs as the target would have them.
+ */
 export async function checkAdmission(
   route: MoveEndpoints,
   survey: PreMoveState,
-  operations: PodOperations,
-): Promise<void> {
+  { operations, storageClass }: Pick<BeginMoveOptions, 'operations' | 'storageClass'>,
+): Promise<PersistentVolumeClaim[]> {
   const { source, target } = survey;
   const record = { own: overriddenFieldsOf(source.set), shared: sharedClaims(survey) };
   // The user may have prepared a set with another template there.
@@ -59,6 +83,19 @@ export async function checkAdmission(
   for (const ordinal of membersOf(record)) {
     await operations.checkAdmission(copyRequestOf({ from, to, record }, ordinal));
   }
+  const classes = { known: target.classes, chosen: storageClass };
+  const set = isPrepared ? to.set : emptyTargetSet(source.set, source.set, classes);
+  const claims = { ordinals: membersOf(record), present: target.claims, storageClass };
+  return await tryTargetClaims({ from, to: { ...to, set }, record, ...claims });
+}
+
+/**
+ * A move of which only the cleanup remained is reversed by a new one. That keeps its pace and only
+ * warns, like the reversal of any unfinished move.
+ */
+export function reversing(record: MoveRecord | undefined, options: BeginMoveOptions) {
+  if (!record) return options;
+  return { ...options, isAtOnce: options.isAtOnce ?? record.isAtOnce, allowsDifferentConfig: true };
 }
 
 /** Returns false if an old set in the target cluster must disappear first. */
@@ -71,7 +108,8 @@ export async function beginMove(
   const survey = await surveyClusters(route, set);
   refuseObstacles(survey, options);
   const doubts = await refuseLostDatabases(from, survey.source, options.operations);
-  await checkAdmission(route, survey, options.operations);
+  await checkAdmission(route, survey, options);
+  await confirmConcerns(concernsOf(survey, options), options);
   const there = survey.target.set;
   // A manifest that was applied in the target cluster since the last move may have changed the
   // template of the set there.
@@ -85,7 +123,7 @@ export async function beginMove(
       .catch(ignoring(isNotFound));
     return false;
   }
-  for (const remark of [...doubts, ...moveWarningsOf(survey, options)]) options.warn(remark);
+  for (const remark of [...doubts, ...moveWarningsOf(survey)]) options.warn(remark);
   await createTargetObjects(route, survey, options.warn);
   const away = await makeTwin(route, survey, options);
   const record: MoveRecord = {

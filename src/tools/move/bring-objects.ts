@@ -1,4 +1,5 @@
-// Creates the objects that the set needs in the target cluster. Existing objects are never changed.
+// Creates the objects that the set needs in the target cluster. Existing objects are not changed,
+// except for the records of its Helm release.
 import { isReleaseRecordOf } from '../../core/api/meta/helm-release.ts';
 import { semanticEqual } from '../../core/api/meta/json-equal.ts';
 import { nameOf, type KubernetesObject } from '../../core/api/meta/object.ts';
@@ -17,7 +18,8 @@ import { objectCreator } from '../backup/restore/objects/create-objects.ts';
 import { readObjects } from '../backup/objects/read-objects.ts';
 import { withoutNodePorts } from '../backup/objects/renamed-objects.ts';
 import { restoreSteps } from '../backup/restore/objects/restore-order.ts';
-import type { PreMoveState } from './plan/obstacles.ts';
+import { lastRevisionOf, updateHelmHistory } from './helm-history.ts';
+import type { PreMoveState } from './plan/pre-move-state.ts';
 import type { MoveEndpoints } from './survey.ts';
 
 type Warn = (message: string) => void;
@@ -42,17 +44,23 @@ export async function createTargetObjects(
   // If the user has installed the chart at the target, the two histories must not be mixed.
   const isOurSet =
     annotationOf(survey.target.set, PLACEHOLDER_FOR_ANNOTATION)?.includes(' ') === true;
-  const hasOwnRelease = !isOurSet && survey.target.set !== undefined && present.some(isRelease);
+  const records = survey.objects.filter(isRelease);
+  const recordsThere = present.filter(isRelease);
+  const isInstalled = !isOurSet && survey.target.set !== undefined && recordsThere.length > 0;
+  const isAhead = lastRevisionOf(recordsThere) > lastRevisionOf(records);
+  const hasOwnRelease = isInstalled || isAhead;
+  if (isAhead && records.length > 0)
+    warn(`the Helm release has later revisions in ${to.name}, so its history there is kept`);
   for (const object of restoreSteps(portableObjectsOf(survey.objects)).before) {
     const words = `${object.kind} ${nameOf(object)}`;
     const same = present.find((one) => one.kind === object.kind && nameOf(one) === nameOf(object));
-    // Helm rewrites a revision's record when it supersedes that revision, so an existing copy of
-    // such a record is expected to differ.
-    const isHistory = same !== undefined && object.metadata.labels?.['status'] === 'superseded';
-    if (isRelease(object) && (isHistory || hasOwnRelease)) continue;
+    if (isRelease(object) && hasOwnRelease) continue;
     // The default ServiceAccount always exists, and gets the pull secrets added.
     if (same && words !== 'ServiceAccount default') {
-      if (differ(same, object)) warn(`${words} differs in ${to.name}, and was left as it is there`);
+      // The survey has compared the Secrets and ConfigMaps.
+      const isConfig = object.kind === 'Secret' || object.kind === 'ConfigMap';
+      if (!isConfig && differ(same, object))
+        warn(`${words} differs in ${to.name}, and was left as it is there`);
       continue;
     }
     await maker.make([object]).catch(async (error: unknown) => {
@@ -62,6 +70,7 @@ export async function createTargetObjects(
       warn(`${words} has other node ports in ${to.name}`);
     });
   }
+  if (!hasOwnRelease) await updateHelmHistory(to, records, recordsThere);
   await exportService(route, survey, warn);
 }
 

@@ -15,22 +15,21 @@ import type { OperationContext } from '../../core/volume-copy/operation-context.
 import { overrideVariantsOf } from '../backup/objects/set-objects.ts';
 import { monotonicMs, type Clock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
-import { beginMove } from './begin.ts';
+import { beginMove, reversing, type BeginMoveOptions } from './begin.ts';
 import { createTargetObjects } from './bring-objects.ts';
 import { VolumeTransfer, type CopyPassProgress } from './volume-transfer.ts';
 import { finishMove, finishMoveAtSource, releaseBudgetAndClaims } from './finish-move.ts';
 import { protectClaims } from './keep-claims.ts';
-import type { PodOperations } from './pod-operations.ts';
 import { moveBusyError, lock } from './lock.ts';
 import { drainBlockingBudget } from './plan/new-objects.ts';
 import { nextStep } from './plan/next-step.ts';
 import type { Transfer, MoveStep, MoveView } from './plan/view.ts';
-import type { MoveSettings } from './plan/obstacles.ts';
 import {
   annotationOf,
   isOfflineMember,
   MOVE_ANNOTATION,
   MOVE_OWNER_ANNOTATION,
+  type MoveRecord,
   type MoveSide,
   membersOnSide,
 } from '../../core/api/ordinal/move-record.ts';
@@ -51,6 +50,7 @@ import {
   type MoveState,
   type MoveInProgress,
 } from './move-state.ts';
+import { refusalOf, reversedMove, warnOfConfigs } from './move-messages.ts';
 import { surveyClusters } from './survey.ts';
 import { MovePoller } from './waiter.ts';
 
@@ -65,11 +65,8 @@ export type MoveEvent =
   | { readonly type: 'updated'; readonly fields: readonly string[]; readonly at: string }
   | { readonly type: 'starts'; readonly pods: string[]; readonly at: string };
 
-export interface MoveOptions extends OperationContext, MoveSettings {
-  readonly operations: PodOperations;
+export interface MoveOptions extends OperationContext, Omit<BeginMoveOptions, 'warn'> {
   readonly clock: Clock;
-  /** A unique ID of this command. */
-  readonly mover: string;
   /** The timeout of each wait. */
   readonly timeoutMs: number;
   readonly tell: (event: MoveEvent) => void;
@@ -138,8 +135,9 @@ class Mover {
   #refusedPlaceholders: number[] = [];
   #cannotKeepClaims = false;
   readonly #losses = new Set<string>();
-  /** The record is of a move in the other direction, which has to end before ours can begin. */
-  #endsOppositeMove = false;
+  /** The record of a move in the other direction, which has to end before ours can begin. */
+  #oppositeMove: MoveRecord | undefined;
+  #hasComparedConfigs = false;
 
   constructor(request: MoveRequest, options: MoveOptions) {
     this.#request = request;
@@ -153,7 +151,7 @@ class Mover {
       const arrival = await this.#persist(async () => {
         const situation = await readMoveState(this.#request);
         if (situation.type === 'under-way') return void (await this.#advance(situation, true));
-        const wasReversed = this.#taken.size > 0 && !this.#endsOppositeMove;
+        const wasReversed = this.#taken.size > 0 && !this.#oppositeMove;
         if (situation.type === 'not-begun' && wasReversed) throw reversedMove(situation.set);
         // No move is under way, so the state is reset: any later record belongs to another move.
         this.#taken.clear();
@@ -206,7 +204,11 @@ class Mover {
       await assertSetUnchanged(site, set);
       await finishMoveAtSource(site, home, situation.record);
     } else if (situation.type === 'not-begun') {
-      const hasBegun = await beginMove(this.#request, set, this.#options);
+      const hasBegun = await beginMove(
+        this.#request,
+        set,
+        reversing(this.#oppositeMove, this.#options),
+      );
       if (!hasBegun) await this.#waiter.pause(`the old ${nameOf(set)} is gone`);
     } else if ((set.status?.availableReplicas ?? 0) >= runningOrdinalsOf(set).length)
       return situation;
@@ -247,7 +249,12 @@ class Mover {
   async #advance(situation: MoveInProgress, mayMove: boolean): Promise<boolean> {
     const { sites, sets, record, goal } = situation;
     for (const loss of record.losses ?? []) this.#losses.add(loss);
-    this.#endsOppositeMove = record.isEnding === true && membersOnSide(record, goal).length === 0;
+    const isOpposite = record.isEnding === true && membersOnSide(record, goal).length === 0;
+    this.#oppositeMove = isOpposite ? record : undefined;
+    if (mayMove && goal === 'home' && !this.#hasComparedConfigs) {
+      warnOfConfigs(await surveyClusters(this.#request, sets.away), this.#options);
+      this.#hasComparedConfigs = true;
+    }
     if (!(await this.#takeOver(situation))) return false;
     const [home, away] = await Promise.all([
       readSideView(sites.home, sets.home, record.stopped),
@@ -268,7 +275,7 @@ class Mover {
     };
     const step = nextStep(view, mayMove ? goal : undefined, progress);
     if (step.type === 'rest') return true;
-    if (step.type === 'refuse') throw new OrdinalError('ORD_MOVE_REFUSED', step.message, step);
+    if (step.type === 'refuse') throw refusalOf(step, sites);
     if (UNCONDITIONAL_STEPS.has(step.type)) await assertSetUnchanged(sites.home, sets.home);
     if (step.type === 'wait') await this.#waiter.pause(step.what, { isUrgent: !!record.stopped });
     else if (step.type === 'hand-over') await this.#handOver(situation, step);
@@ -363,7 +370,9 @@ class Mover {
   /** Brings the objects that have been added since the move began, such as a Helm revision. */
   async #bringObjects(sites: MoveInProgress['sites'], { home }: MoveView): Promise<void> {
     const route = { from: sites.home, to: sites.away, name: this.#request.name };
-    await createTargetObjects(route, await surveyClusters(route, home.set), this.#options.warn);
+    const survey = await surveyClusters(route, home.set);
+    warnOfConfigs(survey, this.#options);
+    await createTargetObjects(route, survey, this.#options.warn);
   }
 
   async #copyUpdate(sites: MoveInProgress['sites'], view: MoveView, fields: readonly string[]) {
@@ -456,11 +465,6 @@ class Mover {
     return new MovePoller({ ...limits, clock, onLongWait, onIdle: () => this.carrier.age() });
   }
 }
-
-const reversedMove = (set: AnySet) =>
-  new OrdinalError('ORD_MOVE_BUSY', `another command has reversed the move of ${nameOf(set)}`, {
-    action: 'run the command again if the set is still to move',
-  });
 
 const hasRequiredAntiAffinity = (set: AnySet) =>
   overrideVariantsOf(set).some(({ spec }) => {

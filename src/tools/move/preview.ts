@@ -1,24 +1,29 @@
 // Computes the remaining work of a move without changing anything.
+import type { PersistentVolumeClaim } from '../../core/api/generated/types.ts';
 import { nameOf } from '../../core/api/meta/object.ts';
-import { checkAdmission, refuseObstacles } from './begin.ts';
+import { checkAdmission, refuseObstacles, refuseUnconfirmable } from './begin.ts';
 import { copyRequestOf } from './copy-order.ts';
 import { refuseLostDatabases } from './lost-databases.ts';
 import type { PodOperations } from './pod-operations.ts';
+import { concernsOf, configWarning } from './plan/concerns.ts';
 import type { ForecastFacts } from './plan/forecast.ts';
-import { moveWarningsOf, sharedClaims, type MoveSettings } from './plan/obstacles.ts';
+import { moveWarningsOf, sharedClaims } from './plan/obstacles.ts';
+import type { MoveSettings } from './plan/pre-move-state.ts';
 import {
   overriddenFieldsOf,
   membersOnSide,
   membersOf,
   otherSide,
 } from '../../core/api/ordinal/move-record.ts';
-import { readSideView } from './site.ts';
 import { readMoveState, type MoveRequest } from './move-state.ts';
 import { surveyClusters } from './survey.ts';
+import { tryTargetClaims } from './target-claims.ts';
 
 export interface Preview extends Pick<ForecastFacts, 'side' | 'record' | 'ordinals'> {
   /** The objects to copy first, such as `Service/nginx`. Empty if the move has begun. */
   readonly objects: readonly string[];
+  /** The PVCs as the target cluster would have them. */
+  readonly targetClaims: readonly PersistentVolumeClaim[];
   readonly remarks: readonly string[];
 }
 
@@ -33,19 +38,20 @@ export async function preview(
     const { sites, sets, record, goal } = situation;
     const from = otherSide(goal);
     const left = membersOnSide(record, from);
-    const side = await readSideView(sites[from], sets[from]);
+    const survey = await surveyClusters(request, sets[from]);
+    const side = survey.source;
     const to = { site: sites[goal], set: sets[goal] };
-    for (const ordinal of left) {
-      await operations.checkAdmission(
-        copyRequestOf({ from: { ...side, site: sites[from] }, to, record }, ordinal),
-      );
-    }
+    const route = { from: { ...side, site: sites[from] }, to, record };
+    for (const ordinal of left) await operations.checkAdmission(copyRequestOf(route, ordinal));
+    const { storageClass } = settings;
+    const claims = { ordinals: left, present: survey.target.claims, storageClass };
     return {
       side,
       record: { ...record, isAtOnce: settings.isAtOnce ?? record.isAtOnce },
       ordinals: goal === 'away' ? left.toReversed() : left,
       objects: [],
-      remarks: [],
+      targetClaims: await tryTargetClaims({ ...route, ...claims }),
+      remarks: [configWarning(survey) ?? []].flat(),
     };
   }
   if (situation.type !== 'not-begun') return undefined;
@@ -53,7 +59,9 @@ export async function preview(
   const survey = await surveyClusters(request, set);
   refuseObstacles(survey, settings);
   const doubts = await refuseLostDatabases(request.from, survey.source);
-  await checkAdmission(request, survey, operations);
+  const targetClaims = await checkAdmission(request, survey, { ...settings, operations });
+  const concerns = concernsOf(survey, settings);
+  refuseUnconfirmable(concerns);
   const own = overriddenFieldsOf(set);
   const record = { own, shared: sharedClaims(survey), isAtOnce: settings.isAtOnce === true };
   const service = survey.canExport && set.spec?.serviceName;
@@ -64,6 +72,7 @@ export async function preview(
     record,
     ordinals: membersOf(record).toReversed(),
     objects: [...objects, ...exported, `${set.kind}/${nameOf(set)}`],
-    remarks: [...doubts, ...moveWarningsOf(survey, settings)],
+    targetClaims,
+    remarks: [...concerns.map(({ warning }) => warning), ...doubts, ...moveWarningsOf(survey)],
   };
 }

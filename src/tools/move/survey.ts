@@ -5,18 +5,20 @@ import type { Pod } from '../../core/api/generated/types.ts';
 import { isReleaseRecordOf } from '../../core/api/meta/helm-release.ts';
 import { nameOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFoundOrForbidden, isNotFound } from '../../core/api/meta/status-error.ts';
-import { LINK_SECRETS, readLink } from '../../core/api/multicluster/link-secret.ts';
 import { serviceExports } from '../../core/api/multicluster/service-resources.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
+import { annotationOf, hasMovedGate, MOVED_FROM } from '../../core/api/ordinal/move-record.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
-import { secrets, storageClasses } from '../../core/api/resources.ts';
+import { storageClasses } from '../../core/api/resources.ts';
+import { membershipOf } from '../backup/members/membership.ts';
 import { readObjects } from '../backup/objects/read-objects.ts';
 import type { SetName } from '../backup/objects/set-name.ts';
 import { isSet, setObjects, overrideVariantsOf } from '../backup/objects/set-objects.ts';
-import { isOrdinalCluster } from '../../core/client/is-ordinal-cluster.ts';
 import { listAll } from '../../core/client/list-all.ts';
+import { compareConfigs } from './compare-configs.ts';
 import { drainBudgetNameOf } from './plan/budgets.ts';
-import type { PreMoveState } from './plan/obstacles.ts';
+import type { PreMoveState } from './plan/pre-move-state.ts';
+import { readLinkState } from './read-link.ts';
 import { objectNameOf, readSideView, setClientOf, type MoveCluster } from './site.ts';
 
 interface Autoscaler extends KubernetesObject {
@@ -32,6 +34,7 @@ export interface MoveEndpoints {
   readonly from: MoveCluster;
   readonly to: MoveCluster;
   readonly name: SetName;
+  readonly isBack?: boolean;
 }
 
 /** Returns undefined if the kind is not served or is forbidden. */
@@ -48,10 +51,8 @@ async function visible<T extends KubernetesObject>(
 export const readStorageClassNames = async (site: MoveCluster) =>
   (await visible(site, storageClasses))?.map(nameOf);
 
-export async function surveyClusters(
-  { from, to, name }: MoveEndpoints,
-  set: AnySet,
-): Promise<PreMoveState> {
+export async function surveyClusters(route: MoveEndpoints, set: AnySet): Promise<PreMoveState> {
+  const { from, to, name } = route;
   const { namespace } = name;
   const otherKind = { kind: name.kind === 'OrdinalSet' ? 'StatefulSet' : 'OrdinalSet' };
   const [source, all, scalers, exported] = await Promise.all([
@@ -83,11 +84,14 @@ export async function surveyClusters(
   const isOfSet = ({ spec }: Autoscaler) =>
     spec?.scaleTargetRef?.kind === set.kind && spec.scaleTargetRef.name === name.name;
   const canExport = exported.every((list) => list !== undefined);
+  const objects = setObjects(all, name);
   return {
     source,
-    objects: [...new Set([...setObjects(all, name), ...all.filter(isReleaseRecordOf(set))])].filter(
-      comesAlong,
-    ),
+    origin: { name: from.name, commandOptions: from.commandOptions },
+    members: membersOf(set, objects),
+    differences: await compareConfigs(to, set, all),
+    isReturn: hasRunThere(route, set, sets?.items[0]),
+    objects: [...new Set([...objects, ...all.filter(isReleaseRecordOf(set))])].filter(comesAlong),
     named: [...new Set(named)].filter((claim) => !replaced.includes(claim)),
     autoscalers: (scalers ?? []).filter(isOfSet).map(nameOf),
     target: {
@@ -101,29 +105,16 @@ export async function surveyClusters(
       classes,
     },
     canExport,
-    isLinked: canExport && (await areLinked(from, to)),
+    link: canExport ? await readLinkState(from, to) : 'none',
   };
 }
 
-/**
- * Whether exported Services reach the other cluster. Ordinal's clusters always serve the
- * Multi-Cluster Services API, but it works only over a link. Any other cluster that has the API
- * installed is assumed to be linked.
- */
-async function areLinked(...sites: readonly [MoveCluster, MoveCluster]): Promise<boolean> {
-  if (!(await Promise.all(sites.map(({ client }) => isOrdinalCluster(client)))).includes(true))
-    return true;
-  const [here, there] = await Promise.all(
-    sites.map(async ({ client }) => {
-      const list = await client
-        .resource(secrets)
-        .list(LINK_SECRETS)
-        .catch(ignoring(isNotFoundOrForbidden));
-      return list?.items.flatMap((secret) => readLink(secret) ?? []);
-    }),
-  );
-  if (!here || !there) return true;
-  return here.some(({ name, ownName, tunnel }) =>
-    there.some((other) => tunnel && other.name === ownName && other.ownName === name),
-  );
+function hasRunThere({ to, isBack }: MoveEndpoints, set: AnySet, there: AnySet | undefined) {
+  if (isBack || annotationOf(set, MOVED_FROM) === to.name) return true;
+  return hasMovedGate(there?.spec?.template.spec);
+}
+
+function membersOf(set: AnySet, objects: readonly KubernetesObject[]): PreMoveState['members'] {
+  const { dependence, electionRole, addresses } = membershipOf(set, objects);
+  return { dependence, electionRole, usesPodIps: addresses?.form === 'pod-ip' };
 }

@@ -15,7 +15,7 @@ import type {
   CopyRequest,
   PodOperations,
 } from '../../../src/tools/move/pod-operations.ts';
-import { isPodWorking } from '../../../src/tools/move/plan/budgets.ts';
+import { isUp } from '../../../src/core/workload/plan/working-pods.ts';
 import { isSafe, type CountedFiles } from '../../support/ledger/data-ledger.ts';
 import type { Reality } from '../reality.ts';
 import type { SimulatedProcess } from '../simulated-process.ts';
@@ -152,7 +152,7 @@ export class Ledger {
     const all = this.members();
     const own = all.find((one) => uidOf(one.pod) === uidOf(pod));
     if (hook !== 'hand-over' || own?.pod.metadata.labels?.['role'] !== LEADS.role) return;
-    const successors = all.filter((one) => one !== own && isPodWorking(one.pod));
+    const successors = all.filter((one) => one !== own && one.pod && isUp(one.pod));
     const successor = successors[this.#options.random.integer(Math.max(successors.length, 1))];
     if (!successor) throw new Error('nobody can take over');
     await this.lead(own, null);

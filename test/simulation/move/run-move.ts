@@ -18,7 +18,7 @@ import type { TransportRequest } from '../../../src/core/client/transport.ts';
 import { judgeEmptiness } from '../../../src/core/volume-guard/plan/judge-emptiness.ts';
 import type { PodOperations } from '../../../src/tools/move/pod-operations.ts';
 import { move } from '../../../src/tools/move/move.ts';
-import { isPodWorking } from '../../../src/tools/move/plan/budgets.ts';
+import { isUp } from '../../../src/core/workload/plan/working-pods.ts';
 import {
   MOVE_ANNOTATION,
   MOVED_FROM,
@@ -205,7 +205,7 @@ class Run {
     return this.#drawn.running.length;
   }
 
-  #ready = () => this.#ledger.members().filter(({ pod }) => isPodWorking(pod));
+  #ready = () => this.#ledger.members().filter(({ pod }) => pod && isUp(pod));
 
   #siteOf = ({ name, users }: SmallCluster): MoveCluster => ({ name, client: users.client });
 

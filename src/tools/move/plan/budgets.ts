@@ -1,9 +1,10 @@
 // Whether a member may stop, by the quorum and the disruption budgets of its set: counted over the
 // pods of both clusters.
 import type { Pod, PodDisruptionBudget } from '../../../core/api/generated/types.ts';
-import { controllerOf, isTerminating, nameOf } from '../../../core/api/meta/object.ts';
+import { controllerOf, nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { isRunningReady, isTerminal } from '../../../core/workload/plan/pod-state.ts';
+import { isTerminal } from '../../../core/workload/plan/pod-state.ts';
+import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { requiredReadyCount } from '../../../core/api/policy/required-ready-count.ts';
 import { budgetSelectsLabels } from '../../../core/workload/plan/budgets.ts';
 import { quorumSize } from '../../../core/api/meta/share.ts';
@@ -16,9 +17,6 @@ import { podNameOf } from '../../../core/api/ordinal/members.ts';
 
 /** The name of the PodDisruptionBudget with which a move blocks drains in both clusters. */
 export const drainBudgetNameOf = (set: AnySet) => `${nameOf(set)}-ordinal-move`;
-
-export const isPodWorking = (pod: Pod | undefined) =>
-  !!pod && isRunningReady(pod) && !isTerminating(pod);
 
 type Labels = Readonly<Record<string, string>> | undefined;
 
@@ -67,10 +65,10 @@ export function budgetCountsFor(
       : chosen.length;
     const needed = requiredReadyCount(budget, most);
     const rule = `PodDisruptionBudget ${nameOf(budget)}`;
-    return { rule, needed, most, ready: chosen.filter(isPodWorking).length };
+    return { rule, needed, most, ready: chosen.filter(isUp).length };
   });
   const { minAvailable } = record.own;
-  const ready = pods.filter((pod) => isMember(pod) && isPodWorking(pod)).length;
+  const ready = pods.filter((pod) => isMember(pod) && isUp(pod)).length;
   const own = { ready, most: names.size };
   if (minAvailable !== undefined) {
     return [

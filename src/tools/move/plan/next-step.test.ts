@@ -199,3 +199,15 @@ test('moving members back is refused while the source has an older template than
   expect(stepOf(view, 'home').type).toBe('refuse');
   expect(stepOf(updated(view, 'home'), 'home').type).toBe('note');
 });
+
+test('a member whose PVC is being deleted is not stopped', () => {
+  const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data-web-2' } }];
+  const pods = [pod(0), pod(1), { ...pod(2), spec: { containers: [], volumes } }];
+  const metadata = { name: 'data-web-2', deletionTimestamp: '2026-01-01T00:00:00Z' };
+  const claims = [{ ...claim('data-web-2'), metadata }];
+  expect(stepOf(viewOf({}, { home: { pods, claims } }))).toMatchObject({
+    type: 'refuse',
+    message: expect.stringContaining('its PVC data-web-2 is being deleted'),
+    side: 'home',
+  });
+});

@@ -11,7 +11,9 @@ import type { AnySet, SetHook } from '../../../core/api/ordinal/any-set.ts';
 import { parseRanges, rangeContaining } from '../../../core/api/ordinal/ordinal-ranges.ts';
 import { isReadWriteOncePod } from '../../../core/volume-copy/plan/helper-pod.ts';
 import { parsedSelector } from '../../../core/workload/plan/selector.ts';
-import { budgetsFor, budgetCountsFor, drainBudgetNameOf, isPodWorking } from './budgets.ts';
+import { isUp } from '../../../core/workload/plan/working-pods.ts';
+import { reasonsAgainstStop } from '../../stops/plan/stop-reasons.ts';
+import { budgetsFor, budgetCountsFor, drainBudgetNameOf } from './budgets.ts';
 import { otherUserOf } from './claim-users.ts';
 import {
   claimNamesOf,
@@ -84,6 +86,11 @@ function chooseStep(view: MoveView, goal: MoveSide | undefined, progress: CopyPr
 
 const podOf = ({ set, pods }: SideView, ordinal: number) =>
   pods.find((pod) => nameOf(pod) === podNameOf(set, ordinal));
+
+function isMemberUp(side: SideView, ordinal: number): boolean {
+  const pod = podOf(side, ordinal);
+  return pod !== undefined && isUp(pod);
+}
 
 const placeholderOf = ({ set, placeholders }: SideView, ordinal: number) =>
   placeholders.find((pod) => nameOf(pod) === podNameOf(set, ordinal));
@@ -258,7 +265,7 @@ function keepClaims(
 function untilAvailable(view: MoveView, side: MoveSide): MoveStep | undefined {
   const { set } = view[side];
   const running = runningOnSide(view.record, side);
-  const late = running.find((ordinal) => !isPodWorking(podOf(view[side], ordinal)));
+  const late = running.find((ordinal) => !isMemberUp(view[side], ordinal));
   if (late !== undefined) return wait(`pod ${podNameOf(set, late)} is ready`);
   if (isRollingOut(view[side])) return wait(`the rollout of ${nameOf(set)} has finished`);
   // Uses the set's status, so that availability is judged by its own cluster's clock.
@@ -287,7 +294,7 @@ function prepare(view: MoveView, transfer: Transfer, progress: CopyProgress): Mo
   const { record } = view;
   const { from, ordinals } = transfer;
   const pods = ordinals.flatMap((ordinal) => podOf(view[from], ordinal) ?? []);
-  const pod = !record.isAtOnce && isPodWorking(pods[0]) ? pods[0] : undefined;
+  const pod = !record.isAtOnce && pods[0] && isUp(pods[0]) ? pods[0] : undefined;
   // A member that is unhealthy in the target cluster moves back without waiting, because the other
   // members may be waiting for it.
   const isOrderly = !record.isAtOnce && (pod !== undefined || from === 'home');
@@ -300,15 +307,10 @@ function prepare(view: MoveView, transfer: Transfer, progress: CopyProgress): Mo
     (pod && untilSpared(view, labels));
   if (waiting) return waiting;
   const claims = claimsOf(view, transfer);
-  const doomed = pods.length > 0 && claims.find(({ metadata }) => metadata.deletionTimestamp);
-  if (doomed) {
-    const message = `PVC ${nameOf(doomed)} is being deleted, and would lose its data when its pod stops`;
-    return {
-      type: 'refuse',
-      message,
-      action: 'run `ordinal why` with the context of that PVC for how to keep that data',
-    };
-  }
+  const [reason] = pods.flatMap((stopping) =>
+    reasonsAgainstStop({ pod: stopping, claims }, ['claim-being-deleted']),
+  );
+  if (reason) return { type: 'refuse', message: reason.message, action: reason.action, side: from };
   const copy = copyOf(claims, progress);
   if (claims.length > 0 && !claims.some(isReadWriteOncePod) && copy !== 'close') {
     if (copy === 'none') return { type: 'open-copy', transfer };
@@ -317,7 +319,7 @@ function prepare(view: MoveView, transfer: Transfer, progress: CopyProgress): Mo
   if (claims.some(isReadWriteOncePod) && !progress.isTriedOut) return { type: 'try-out', transfer };
   if (pod && hook && progress.handedOver !== uidOf(pod)) {
     const canTakeOver = (ordinal: number) =>
-      ordinal !== ordinals[0] && SIDES.some((side) => isPodWorking(podOf(view[side], ordinal)));
+      ordinal !== ordinals[0] && SIDES.some((side) => isMemberUp(view[side], ordinal));
     if (!membersOf(record).some(canTakeOver))
       return wait(`a member can take over from ${nameOf(pod)}`);
     return { type: 'hand-over', side: from, pod, hook };

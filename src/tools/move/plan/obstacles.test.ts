@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
-import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { claimFor, emptyTargetSet } from './new-objects.ts';
 import type { SideView } from './view.ts';
-import { obstaclesOf, moveWarningsOf, type PreMoveState, type MoveSettings } from './obstacles.ts';
+import { concernsOf } from './concerns.ts';
+import { obstaclesOf, moveWarningsOf } from './obstacles.ts';
+import type { MoveSettings, PreMoveState } from './pre-move-state.ts';
 import { COPY_OF_ANNOTATION } from '../../../core/api/ordinal/move-record.ts';
 import { budget, claim, pod, setWith, sideOf } from './views.fixture.ts';
 
@@ -20,7 +21,11 @@ function surveyOf({ source, target, ...rest }: Changes): PreMoveState {
     named: [],
     autoscalers: [],
     canExport: true,
-    isLinked: true,
+    link: 'complete',
+    origin: { name: 'a' },
+    members: {},
+    differences: [],
+    isReturn: false,
     ...rest,
   };
 }
@@ -29,8 +34,8 @@ const messagesOf = (changes: Changes, settings: MoveSettings = {}) =>
   obstaclesOf(surveyOf(changes), settings).map(({ message }) => message);
 
 const owner = { apiVersion: 'x/v1', kind: 'Cassandra', name: 'c', uid: 'c', controller: true };
-const rules = [{ resources: ['configmaps'], verbs: ['patch'] }];
-const role = { kind: 'Role', metadata: { name: 'db' }, rules } as unknown as KubernetesObject;
+const electing = { members: { electionRole: 'db' } };
+const dependent = { members: { dependence: 'they form a cluster of etcd' } };
 const stopped = { ...setWith({ stopped: true }), kind: 'OrdinalSet' };
 const tight = { source: { budgets: [budget({ minAvailable: '100%' })] } };
 const left = {
@@ -57,7 +62,10 @@ test.each<[string, Changes, MoveSettings?]>([
   ['PVCs that contain other data: data-web-1', { target: { claims: [claim('data-web-1')] } }],
   ['no StorageClass slow', {}, { storageClass: 'slow' }],
   ['no member may stop', tight],
-  ['its own leader', { objects: [role] }],
+  ['its own leader', electing],
+  ['the clusters are not linked', { ...dependent, link: 'none' }],
+  ['another name when it moves', { ...dependent, link: 'third-party' }],
+  ['pod networks overlap', { members: { dependence: 'x', usesPodIps: true }, link: 'names-only' }],
 ])('a move is refused: %s', (message, changes, settings) => {
   expect(messagesOf(changes, settings)).toEqual([expect.stringContaining(message)]);
 });
@@ -71,21 +79,26 @@ test.each<[string, Changes, MoveSettings?]>([
     { named: ['f'], source: { set: setWith({ replicas: 1 }), pods: [] } },
   ],
   ['a tight budget with --at-once', tight, { isAtOnce: true }],
-  ['a role to elect with --one-by-one', { objects: [role] }, { isAtOnce: false }],
+  ['a role to elect with --one-by-one', electing, { isAtOnce: false }],
+  ['dependent members over a link', dependent],
+  ['dependent members that use names over a link with NAT', { ...dependent, link: 'names-only' }],
+  ['dependent members with --at-once', { ...dependent, link: 'none' }, { isAtOnce: true }],
+  ['dependent members with --one-by-one', { ...dependent, link: 'none' }, { isAtOnce: false }],
+  ['independent members without a link', { link: 'none' }],
 ])('a move is not refused: %s', (_, changes, settings) => {
   expect(messagesOf(changes, settings)).toEqual([]);
 });
 
 test('old PVCs that a scale-up at the target would use are reported', () => {
   const claims = ['data-web-3', 'data-other-3'].map((name) => claim(name));
-  expect(moveWarningsOf(surveyOf({ target: { claims } }), {})).toEqual([
+  expect(moveWarningsOf(surveyOf({ target: { claims } }))).toEqual([
     expect.stringMatching(/a scale-up starts members on their old data: data-web-3$/),
   ]);
 });
 
 test('PVCs that belong to no member are reported as not moved', () => {
   const claims = ['data-web-2', 'data-web-3', 'data-other-3'].map((name) => claim(name));
-  expect(moveWarningsOf(surveyOf({ source: { claims } }), {})).toEqual([
+  expect(moveWarningsOf(surveyOf({ source: { claims } }))).toEqual([
     'these PVCs belong to no member and are not moved: data-web-3',
   ]);
 });
@@ -111,3 +124,34 @@ test.each([
     expect(made).toEqual({ storageClassName: wanted, resources: { requests: { storage: '5Gi' } } });
   },
 );
+
+test('the refusal of dependent members names --at-once and link, and that of a Cassandra its recipe', () => {
+  const actionOf = (changes: Changes) => obstaclesOf(surveyOf(changes), {})[0]?.action;
+  expect(actionOf({ ...dependent, link: 'none' })).toMatch(/--at-once.*ordinal link.*--one-by-one/);
+  expect(actionOf({ source: { set: setWith({}, { ownerReferences: [owner] }) } })).toMatch(
+    /^stop the Cassandra .* back it up, restore it .* start it/,
+  );
+});
+
+const differences = [
+  { kind: 'Secret', namespace: 'shop', name: 'db', fields: ['data' as const], isImmutable: false },
+];
+const returning = { differences, isReturn: true };
+
+test.each<[string, string[], Changes, MoveSettings?]>([
+  ['independent members without a link', ['asks'], { link: 'none' }],
+  ['them with --one-by-one', ['warns'], { link: 'none' }, { isAtOnce: false }],
+  ['them with --at-once', [], { link: 'none' }, { isAtOnce: true }],
+  ['a single member', [], { link: 'none', source: { set: setWith({ replicas: 1 }) } }],
+  ['dependent members if the link cannot be read', ['asks'], { ...dependent, link: 'unknown' }],
+  ['independent members if the link cannot be read', [], { link: 'unknown' }],
+  ['a return to another Secret', ['asks or refuses'], returning],
+  ['that with its option', ['warns'], returning, { allowsDifferentConfig: true }],
+  ['a first move to a prepared Secret', ['asks'], { differences }],
+])('for %s, a move %j', (_, wanted, changes, settings = {}) => {
+  const reactions = concernsOf(surveyOf(changes), settings).map(({ doubt, refusal }) => {
+    if (refusal) return 'asks or refuses';
+    return doubt ? 'asks' : 'warns';
+  });
+  expect(reactions).toEqual(wanted);
+});

@@ -1,9 +1,7 @@
 // Finds the obstacles to a move, before anything is changed.
-import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
-import { allowsLeaderElection } from '../../../core/workload/plan/api-election.ts';
+import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { isReleaseRecordOf, releaseNameOf } from '../../../core/api/meta/helm-release.ts';
 import { controllerOf, isTerminating, nameOf, uidOf } from '../../../core/api/meta/object.ts';
-import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { reportedStall } from '../../../core/api/ordinal/accepted-spec.ts';
 import {
   isDividedSet,
@@ -13,6 +11,9 @@ import {
 import { budgetCountsFor } from './budgets.ts';
 import { isReadWriteOncePod } from '../../../core/volume-copy/plan/helper-pod.ts';
 import { otherUserOf } from './claim-users.ts';
+import { separationObstacle } from './concerns.ts';
+import { operatedMoveAdvice } from './operated-recipe.ts';
+import type { MoveSettings, Obstacle, PreMoveState } from './pre-move-state.ts';
 import type { SideView } from './view.ts';
 import {
   annotationOf,
@@ -29,52 +30,6 @@ import {
 } from '../../../core/api/ordinal/move-record.ts';
 import { quotedCommand } from '../../../core/base/pure/command.ts';
 import { reasonsAgainstStop } from '../../stops/plan/stop-reasons.ts';
-
-/** Both clusters before a move. */
-export interface PreMoveState {
-  readonly source: SideView;
-  /**
-   * The objects that move with the set: Services, ConfigMaps, Secrets, ServiceAccounts, roles and
-   * PDBs.
-   */
-  readonly objects: readonly KubernetesObject[];
-  /** The PVCs that the pod templates reference by name. */
-  readonly named: readonly string[];
-  /** Names of the autoscalers of the set. */
-  readonly autoscalers: readonly string[];
-  readonly target: {
-    readonly commandOptions?: readonly string[] | undefined;
-    readonly name: string;
-    readonly servesKind: boolean;
-    readonly set: AnySet | undefined;
-    /**
-     * The target cluster has a set of the same name but the other kind, whose pods would have the
-     * same names.
-     */
-    readonly hasNamesake: boolean;
-    readonly pods: readonly Pod[];
-    readonly claims: readonly PersistentVolumeClaim[];
-    /** The StorageClasses, or undefined if the user may not list them. */
-    readonly classes: readonly string[] | undefined;
-  };
-  /** Both serve the Multi-Cluster Services API. */
-  readonly canExport: boolean;
-  /** Whether Services exported by one cluster appear to reach the other. */
-  readonly isLinked: boolean;
-}
-
-export interface MoveSettings {
-  /**
-   * Moves all members together. By default they move one by one, unless that is known to do harm.
-   */
-  readonly isAtOnce?: boolean | undefined;
-  readonly storageClass?: string | undefined;
-}
-
-export interface Obstacle {
-  readonly message: string;
-  readonly action: string;
-}
 
 export const isCopyOf = (claim: PersistentVolumeClaim, set: AnySet) =>
   annotationOf(claim, COPY_OF_ANNOTATION) === uidOf(set);
@@ -121,7 +76,7 @@ function ofSource(survey: PreMoveState): Found[] {
     ],
     owner && [
       `${name} belongs to ${owner.kind} ${owner.name}, whose operator would undo each step`,
-      `copy the ${owner.kind} with \`ordinal backup\` and \`ordinal restore\``,
+      operatedMoveAdvice(owner.kind),
     ],
     isStoppedOrStarting(set) && [
       `${name} is stopped, or its members are still starting`,
@@ -208,30 +163,34 @@ function ofSharing(survey: PreMoveState): Found[] {
   ];
 }
 
-function ofPace({ source, objects }: PreMoveState, { isAtOnce }: MoveSettings): Found[] {
+function ofPace(survey: PreMoveState, settings: MoveSettings): Found[] {
+  const { source, members } = survey;
+  const { isAtOnce } = settings;
   if (isAtOnce === true) return [];
   const { set } = source;
   const record = { own: overriddenFieldsOf(set) };
   const counts = budgetCountsFor({ ...source, record }, set.spec?.template.metadata?.labels);
   const tight = counts.find(({ needed, most }) => needed >= most && most > 0);
-  const role = objects.find((object) => allowsLeaderElection(object, set));
+  const role = members.electionRole;
+  const separation = separationObstacle(survey, settings);
   return [
     tight && [
       `${tight.rule} requires all ${tight.most} pods, so no member may stop`,
       'require fewer, or stop all members together with --at-once',
     ],
-    role &&
+    role !== undefined &&
       isAtOnce === undefined &&
       runningOrdinalsOf(set).length > 1 && [
-        `its members may elect their leader through the API (Role ${nameOf(role)}), as Patroni ` +
+        `its members may elect their leader through the API (Role ${role}), as Patroni ` +
           'does, and then each cluster would get its own leader',
         'use --at-once, or --one-by-one if they do not elect that way',
       ],
+    separation && [separation.message, separation.action],
   ];
 }
 
 /** Warnings that do not prevent the move. */
-export function moveWarningsOf(survey: PreMoveState, { isAtOnce }: MoveSettings): string[] {
+export function moveWarningsOf(survey: PreMoveState): string[] {
   const { source, target } = survey;
   const { set } = source;
   const members = membersOf({ own: overriddenFieldsOf(set) });
@@ -250,13 +209,9 @@ export function moveWarningsOf(survey: PreMoveState, { isAtOnce }: MoveSettings)
   );
   const keys = Object.keys({ ...set.metadata.labels, ...set.metadata.annotations });
   const keeper = keys.find((key) => /^(argocd\.argoproj|\w+\.toolkit\.fluxcd)\.io\//.test(key));
-  const isApart = !survey.isLinked && isAtOnce !== true && runningOrdinalsOf(set).length > 1;
   const release = releaseNameOf(set);
   const hasPaths = set.spec?.template.spec?.volumes?.some(({ hostPath }) => hostPath);
   return [
-    isApart &&
-      'members will not find each other by name while they are in both clusters; run ' +
-        '`ordinal link` first, or use --at-once',
     keeper !== undefined &&
       `suspend the GitOps tool that syncs the set (${keeper}), or it undoes each step`,
     release !== undefined &&

@@ -53,7 +53,7 @@ export interface Transfer {
 
 export type MoveStep =
   | { type: 'wait'; what: string }
-  | { type: 'refuse'; message: string; action: string }
+  | { type: 'refuse'; message: string; action: string; side?: MoveSide }
   | { type: 'shape'; side: MoveSide; shape: OverriddenFields; warning?: string | undefined }
   | { type: 'create-placeholder'; side: MoveSide; ordinal: number }
   | { type: 'copy-update'; fields: readonly string[] }

@@ -1,0 +1,93 @@
+// What a move refuses, asks or warns of because the members, or their configuration, would be apart.
+import { nameOf } from '../../../core/api/meta/object.ts';
+import { runningOrdinalsOf } from '../../../core/api/ordinal/members.ts';
+import { copyConfigLines, differenceText } from './configs.ts';
+import type { MoveSettings, Obstacle, PreMoveState } from './pre-move-state.ts';
+
+export interface MoveConcern {
+  readonly warning: string;
+  /** Completes the question "Move although …?". */
+  readonly doubt: string | undefined;
+  /** Applies if nobody can be asked. Without it, such a move continues. */
+  readonly refusal?: Obstacle | undefined;
+}
+
+const isSplit = ({ source }: PreMoveState, { isAtOnce }: MoveSettings) =>
+  isAtOnce !== true && runningOrdinalsOf(source.set).length > 1;
+
+const LINK_FIRST = 'connect the clusters with `ordinal link` first';
+
+/** Why members that depend on each other would not find each other, and what helps. */
+function separationOf({ link, members }: PreMoveState) {
+  if (link === 'none') return { cause: 'the clusters are not linked', remedy: LINK_FIRST };
+  if (link === 'third-party')
+    return {
+      cause: "the clusters' Multi-Cluster Services API gives a member another name when it moves",
+      remedy: 'use embedded clusters, where `ordinal link` keeps the names',
+    };
+  if (link === 'names-only' && members.usesPodIps)
+    return {
+      cause: "they use pod IPs, and the clusters' pod networks overlap",
+      remedy: 'give one cluster another --pod-network, so that the link carries those addresses',
+    };
+  return undefined;
+}
+
+/** A part of such members would elect its own leader, or lose its quorum. */
+export function separationObstacle(
+  survey: PreMoveState,
+  settings: MoveSettings,
+): Obstacle | undefined {
+  const { dependence } = survey.members;
+  const separation = separationOf(survey);
+  if (!dependence || !separation) return undefined;
+  if (settings.isAtOnce !== undefined || !isSplit(survey, settings)) return undefined;
+  return {
+    message: `the members of ${nameOf(survey.source.set)} depend on each other (${dependence}), but would not find each other during the move, because ${separation.cause}; that can lose acknowledged writes`,
+    action: `stop and move them together with --at-once, or ${separation.remedy}. If they can run apart, add --one-by-one`,
+  };
+}
+
+export function concernsOf(survey: PreMoveState, settings: MoveSettings): MoveConcern[] {
+  return [separationConcern(survey, settings), configConcern(survey, settings)].filter(
+    (concern) => concern !== undefined,
+  );
+}
+
+function separationConcern(survey: PreMoveState, settings: MoveSettings): MoveConcern | undefined {
+  if (!isSplit(survey, settings)) return undefined;
+  const { link, members } = survey;
+  const doubt = settings.isAtOnce === undefined ? 'the members may not find each other' : undefined;
+  if (link === 'none') {
+    const warning =
+      'members will not find each other by name while they are in both clusters; run ' +
+      '`ordinal link` first, or use --at-once';
+    return { warning, doubt };
+  }
+  if (!members.dependence || (link !== 'unknown' && !separationOf(survey))) return undefined;
+  const cause = separationOf(survey)?.cause ?? 'you may not read whether the clusters are linked';
+  const warning = `the members depend on each other, and may not find each other during the move, because ${cause}; --at-once avoids that`;
+  return { warning, doubt };
+}
+
+/** Says which Secrets and ConfigMaps differ, and how to copy them. */
+export function configWarning({ differences, origin, target }: PreMoveState): string | undefined {
+  if (differences.length === 0) return undefined;
+  const lines = copyConfigLines(differences, { from: origin, to: target });
+  return `${differenceText(differences, target.name)}, and the move overwrites nothing, so the data may not fit the passwords or settings there. If ${origin.name} has the right content, copy it as follows, and restart the members that have already started there:${lines}`;
+}
+
+/** Before a first move, the user may have prepared other settings in the target on purpose. */
+function configConcern(survey: PreMoveState, settings: MoveSettings): MoveConcern | undefined {
+  const { differences, origin, target, isReturn } = survey;
+  const warning = configWarning(survey);
+  if (!warning) return undefined;
+  if (settings.allowsDifferentConfig) return { warning, doubt: undefined };
+  const doubt = differenceText(differences, target.name);
+  const lines = copyConfigLines(differences, { from: origin, to: target });
+  const refusal = {
+    message: `${doubt}, so the members would return with their present data to other passwords or settings; nothing was changed`,
+    action: `to keep the content in ${target.name}, add --allow-different-config. If ${origin.name} has the right content, copy it as follows, and run the move again:${lines}`,
+  };
+  return { warning, doubt, refusal: isReturn ? refusal : undefined };
+}

@@ -1,0 +1,104 @@
+// Compares the Secrets and ConfigMaps of a set's pods between the two clusters. Data that has a new
+// password must not return to the Secret with the old one.
+import { podReferences } from '../../../core/api/core/pod/pod-references.ts';
+import type { ConfigMap, Pod, PodSpec } from '../../../core/api/generated/types.ts';
+import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { commandLine, commandOf } from '../../../core/base/pure/command.ts';
+
+/** The ConfigMaps in which Kubernetes, OpenShift and service meshes publish their own CA. */
+const CLUSTER_NAMES =
+  /^(kube-root-ca\.crt|openshift-service-ca\.crt|istio-ca-(root-cert|crl)|linkerd-identity-trust-roots)$/;
+/** The labels and annotations of tokens, certificates and CA bundles that a cluster issues. */
+const CLUSTER_MARKS = [
+  /^kubernetes\.io\/service-account\.name$/,
+  /^openshift\.io\/internal-registry-auth-token\.service-account$/,
+  /^service\.(alpha|beta)\.openshift\.io\/(originating-service-name|inject-cabundle)$/,
+  /^config\.openshift\.io\/inject-trusted-cabundle$/,
+  /^cert-manager\.io\/certificate-name$/,
+  /^trust\.cert-manager\.io\/bundle$/,
+];
+
+/** Only names are kept, because a digest of a password can be attacked. */
+export interface ConfigDifference {
+  readonly kind: string;
+  readonly namespace: string;
+  readonly name: string;
+  readonly fields: readonly ('data' | 'binaryData')[];
+  /** The object in the target cluster cannot be patched. */
+  readonly isImmutable: boolean;
+}
+
+interface NamedCluster {
+  readonly name: string;
+  readonly commandOptions?: readonly string[] | undefined;
+}
+
+function isIssuedByCluster(object: KubernetesObject): boolean {
+  const keys = Object.keys({ ...object.metadata.labels, ...object.metadata.annotations });
+  if (object.kind === 'ConfigMap' && CLUSTER_NAMES.test(nameOf(object))) return true;
+  return keys.some((key) => CLUSTER_MARKS.some((mark) => mark.test(key)));
+}
+
+/** The Secrets and ConfigMaps among `objects` that pods with these specs use. */
+export function configsOfPods(
+  specs: readonly (PodSpec | undefined)[],
+  objects: readonly KubernetesObject[],
+): KubernetesObject[] {
+  const references = specs.map((spec) => podReferences({ metadata: {}, spec } as Pod));
+  return objects.filter((object) =>
+    references.some(
+      ({ secrets, configMaps }) =>
+        (object.kind === 'Secret' && secrets.has(nameOf(object))) ||
+        (object.kind === 'ConfigMap' && configMaps.has(nameOf(object))),
+    ),
+  );
+}
+
+export function configDifferenceOf(
+  source: KubernetesObject,
+  target: KubernetesObject,
+): ConfigDifference | undefined {
+  if (isIssuedByCluster(source) || isIssuedByCluster(target)) return undefined;
+  const [here, there] = [source, target] as [ConfigMap, ConfigMap];
+  const fields = (['data', 'binaryData'] as const).filter(
+    (field) => !jsonEqual(here[field] ?? {}, there[field] ?? {}),
+  );
+  if (fields.length === 0) return undefined;
+  const place = { kind: source.kind, namespace: namespaceOf(source), name: nameOf(source) };
+  return { ...place, fields, isImmutable: there.immutable === true };
+}
+
+/** A clause such as `Secret db differs in b`. */
+export function differenceText(differences: readonly ConfigDifference[], target: string): string {
+  const titles = differences.map(({ kind, name }) => `${kind} ${name}`).join(', ');
+  return `${titles} ${differences.length > 1 ? 'differ' : 'differs'} in ${target}`;
+}
+
+/**
+ * One line for each object, which copies its content. That passes through a pipe, so it appears
+ * neither on the screen nor in the arguments of a process.
+ */
+export function copyConfigLines(
+  differences: readonly ConfigDifference[],
+  { from, to }: { readonly from: NamedCluster; readonly to: NamedCluster },
+): string {
+  const lines = differences.map(({ kind, namespace, name, fields, isImmutable }) => {
+    const object = [`${kind.toLowerCase()}/${name}`, '-n', namespace];
+    const kubectl = ({ commandOptions = [] }: NamedCluster, ...args: string[]) =>
+      commandLine(commandOf('kubectl', ...commandOptions, ...args));
+    if (isImmutable) {
+      const read = kubectl(from, 'get', ...object, '-o', 'json');
+      // The garbage collector would delete an object whose owners are in the other cluster.
+      const orphan = ['--type', 'merge', '-p', '{"metadata":{"ownerReferences":null}}'];
+      const strip = kubectl(from, 'patch', '--local', '-f', '-', ...orphan, '-o', 'json');
+      return `${read} | ${strip} | ${kubectl(to, 'replace', '--force', '-n', namespace, '-f', '-')}`;
+    }
+    const patch = fields
+      .map((field) => String.raw`- op: add{"\n"}  path: /${field}{"\n"}  value: {.${field}}{"\n"}`)
+      .join('');
+    const read = kubectl(from, 'get', ...object, '-o', `jsonpath=${patch}`);
+    return `${read} | ${kubectl(to, 'patch', ...object, '--type', 'json', '--patch-file', '/dev/stdin')}`;
+  });
+  return lines.map((line) => `\n  ${line}`).join('');
+}

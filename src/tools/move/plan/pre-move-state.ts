@@ -1,0 +1,74 @@
+// What is known of both clusters before a move, and what the user has chosen.
+import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
+import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import type { ConfigDifference } from './configs.ts';
+import type { SideView } from './view.ts';
+
+/**
+ * How the clusters are connected. With `names-only`, a link translates the pods' addresses.
+ * `third-party` is another implementation of the Multi-Cluster Services API.
+ */
+export type LinkState = 'complete' | 'names-only' | 'third-party' | 'none' | 'unknown';
+
+/** Both clusters before a move. */
+export interface PreMoveState {
+  readonly source: SideView;
+  /** The source cluster, for messages. */
+  readonly origin: {
+    readonly name: string;
+    readonly commandOptions?: readonly string[] | undefined;
+  };
+  /** What the move needs of the set's `Membership`. */
+  readonly members: {
+    readonly dependence?: string | undefined;
+    readonly electionRole?: string | undefined;
+    readonly usesPodIps?: boolean;
+  };
+  /** The Secrets and ConfigMaps of the pods that have other content in the target cluster. */
+  readonly differences: readonly ConfigDifference[];
+  /** The members have run in the target cluster before, so its objects may be outdated. */
+  readonly isReturn: boolean;
+  /**
+   * The objects that move with the set: Services, ConfigMaps, Secrets, ServiceAccounts, roles and
+   * PDBs.
+   */
+  readonly objects: readonly KubernetesObject[];
+  /** The PVCs that the pod templates reference by name. */
+  readonly named: readonly string[];
+  /** Names of the autoscalers of the set. */
+  readonly autoscalers: readonly string[];
+  readonly target: {
+    readonly commandOptions?: readonly string[] | undefined;
+    readonly name: string;
+    readonly servesKind: boolean;
+    readonly set: AnySet | undefined;
+    /**
+     * The target cluster has a set of the same name but the other kind, whose pods would have the
+     * same names.
+     */
+    readonly hasNamesake: boolean;
+    readonly pods: readonly Pod[];
+    readonly claims: readonly PersistentVolumeClaim[];
+    /** The StorageClasses, or undefined if the user may not list them. */
+    readonly classes: readonly string[] | undefined;
+  };
+  /** Both serve the Multi-Cluster Services API. */
+  readonly canExport: boolean;
+  readonly link: LinkState;
+}
+
+export interface MoveSettings {
+  /**
+   * Moves all members together. By default they move one by one, unless that is known to do harm.
+   */
+  readonly isAtOnce?: boolean | undefined;
+  readonly storageClass?: string | undefined;
+  /** Accepts Secrets and ConfigMaps that differ between the clusters. */
+  readonly allowsDifferentConfig?: boolean | undefined;
+}
+
+export interface Obstacle {
+  readonly message: string;
+  readonly action: string;
+}
