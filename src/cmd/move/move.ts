@@ -2,12 +2,12 @@
 import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { formatBytes } from '../../core/api/meta/byte-size.ts';
-import { readSetName } from '../../tools/backup/objects/set-name.ts';
+import { readSetName, type SetName } from '../../tools/backup/objects/set-name.ts';
 import { systemClock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import { nameSuffix, systemRandom } from '../../core/base/random.ts';
 import type { KubeconfigConnection } from '../../core/client/connection/kubeconfig.ts';
-import type { ClusterOptions } from '../../core/client/open-cluster.ts';
+import type { ClusterOptions, OpenCluster } from '../../core/client/open-cluster.ts';
 import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
 import { programPath } from '../../cluster/host/program-path.ts';
 import type { PodOperations } from '../../tools/move/pod-operations.ts';
@@ -62,14 +62,7 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
     const [from, to] = options.back ? [there, here] : [here, there];
     printStartMessage(`moving ${words} from ${contextText(from)} to ${contextText(to)}`);
   }
-  const name = await readSetName(words, here).catch((error: unknown) => {
-    if (!(error instanceof OrdinalError) || error.code !== 'ORD_BACKUP_WHAT') throw error;
-  });
-  if (!name || name.custom) {
-    throw new OrdinalError('ORD_MOVE_REFUSED', `"${words}" is not a StatefulSet or an OrdinalSet`, {
-      action: name ? operatedMoveAdvice(name.kind) : 'specify one as sts/web or oset/web',
-    });
-  }
+  const name = await readMovedSet(words, here);
   const { context } = here.connection as KubeconfigConnection;
   const first: MoveCluster = { name: context ?? 'this cluster', client: here.client };
   // Two kubeconfig files may use the same context name.
@@ -116,6 +109,16 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
     finishedMoveText(request, left, isBack ? other : { ...options, ...(context && { context }) }),
   );
   if (arrival.losses) throw lossOf(arrival.losses);
+}
+
+async function readMovedSet(words: string, cluster: OpenCluster): Promise<SetName> {
+  const name = await readSetName(words, cluster).catch((error: unknown) => {
+    if (!(error instanceof OrdinalError) || error.code !== 'ORD_BACKUP_WHAT') throw error;
+  });
+  if (name && !name.custom) return name;
+  throw new OrdinalError('ORD_MOVE_REFUSED', `"${words}" is not a StatefulSet or an OrdinalSet`, {
+    action: name ? operatedMoveAdvice(name.kind) : 'specify one as sts/web or oset/web',
+  });
 }
 
 const settingsOf = (options: MoveCommandOptions): MoveSettings => ({

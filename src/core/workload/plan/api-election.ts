@@ -8,7 +8,7 @@ import type { AnySet } from '../../api/ordinal/any-set.ts';
  * Whether a Role's permissions suggest leader election. Permissions for Leases are ignored for a
  * set with fencing, which needs them anyway.
  */
-export function allowsLeaderElection(object: KubernetesObject, { spec }: AnySet): boolean {
+function allowsLeaderElection(object: KubernetesObject, { spec }: AnySet): boolean {
   const locks = ['*', 'configmaps', 'endpoints', ...(spec?.fencing ? [] : ['leases'])];
   const rules = object.kind === 'Role' ? ((object as Role).rules ?? []) : [];
   return rules.some(

@@ -106,8 +106,8 @@ export const CLAIM_USER_RESOURCES = ['pods', 'cronjobs.batch', ...WORKLOAD_RESOU
 export const isUsed = ({ pods, workloads }: Volume) => pods.length + workloads.length > 0;
 
 /**
- * Whether a move has left the PVC with outdated data. It is in use again if its set no longer stands
- * for one in another cluster, and a move that is under way may still need it.
+ * Whether a move has left the PVC with outdated data. It is in use again if its set no longer
+ * stands for one in another cluster, and an unfinished move may still need it.
  */
 export function isLeftByMove({ claim, set, workloads, pods }: Volume): boolean {
   if (annotationOf(claim, COPY_OF_ANNOTATION) === undefined) return false;

@@ -10,7 +10,7 @@ import { OWN_ORDINAL, ownDomainOf, ownHostOf, POD_IP } from './member-settings.t
 export type AddressForm = 'short' | 'qualified' | 'pod-ip' | 'unknown';
 
 /** A variable that is not known, or a placeholder of `printf`. */
-const UNRESOLVED = String.raw`\$\(\([^()]{0,40}\)\)|\$\(\w+\)|\$\{[^{}]{0,40}\}|\$\w+|%[ds]`;
+const UNRESOLVED = String.raw`\$\(\([^()]{0,40}\)\)|\$\([^()]{1,80}\)|\$\{[^{}]{0,40}\}|\$\w+|%[ds]`;
 /** MinIO writes a range as `{0...3}`. */
 const ORDINAL = String.raw`${OWN_ORDINAL}|\d+|\{\d+\.+\d+\}|${UNRESOLVED}`;
 const LABEL = String.raw`(?:[a-z0-9-]|${UNRESOLVED})+`;
@@ -18,7 +18,7 @@ const FILE_NAME =
   /\.(pem|crt|key|p12|jks|co?nf|cfg|ini|json|ya?ml|toml|xml|properties|env|sh|sql|txt|log|pid)$/;
 /** The addresses on which a server listens, and those for its clients, are not its peers'. */
 const NOT_FOR_PEERS =
-  /(listen|bind|client[-_]urls|endpoints|metrics)[\w.-]{0,40}["']?[=: ]+["']?[^\s-]\S*/gi;
+  /(?<![^\s"'])([a-z_.-]{0,40}(?:listen|bind|client[-_]urls|endpoints|metrics)[a-z_.-]{0,40})["']?(?:=|:? +)[^\s-]\S*/gi;
 const ANNOUNCED_IP = new RegExp(
   String.raw`(advertise|announce|broadcast|node_?name|peer|cluster|member|--uri)[\w.-]{0,40}["']?[=: ]+\S{0,200}${POD_IP}`,
   'i',
@@ -52,7 +52,9 @@ export const namesAnotherMember = (settings: string, set: AnySet) =>
 
 /** The form that reaches farthest, among those in which the settings give a member's address. */
 export function addressFormIn(allSettings: string, set: AnySet): AddressForm {
-  const settings = allSettings.replaceAll(NOT_FOR_PEERS, '');
+  const settings = allSettings.replaceAll(NOT_FOR_PEERS, (setting, key: string) =>
+    key.includes(OWN_ORDINAL) ? setting : '',
+  );
   if (ANNOUNCED_IP.test(settings)) return 'pod-ip';
   const forms = new Set(memberHostsIn(settings, set).map((host) => formOf(host, set)));
   if (forms.has('qualified')) return 'qualified';

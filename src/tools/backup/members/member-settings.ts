@@ -17,7 +17,7 @@ export const OWN_ORDINAL = 'OWN';
 /** Stands for the IP address of that member. */
 export const POD_IP = 'POD-IP';
 
-/** No setting is longer. This also stops the exponential growth of nested variables. */
+/** A longer line is searched as it is. This also stops the growth of nested variables. */
 const LINE_LENGTH_MAX = 8192;
 /** `$(NAME)`, `$NAME`, `${NAME}`, and `${NAME…}` with an operator such as `%-*` or `:-default`. */
 const VARIABLE = /\$\((\w+)\)|\$(\w+)|\$\{(\w+)([^{}]{0,200})\}/g;
@@ -66,14 +66,14 @@ function settingsOf(container: Container, around: Surroundings): string[] {
 
 /** Fills in the variables of a line, and notes those that it assigns. */
 function runLine(line: string, variables: Variables, set: AnySet): string {
+  if (line.length > LINE_LENGTH_MAX) return line;
   const called = line
-    .slice(0, LINE_LENGTH_MAX)
     .replaceAll(NAMESPACE_FILE, namespaceOf(set))
     .replaceAll(HOSTNAME_CALL, (_, option?: string) => hostnameOutput(option, set));
   for (const [, name = '', value = ''] of called.matchAll(ASSIGNMENT)) {
     const expanded = expand(value.replaceAll(/["']/g, ''), variables);
-    // A counter has many values, so it stays a variable.
-    if (!/^(\d*|\$\(\(.*)$/.test(expanded)) variables.set(name, expanded);
+    // A counter has many values, and the output of a command is unknown, so both stay variables.
+    if (!/^\d*$|^(\$\(|`)/.test(expanded)) variables.set(name, expanded);
   }
   return expand(called, variables);
 }
@@ -89,11 +89,14 @@ function expand(text: string, variables: Variables): string {
   const replace = (all: string, ...[kubelet, plain, braced, operator = '']: string[]) => {
     const value = variables.get(kubelet ?? plain ?? braced ?? '');
     if (/^:?[-=]/.test(operator)) return value ?? operator.replace(/^:?[-=]/, '');
-    if (value === undefined) return all;
+    if (value === undefined || value.length > LINE_LENGTH_MAX) return all;
     if (operator === '%-*') return value.replace(/-[^-]*$/, '');
+    if (operator === '##*-') return value.replace(/^.*-/, '');
     return operator === '' ? value : all;
   };
-  return text.replaceAll(VARIABLE, replace).slice(0, LINE_LENGTH_MAX);
+  if (text.length > LINE_LENGTH_MAX) return text;
+  const expanded = text.replaceAll(VARIABLE, replace);
+  return expanded.length > LINE_LENGTH_MAX ? text : expanded;
 }
 
 function variablesOf({ env = [], envFrom = [] }: Container, around: Surroundings): Variables {

@@ -39,6 +39,8 @@ test.each<[string, Layout]>([
   ['a mounted ConfigMap with CRLF', { file: 'a: b\r\nreplicaof db-0.db.shop.svc 6379\r\n' }],
   ['a loop', { file: 'for i in 0 1 2; do peers="$peers db-$i.db"; done' }],
   ["the set's name from the host name", { file: 'join ${HOSTNAME%-*}-0.db' }],
+  ['a domain from a command', { file: 'd=$(cat /etc/domain)\njoin db-0.$d' }],
+  ['a very long line', { file: `${'x '.repeat(9000)} db-0.db` }],
   ['a range', { args: ['http://db-{0...2}.db/data'] }],
   ['a Service for each member', { args: ['--peer=db-1:7000'] }],
   ['a database with a quorum', { image: 'zookeeper:3.9' }],
@@ -51,6 +53,7 @@ test.each<[string, Layout]>([
 test.each<[string, Layout]>([
   ['nothing', {}],
   ['only their own name', { args: ['--url=http://$(POD).db.$(NS).svc'] }],
+  ['their own ordinal', { file: 'n=${HOSTNAME##*-}; serve db-$n.db' }],
   ['a comment', { file: '# replicaof db-0.db 6379' }],
   ['files that are named after them', { args: ['/certs/db-0.db', 'db-0.pem'] }],
   ["another set's members", { args: ['--source=cache-db-0.cache:6379'] }],
@@ -80,6 +83,11 @@ test.each<[string, string, Layout]>([
     etcdWith('$(POD).db', '--advertise-client-urls', 'http://$(POD).db.$(NS).svc'),
   ],
   ['qualified', 'the namespace', etcdWith('$(POD).db.shop.svc')],
+  [
+    'qualified',
+    'a namespace that is named like a setting',
+    { ...etcdWith('$(POD).db.$(NS)'), namespace: 'metrics' },
+  ],
   ['qualified', 'a variable', etcdWith('$(POD).db.$(NS)')],
   [
     'qualified',

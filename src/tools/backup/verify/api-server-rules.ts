@@ -1,6 +1,6 @@
 // The egress rules with which the pods of an isolated copy reach the API server. Most network
-// plugins apply a policy after they have translated the address of a Service. The AWS VPC CNI applies
-// it before, so the rules admit both the API server's own addresses and those of its Service.
+// plugins apply a policy after they have translated the address of a Service. The AWS VPC CNI
+// applies it before, so the rules admit the API server's own addresses and those of its Service.
 import type { NetworkPolicyEgressRule } from '../../../core/api/generated/types.ts';
 import { ignoring, isNotFoundOrForbidden } from '../../../core/api/meta/status-error.ts';
 import { endpointSlices, services } from '../../../core/api/resources.ts';

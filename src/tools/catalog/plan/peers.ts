@@ -9,7 +9,7 @@ export interface StoredPeers {
   readonly when?: RegExp;
   /** The addresses are pod IPs, unless the settings match `unless`. */
   readonly byPodIp?: { readonly unless?: RegExp };
-  /** Matches the path of the file with the addresses, which need not be on a PVC. Has the flag `g`. */
+  /** Matches the path of the file with the addresses, which may be off the PVC. It has the flag g. */
   readonly file?: RegExp;
   /** A copy is refused. Without this, only the documentation says so, and a copy gets a warning. */
   readonly isCertain?: true;

@@ -1,4 +1,4 @@
-// What a move refuses, asks or warns of because the members, or their configuration, would be apart.
+// What a move refuses, asks or warns of: separated members, and a configuration that differs.
 import { nameOf } from '../../../core/api/meta/object.ts';
 import { runningOrdinalsOf } from '../../../core/api/ordinal/members.ts';
 import { copyConfigLines, differenceText } from './configs.ts';
@@ -87,7 +87,7 @@ function configConcern(survey: PreMoveState, settings: MoveSettings): MoveConcer
   const lines = copyConfigLines(differences, { from: origin, to: target });
   const refusal = {
     message: `${doubt}, so the members would return with their present data to other passwords or settings; nothing was changed`,
-    action: `to keep the content in ${target.name}, add --allow-different-config. If ${origin.name} has the right content, copy it as follows, and run the move again:${lines}`,
+    action: `to keep the content in ${target.name}, add --allow-different-config. If ${origin.name} has the right content, copy it as follows, and run the move again:${lines}\n`,
   };
   return { warning, doubt, refusal: isReturn ? refusal : undefined };
 }
