@@ -73,12 +73,16 @@ export function etcd(programs: string, domain: string): PeerDatabase {
 }
 
 const DOMAIN = 'd=db.$NS.svc.cluster.local';
+/**
+ * A primary that restarts after a failover leads until a Sentinel demotes it. Without
+ * `min-replicas-to-write`, it acknowledges writes meanwhile, and then drops them.
+ */
 const REDIS = `${DOMAIN}
 [ -s /data/redis.conf ] || {
   printf '%s\\n' 'dir /data' 'appendonly yes' 'protected-mode no' 'repl-diskless-sync-delay 0' "replica-announce-ip $POD.$d"
   [ $POD = db-0 ] || echo "replicaof db-0.$d 6379"
 } >/data/redis.conf
-exec redis-server /data/redis.conf`;
+exec redis-server /data/redis.conf --min-replicas-to-write 1`;
 const SENTINEL = `${DOMAIN}
 [ -s /data/sentinel.conf ] || {
   until getent hosts db-0.$d; do sleep 1; done

@@ -5,6 +5,7 @@ import { expect } from 'vitest';
 import { TIMEOUT } from '../backups.ts';
 import type { Scenario, Stage } from '../scenario.ts';
 import { TestSet } from '../test-set.ts';
+import { memberRefusals } from './member-refusals.ts';
 import { followRefusal } from './other-commands.ts';
 import { STS } from './situation.ts';
 
@@ -77,4 +78,5 @@ export const restoreRefusals = [
   refresh('refresh-deleted-set', true),
   renamedCopy,
   cordonedMember,
+  ...memberRefusals,
 ];

@@ -68,7 +68,9 @@ describe.skipIf(!hasGnuTar)('a rollout', () => {
       await app.start({ kind: 'OrdinalSet', spec: { replicas: 3, ...spec } });
       await app.edit({ template: BROKEN });
       await app.backUp();
-      expect(await app.restore({ newNamespace: 'copy' })).toBe('ok: ');
+      expect(await app.restore({ newNamespace: 'copy' })).toMatch(
+        /^ok: addresses in volumes are not checked, [^;]*; --isolated [^;]* rehearse$/,
+      );
       await app.stage.time.pass(120_000);
       expect(app.images('copy')).toBe('db:1 db:1 broken');
     }),
