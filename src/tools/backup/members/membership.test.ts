@@ -143,6 +143,13 @@ test.each<[string, Layout, string, string]>([
     'possible',
   ],
   ['Sentinel with its file on the PVC', sentinel('/data/sentinel.conf'), 'certain', 'certain'],
+  [
+    'Sentinel in an unknown image',
+    { ...sentinel('/data/sentinel.conf'), image: 'app' },
+    'certain',
+    'certain',
+  ],
+  ['a Redis cluster', { image: 'redis', args: ['--cluster-enabled', 'yes'] }, 'certain', 'certain'],
   ['Sentinel with its file elsewhere', sentinel('/tmp/sentinel.conf'), 'possible', 'possible'],
   [
     'Consul, of which only the documentation is known',

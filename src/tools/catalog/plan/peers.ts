@@ -36,8 +36,15 @@ const SENTINEL: StoredPeers = {
   file: /\/[\w./-]{0,200}sentinel[\w.-]{0,50}\.conf\b/g,
 };
 /** The members of a cluster store each other's IP addresses in `nodes.conf`. */
-const REDIS_CLUSTER: StoredPeers = { when: /cluster[-_]enabled\W+yes|REDIS_NODES=/i, byPodIp: {} };
+const REDIS_CLUSTER: StoredPeers = {
+  title: 'a Redis cluster',
+  when: /cluster[-_]enabled\W+yes|REDIS_NODES=/i,
+  byPodIp: {},
+};
 const LIKE_REDIS: PeerFacts = { stored: [REDIS_CLUSTER, SENTINEL] };
+const REDIS: PeerFacts = {
+  stored: [REDIS_CLUSTER, SENTINEL].map((peers) => ({ ...peers, isCertain: true })),
+};
 
 /** By the name of the catalog's entry. */
 export const PEER_FACTS: Readonly<Record<string, PeerFacts>> = {
@@ -48,6 +55,8 @@ export const PEER_FACTS: Readonly<Record<string, PeerFacts>> = {
   Consul: { stored: [{ byPodIp: {} }] },
   // The shard maps name the nodes.
   CouchDB: { stored: [{ when: /NODENAME=|-s?name\s|seedlist/ }] },
+  // Dragonfly has neither setting itself, so a set with one of them runs a program of Redis.
+  Dragonfly: REDIS,
   etcd: { holdsOwnName: true, stored: [{ isCertain: true }] },
   // A static quorum is in the settings. A dynamic one is in the metadata log.
   Kafka: { stored: [{ when: /controller[._]quorum[._]bootstrap[._]servers/i }] },
@@ -58,12 +67,7 @@ export const PEER_FACTS: Readonly<Record<string, PeerFacts>> = {
   PostgreSQL: { primarySetting: 'primary_conninfo' },
   Qdrant: { stored: [{ when: /--(uri|bootstrap)\b|CLUSTER__ENABLED=true|\bp2p:/ }] },
   RabbitMQ: { holdsOwnName: true, hasNodeDirectory: true, stored: [{ isCertain: true }] },
-  Redis: {
-    stored: [
-      { ...REDIS_CLUSTER, isCertain: true },
-      { ...SENTINEL, isCertain: true },
-    ],
-  },
+  Redis: REDIS,
   Redpanda: { stored: [{}] },
   ScyllaDB: CASSANDRA,
   Valkey: LIKE_REDIS,
