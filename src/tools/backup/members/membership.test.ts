@@ -58,6 +58,7 @@ test.each<[string, Layout]>([
   ['files that are named after them', { args: ['/certs/db-0.db', 'db-0.pem'] }],
   ["another set's members", { args: ['--source=cache-db-0.cache:6379'] }],
   ['a comparison with their name', { file: '[ $HOSTNAME = db-0 ] && seed' }],
+  ['a client of Sentinel', { args: ['--sentinel', 'redis-sentinel', '--verbose'] }],
   ['plain Redis', { image: 'redis:7' }],
   ['mongod without a replica set', { image: 'mongo:8' }],
   ['single nodes', { image: 'elasticsearch:9', env: [{ name: 'type', value: 'single-node' }] }],

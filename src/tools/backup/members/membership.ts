@@ -8,7 +8,7 @@ import { findLeaderElectionRole } from '../../../core/workload/plan/api-election
 import { isBelow } from '../../catalog/plan/data/data-paths.ts';
 import { allContainers, mountsOf, podWorkloadOf } from '../../catalog/plan/data/workload.ts';
 import type { Database } from '../../catalog/plan/database.ts';
-import { PEER_FACTS, type StoredPeers } from '../../catalog/plan/peers.ts';
+import { COORDINATORS, PEER_FACTS, type StoredPeers } from '../../catalog/plan/peers.ts';
 import { isClaim } from '../objects/stored-objects.ts';
 import { databasesOfSet } from '../restore/copies/databases-of-set.ts';
 import { runsPatroni } from '../restore/copies/patroni.ts';
@@ -94,17 +94,18 @@ function storedAddressesOf(
   databases: readonly Database[],
   settings: string,
 ): StoredAddresses | undefined {
-  for (const { name } of databases) {
-    const peers = PEER_FACTS[name]?.stored?.find(({ when }) => when?.test(settings) ?? true);
-    if (!peers) continue;
-    const isByPodIp = peers.byPodIp !== undefined && !peers.byPodIp.unless?.test(settings);
-    return {
-      database: peers.title ?? name,
-      form: isByPodIp ? 'pod-ip' : addressFormIn(settings, set),
-      isCertain: peers.isCertain === true && isKeptOnPvc(set, peers, settings),
-    };
-  }
-  return undefined;
+  const ofDatabases = databases.flatMap(({ name }) => {
+    const stored = PEER_FACTS[name]?.stored;
+    return stored ? { title: name, ...stored } : [];
+  });
+  const peers = [...ofDatabases, ...COORDINATORS].find(({ when }) => when?.test(settings) ?? true);
+  if (!peers) return undefined;
+  const isByPodIp = peers.byPodIp !== undefined && !peers.byPodIp.unless?.test(settings);
+  return {
+    database: peers.title,
+    form: isByPodIp ? 'pod-ip' : addressFormIn(settings, set),
+    isCertain: peers.isCertain === true && isKeptOnPvc(set, peers, settings),
+  };
 }
 
 function isKeptOnPvc(set: AnySet, { file }: StoredPeers, settings: string): boolean {

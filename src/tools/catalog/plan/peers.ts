@@ -16,8 +16,7 @@ export interface StoredPeers {
 }
 
 export interface PeerFacts {
-  /** The first entry whose `when` matches applies. */
-  readonly stored?: readonly StoredPeers[];
+  readonly stored?: StoredPeers;
   /** Even the data of a single member holds its name, so no other set can take it over. */
   readonly holdsOwnName?: true;
   /** The setting in which the data of a replica keeps the address of its primary. */
@@ -26,51 +25,52 @@ export interface PeerFacts {
   readonly hasNodeDirectory?: true;
 }
 
-const CASSANDRA: PeerFacts = { holdsOwnName: true, stored: [{ byPodIp: {}, isCertain: true }] };
+const CASSANDRA: PeerFacts = { holdsOwnName: true, stored: { byPodIp: {}, isCertain: true } };
 const MYSQL: PeerFacts = { primarySetting: 'SOURCE_HOST or MASTER_HOST' };
 
-const SENTINEL: StoredPeers = {
-  title: 'Sentinel',
-  when: /--sentinel\b|(redis|valkey|keydb)-sentinel\s|sentinel\W+monitor\s/,
-  byPodIp: { unless: /announce-hostnames\W+yes/ },
-  file: /\/[\w./-]{0,200}sentinel[\w.-]{0,50}\.conf\b/g,
-};
 /** The members of a cluster store each other's IP addresses in `nodes.conf`. */
 const REDIS_CLUSTER: StoredPeers = {
   title: 'a Redis cluster',
   when: /cluster[-_]enabled\W+yes|REDIS_NODES=/i,
   byPodIp: {},
 };
-const LIKE_REDIS: PeerFacts = { stored: [REDIS_CLUSTER, SENTINEL] };
-const REDIS: PeerFacts = {
-  stored: [REDIS_CLUSTER, SENTINEL].map((peers) => ({ ...peers, isCertain: true })),
-};
+const REDIS: PeerFacts = { stored: { ...REDIS_CLUSTER, isCertain: true } };
+
+/** These coordinate a database, often from a set of their own. Their settings identify them. */
+export const COORDINATORS: readonly (StoredPeers & { readonly title: string })[] = [
+  {
+    title: 'Sentinel',
+    when: /sentinel\W+monitor\s|\.conf["']? +--sentinel\b|(redis|valkey|keydb)-(server +--sentinel\b|sentinel +\S*\.conf)/,
+    byPodIp: { unless: /announce-hostnames\W+yes/ },
+    file: /\/[\w./-]{0,200}sentinel[\w.-]{0,50}\.conf\b/g,
+    isCertain: true,
+  },
+  { title: 'ClickHouse Keeper', when: /raft_configuration/ },
+];
 
 /** By the name of the catalog's entry. */
 export const PEER_FACTS: Readonly<Record<string, PeerFacts>> = {
   Cassandra: CASSANDRA,
-  // Only Keeper has a Raft log. The replicas of a table are recorded there.
-  ClickHouse: { stored: [{ title: 'ClickHouse Keeper', when: /raft_configuration/ }] },
-  CockroachDB: { stored: [{ when: /--join\b|COCKROACH_JOIN/ }] },
-  Consul: { stored: [{ byPodIp: {} }] },
+  CockroachDB: { stored: { when: /--join\b|COCKROACH_JOIN/ } },
+  Consul: { stored: { byPodIp: {} } },
   // The shard maps name the nodes.
-  CouchDB: { stored: [{ when: /NODENAME=|-s?name\s|seedlist/ }] },
-  // Dragonfly has neither setting itself, so a set with one of them runs a program of Redis.
+  CouchDB: { stored: { when: /NODENAME=|-s?name\s|seedlist/ } },
+  // Dragonfly has no such setting itself, so a set with it runs Redis.
   Dragonfly: REDIS,
-  etcd: { holdsOwnName: true, stored: [{ isCertain: true }] },
+  etcd: { holdsOwnName: true, stored: { isCertain: true } },
   // A static quorum is in the settings. A dynamic one is in the metadata log.
-  Kafka: { stored: [{ when: /controller[._]quorum[._]bootstrap[._]servers/i }] },
-  KeyDB: LIKE_REDIS,
+  Kafka: { stored: { when: /controller[._]quorum[._]bootstrap[._]servers/i } },
+  KeyDB: { stored: REDIS_CLUSTER },
   MariaDB: MYSQL,
-  MongoDB: { holdsOwnName: true, stored: [{ when: /repl(ica)?[-_]?set/i, isCertain: true }] },
+  MongoDB: { holdsOwnName: true, stored: { when: /repl(ica)?[-_]?set/i, isCertain: true } },
   MySQL: MYSQL,
   PostgreSQL: { primarySetting: 'primary_conninfo' },
-  Qdrant: { stored: [{ when: /--(uri|bootstrap)\b|CLUSTER__ENABLED=true|\bp2p:/ }] },
-  RabbitMQ: { holdsOwnName: true, hasNodeDirectory: true, stored: [{ isCertain: true }] },
+  Qdrant: { stored: { when: /--(uri|bootstrap)\b|CLUSTER__ENABLED=true|\bp2p:/ } },
+  RabbitMQ: { holdsOwnName: true, hasNodeDirectory: true, stored: { isCertain: true } },
   Redis: REDIS,
-  Redpanda: { stored: [{}] },
+  Redpanda: { stored: {} },
   ScyllaDB: CASSANDRA,
-  Valkey: LIKE_REDIS,
-  Vault: { stored: [{ when: /storage\W+raft\b/ }] },
-  ZooKeeper: { stored: [{ when: /reconfig_?enabled\W+(true|yes)|dynamicConfigFile/i }] },
+  Valkey: { stored: REDIS_CLUSTER },
+  Vault: { stored: { when: /storage\W+raft\b/ } },
+  ZooKeeper: { stored: { when: /reconfig_?enabled\W+(true|yes)|dynamicConfigFile/i } },
 };
