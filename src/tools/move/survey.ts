@@ -116,5 +116,6 @@ function hasRunThere({ to, isBack }: MoveEndpoints, set: AnySet, there: AnySet |
 
 function membersOf(set: AnySet, objects: readonly KubernetesObject[]): PreMoveState['members'] {
   const { dependence, electionRole, addresses } = membershipOf(set, objects);
-  return { dependence, electionRole, usesPodIps: addresses?.form === 'pod-ip' };
+  const lossyFailover = addresses?.hasLossyFailover ? addresses.database : undefined;
+  return { dependence, electionRole, lossyFailover, usesPodIps: addresses?.form === 'pod-ip' };
 }

@@ -73,16 +73,12 @@ export function etcd(programs: string, domain: string): PeerDatabase {
 }
 
 const DOMAIN = 'd=db.$NS.svc.cluster.local';
-/**
- * A primary that restarts after a failover leads until a Sentinel demotes it. Without
- * `min-replicas-to-write`, it acknowledges writes meanwhile, and then drops them.
- */
 const REDIS = `${DOMAIN}
 [ -s /data/redis.conf ] || {
   printf '%s\\n' 'dir /data' 'appendonly yes' 'protected-mode no' 'repl-diskless-sync-delay 0' "replica-announce-ip $POD.$d"
   [ $POD = db-0 ] || echo "replicaof db-0.$d 6379"
 } >/data/redis.conf
-exec redis-server /data/redis.conf --min-replicas-to-write 1`;
+exec redis-server /data/redis.conf`;
 const SENTINEL = `${DOMAIN}
 [ -s /data/sentinel.conf ] || {
   until getent hosts db-0.$d; do sleep 1; done
@@ -91,13 +87,15 @@ const SENTINEL = `${DOMAIN}
 }
 exec redis-server /data/sentinel.conf --sentinel`;
 /** Asks a Sentinel for the primary before each write, as a client library does after an error. */
-const REDIS_WRITER = `id=1; while sleep 0.3; do
+const redisWriter = (replicas: number) => `id=1; while sleep 0.3; do
   primary=$(timeout 3 redis-cli -h db-$((id % 3)).db -p 26379 sentinel get-master-addr-by-name main 2>/dev/null | head -1)
-  [ "$(timeout 3 redis-cli -h "$primary" sadd rows $id 2>/dev/null)" = 1 ] && echo $id
+  printf 'sadd rows %s\\nwait ${replicas} 1000\\n' $id | timeout 3 redis-cli -h "$primary" 2>/dev/null |
+    xargs | grep -qx '1 [${replicas}-2]' && echo $id
   id=$((id + 1))
 done`;
 
-export function redisWithSentinel(): PeerDatabase {
+/** A write counts as acknowledged when the primary and this many replicas have it. */
+export function redisWithSentinel(replicas: number): PeerDatabase {
   const shared = { env: DOWNWARD, volumeMounts: [DATA] };
   const readinessProbe = {
     exec: { command: ['redis-cli', '-e', 'ping'] },
@@ -109,7 +107,7 @@ export function redisWithSentinel(): PeerDatabase {
       shell(REDIS, { ...shared, readinessProbe }),
       shell(SENTINEL, { ...shared, name: 'sentinel' }),
     ]),
-    writer: pod('writer', shell(REDIS_WRITER)),
+    writer: pod('writer', shell(redisWriter(replicas))),
     rows: 'redis-cli smembers rows',
     isWhole: "redis-cli -p 26379 info sentinel | grep -q 'status=ok.*slaves=2,sentinels=3'",
   };

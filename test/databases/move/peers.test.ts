@@ -115,12 +115,17 @@ test('copies of etcd with the namespace in its names need isolation or another c
   await remove('long', 'rehearsal');
 });
 
-const DATABASES = [
+const APART = [
   ['etcd', etcd(programs, WITH_NAMESPACE)],
-  ['redis', redisWithSentinel()],
+  ['redis', redisWithSentinel(0)],
+] as const;
+// A failover may lose a write that only the primary of Redis has, so the move must warn of that.
+const LINKED = [
+  ['etcd', etcd(programs, WITH_NAMESPACE), false],
+  ['redis', redisWithSentinel(1), true],
 ] as const;
 
-test.for(DATABASES)('without a link, %s moves only at once', async ([name, database]) => {
+test.for(APART)('without a link, %s moves only at once', async ([name, database]) => {
   const db = await start(`${name}-apart`, database);
   const lives = await db.lives();
   expect(await fails(db.move)).toMatch(/--at-once.*ordinal link/);
@@ -134,12 +139,12 @@ test.for(DATABASES)('without a link, %s moves only at once', async ([name, datab
   await remove(`${name}-apart`);
 });
 
-test.for(DATABASES)(
+test.for(LINKED)(
   'over a link, %s moves one by one, and is not copied',
-  async ([name, database]) => {
+  async ([name, database, warns]) => {
     await succeeds('ordinal link two');
     const db = await start(`${name}-linked`, database);
-    await succeeds(db.move);
+    expect((await succeeds(db.move)).includes('a failover can lose')).toBe(warns);
     await db.untilWritten();
     await db.expectIntact(two);
     await succeeds(`${db.move} --back`);

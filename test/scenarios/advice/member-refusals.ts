@@ -46,7 +46,7 @@ const changedSecret: Scenario = {
     await paste(stage, stderr.match(/(?<=^ {2}).*/gm) ?? []);
     await namespace.ordinal(...move, ...TIMEOUT, '--back');
     await db.running([0]);
-    expect(await namespace.shell('db-0', 'printenv PASSWORD')).toContain('second');
+    expect(await namespace.shell('db-0', 'echo $PASSWORD')).toBe('second');
   },
 };
 

@@ -27,6 +27,7 @@ export interface StoredAddresses {
   readonly form: AddressForm;
   /** A guess may warn, but only a certainty may refuse. */
   readonly isCertain: boolean;
+  readonly hasLossyFailover: boolean;
 }
 
 export interface Membership {
@@ -105,6 +106,7 @@ function storedAddressesOf(
     database: peers.title,
     form: isByPodIp ? 'pod-ip' : addressFormIn(settings, set),
     isCertain: peers.isCertain === true && isKeptOnPvc(set, peers, settings),
+    hasLossyFailover: peers.hasLossyFailover === true,
   };
 }
 

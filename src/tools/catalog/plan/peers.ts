@@ -11,6 +11,8 @@ export interface StoredPeers {
   readonly byPodIp?: { readonly unless?: RegExp };
   /** Matches the path of the file with the addresses, which may be off the PVC. It has the flag g. */
   readonly file?: RegExp;
+  /** A failover may drop the last writes that the earlier primary has acknowledged. */
+  readonly hasLossyFailover?: true;
   /** A copy is refused. Without this, only the documentation says so, and a copy gets a warning. */
   readonly isCertain?: true;
 }
@@ -43,6 +45,7 @@ export const COORDINATORS: readonly (StoredPeers & { readonly title: string })[]
     when: /sentinel\W+monitor\s|\.conf["']? +--sentinel\b|(redis|valkey|keydb)-(server +--sentinel\b|sentinel +\S*\.conf)/,
     byPodIp: { unless: /announce-hostnames\W+yes/ },
     file: /\/[\w./-]{0,200}sentinel[\w.-]{0,50}\.conf\b/g,
+    hasLossyFailover: true,
     isCertain: true,
   },
   { title: 'ClickHouse Keeper', when: /raft_configuration/ },

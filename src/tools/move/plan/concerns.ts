@@ -49,8 +49,8 @@ export function separationObstacle(
 }
 
 export function concernsOf(survey: PreMoveState, settings: MoveSettings): MoveConcern[] {
-  return [separationConcern(survey, settings), configConcern(survey, settings)].filter(
-    (concern) => concern !== undefined,
+  return [separationConcern, failoverConcern, configConcern].flatMap(
+    (concernOf) => concernOf(survey, settings) ?? [],
   );
 }
 
@@ -68,6 +68,16 @@ function separationConcern(survey: PreMoveState, settings: MoveSettings): MoveCo
   const cause = separationOf(survey)?.cause ?? 'you may not read whether the clusters are linked';
   const warning = `the members depend on each other, and may not find each other during the move, because ${cause}; --at-once avoids that`;
   return { warning, doubt };
+}
+
+/** A link does not prevent this, because the primary is down while it moves. */
+function failoverConcern(survey: PreMoveState, settings: MoveSettings): MoveConcern | undefined {
+  const { lossyFailover } = survey.members;
+  if (lossyFailover === undefined || !isSplit(survey, settings)) return undefined;
+  return {
+    warning: `${lossyFailover} may fail over while the primary moves, and a failover can lose the last acknowledged writes; --at-once avoids that`,
+    doubt: settings.isAtOnce === undefined ? 'a failover can lose writes' : undefined,
+  };
 }
 
 /** Says which Secrets and ConfigMaps differ, and how to copy them. */

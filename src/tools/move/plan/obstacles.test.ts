@@ -145,6 +145,8 @@ test.each<[string, string[], Changes, MoveSettings?]>([
   ['a single member', [], { link: 'none', source: { set: setWith({ replicas: 1 }) } }],
   ['dependent members if the link cannot be read', ['asks'], { ...dependent, link: 'unknown' }],
   ['independent members if the link cannot be read', [], { link: 'unknown' }],
+  ['Sentinel over a link', ['asks'], { members: { lossyFailover: 'Sentinel' } }],
+  ['Sentinel with --at-once', [], { members: { lossyFailover: 'Sentinel' } }, { isAtOnce: true }],
   ['a return to another Secret', ['asks or refuses'], returning],
   ['that with its option', ['warns'], returning, { allowsDifferentConfig: true }],
   ['a first move to a prepared Secret', ['asks'], { differences }],

@@ -23,6 +23,8 @@ export interface PreMoveState {
   readonly members: {
     readonly dependence?: string | undefined;
     readonly electionRole?: string | undefined;
+    /** The program whose failover may lose acknowledged writes. */
+    readonly lossyFailover?: string | undefined;
     readonly usesPodIps?: boolean;
   };
   /** The Secrets and ConfigMaps of the pods that have other content in the target cluster. */
