@@ -128,7 +128,7 @@ const LINKED = [
 test.for(APART)('without a link, %s moves only at once', async ([name, database]) => {
   const db = await start(`${name}-apart`, database);
   const lives = await db.lives();
-  expect(await fails(db.move)).toMatch(/--at-once.*ordinal link/);
+  expect(await fails(db.move)).toMatch(/--at-once.* link` first/);
   expect(await db.lives()).toBe(lives);
   await succeeds(`${db.move} --at-once`);
   await db.expectIntact(two);

@@ -9,7 +9,7 @@ export interface StoredPeers {
   readonly when?: RegExp;
   /** The addresses are pod IPs, unless the settings match `unless`. */
   readonly byPodIp?: { readonly unless?: RegExp };
-  /** Matches the path of the file with the addresses, which may be off the PVC. It has the flag g. */
+  /** Matches the paths of the file with the addresses, which may be off the PVC. */
   readonly file?: RegExp;
   /** A failover may drop the last writes that the earlier primary has acknowledged. */
   readonly hasLossyFailover?: true;
