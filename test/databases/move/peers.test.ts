@@ -119,7 +119,8 @@ const APART = [
   ['etcd', etcd(programs, WITH_NAMESPACE)],
   ['redis', redisWithSentinel(0)],
 ] as const;
-// A failover may lose a write that only the primary of Redis has, so the move must warn of that.
+// A failover may lose a write that only the primary of Redis has, so that move is refused. A user
+// who insists is warned, and must keep each write that a replica has confirmed.
 const LINKED = [
   ['etcd', etcd(programs, WITH_NAMESPACE), false],
   ['redis', redisWithSentinel(1), true],
@@ -141,13 +142,15 @@ test.for(APART)('without a link, %s moves only at once', async ([name, database]
 
 test.for(LINKED)(
   'over a link, %s moves one by one, and is not copied',
-  async ([name, database, warns]) => {
+  async ([name, database, mayLoseWrites]) => {
     await succeeds('ordinal link two');
     const db = await start(`${name}-linked`, database);
-    expect((await succeeds(db.move)).includes('a failover can lose')).toBe(warns);
+    if (mayLoseWrites) expect(await fails(db.move)).toMatch(/a failover can lose.*--at-once/s);
+    const move = mayLoseWrites ? `${db.move} --one-by-one` : db.move;
+    expect((await succeeds(move)).includes('a failover can lose')).toBe(mayLoseWrites);
     await db.untilWritten();
     await db.expectIntact(two);
-    await succeeds(`${db.move} --back`);
+    await succeeds(`${move} --back`);
     await db.untilWritten();
     await db.expectIntact(old);
     await succeeds(`ordinal backup ${db.source}`);

@@ -74,10 +74,12 @@ function separationConcern(survey: PreMoveState, settings: MoveSettings): MoveCo
 function failoverConcern(survey: PreMoveState, settings: MoveSettings): MoveConcern | undefined {
   const { lossyFailover } = survey.members;
   if (lossyFailover === undefined || !isSplit(survey, settings)) return undefined;
-  return {
-    warning: `${lossyFailover} may fail over while the primary moves, and a failover can lose the last acknowledged writes; --at-once avoids that`,
-    doubt: settings.isAtOnce === undefined ? 'a failover can lose writes' : undefined,
-  };
+  const message = `${lossyFailover} may fail over while the primary moves, and a failover can lose the last acknowledged writes`;
+  const warning = `${message}; --at-once avoids that`;
+  if (settings.isAtOnce !== undefined) return { warning, doubt: undefined };
+  const action =
+    'stop and move the members together with --at-once, or accept that with --one-by-one';
+  return { warning, doubt: 'a failover can lose writes', refusal: { message, action } };
 }
 
 /** Says which Secrets and ConfigMaps differ, and how to copy them. */
