@@ -27,6 +27,12 @@ gets a warning, because it may need steps that the catalog does not know.
 
 If a database needs a quorum, losing half of its members or more is an error (\`members-removed\`).`;
 
+const DIRECTORIES = `A command notices that a database is [outside its PVC](deletions.md#a-database-outside-its-pvc), and asks before it
+stops the pod, only if it knows the data directory. The table has that of the official image. Where it has none, the
+directory depends on settings, so a command can at most guess and warn. A backup
+[stops no pod whose PVCs are empty](backup.md#empty-volumes), whatever the program, and is partial if it lacks a database
+that always writes files.`;
+
 const FAMILIES = `The rule \`image-replaced\` tells the official images from those of Bitnami, Red Hat, Percona,
 Zalando (Spilo) and Crunchy Data. A change of family is an error if the new image looks for the
 files elsewhere on the volume, or lacks the configuration that Bitnami's PostgreSQL keeps outside
@@ -65,6 +71,18 @@ function opensText(versions: VersionRules | undefined): string {
 function rowOf({ name, versions, members, protocol }: Database): string[] {
   const quorum = members?.quorum === true ? 'Yes' : members?.quorum ? 'If configured' : '';
   return [name, opensText(versions), quorum, protocol ? code(protocol.name) : ''];
+}
+
+/** Every major version that an image has had, and 0 for an unknown one. */
+const MAJORS = Array.from({ length: 19 }, (_, major) => major);
+
+function protectionRowOf({ name, files, savesOnStop }: Database): string[] {
+  const { official, ...others } = files?.directories ?? {};
+  const paths = typeof official === 'function' ? MAJORS.map(official) : [official];
+  const known = [...new Set(paths.filter((path) => path !== undefined))].map(code);
+  const writes = files?.alwaysWrites ? 'Always' : savesOnStop ? 'At the latest when it stops' : '';
+  const directory = known.length > 1 ? `${known.join(' or ')}, by version` : known[0];
+  return [name, directory ?? 'Not protected', Object.keys(others).join(', '), writes];
 }
 
 const CHANGES = {
@@ -134,6 +152,12 @@ test('the reference of the catalog is up to date', async () => {
     table(
       ['Database', 'What opens its files', 'Quorum', 'Workload of `check`'],
       CATALOG.map(rowOf),
+    ),
+    '## Data directories',
+    DIRECTORIES,
+    table(
+      ['Database', 'Official image', 'Other protected images', 'Writes files'],
+      CATALOG.filter(({ application }) => !application).map(protectionRowOf),
     ),
     '## Image families',
     FAMILIES,

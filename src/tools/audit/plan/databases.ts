@@ -11,10 +11,13 @@ import { applicationOf } from '../../lint/plan/application.ts';
 import {
   directoriesOffPvc,
   locateVolume,
-  serverIn,
   type Directory,
-  type DatabaseContainer,
 } from '../../catalog/plan/data/data-directories.ts';
+import {
+  hasKnownImage,
+  serversIn,
+  type DatabaseContainer,
+} from '../../catalog/plan/data/servers.ts';
 import { identityOf, kindAndNameOf } from '../../lint/plan/object-names.ts';
 import type { Workload } from '../../catalog/plan/data/workload.ts';
 import { listOf, WORKLOAD_RESOURCES, type Inventory } from './inventory.ts';
@@ -89,12 +92,12 @@ export function auditedDatabasesIn(
   dumpOf: (server: DatabaseContainer) => AuditedDatabase['dump'],
 ): AuditedDatabase[] {
   const application = applicationOf(manifests);
-  return [...application.workloads.values()].flatMap((workload) => {
-    const server = serverIn(workload, application);
-    if (!server) return [];
-    const offPvc = directoriesOffPvc(server);
-    return { ...server, offPvc, dump: offPvc.length > 0 ? dumpOf(server) : undefined };
-  });
+  return [...application.workloads.values()]
+    .flatMap((workload) => serversIn(workload, application).filter(hasKnownImage))
+    .map((server) => {
+      const offPvc = directoriesOffPvc(server);
+      return { ...server, offPvc, dump: offPvc.length > 0 ? dumpOf(server) : undefined };
+    });
 }
 
 /**

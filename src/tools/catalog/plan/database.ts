@@ -14,6 +14,8 @@ export interface Database {
    * Docker's official images, and images whose owner and name are equal, need no pattern.
    */
   readonly official?: RegExp;
+  /** Matches a command that starts the server, if that of its protocol does not. */
+  readonly command?: RegExp;
   readonly versions?: VersionRules;
   readonly files?: DataFileLayout;
   readonly backends?: StorageBackends;
@@ -43,6 +45,11 @@ export interface Database {
   readonly forgetsPassword?: true;
   /** The database is often a cache, whose files need not last. */
   readonly mayBeCache?: true;
+  /**
+   * Redis and its relatives: the server may write its first file when it stops, and reads only the
+   * configuration file that its command names.
+   */
+  readonly savesOnStop?: true;
   /**
    * The ways in which the database writes its data to files. If all of them are turned off, it
    * stores nothing.
@@ -105,11 +112,21 @@ export interface VersionRules {
 /** Who has built an image. The families differ in their directories, users and variables. */
 export type ImageFamily = 'official' | 'Bitnami' | 'Red Hat' | 'Percona' | 'Spilo' | 'Crunchy Data';
 
+/** A function gets the major version, or 0 if that is unknown. Some versions have no such path. */
+type PathByVersion = string | ((major: number) => string | undefined);
+
 export interface DataFileLayout {
   /** Where the images keep the files unless a setting moves them. */
-  readonly directories?: Partial<Record<ImageFamily, string | ((major: number) => string)>>;
+  readonly directories?: Partial<Record<ImageFamily, PathByVersion>>;
   /** The volume that the official image declares for the data files. */
-  readonly volume?: string | ((major: number) => string);
+  readonly volume?: PathByVersion;
+  /**
+   * The subdirectories that have all the data, each with its content. Volumes may be mounted at
+   * them instead of at the data directory.
+   */
+  readonly subdirectories?: Readonly<Record<string, string>>;
+  /** The configuration file that the official image's own command names. */
+  readonly defaultConfig?: string;
   /**
    * Shell patterns for the names of files that the server writes when it starts or saves its data.
    */

@@ -3,11 +3,8 @@
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { databaseOf } from '../../catalog/plan/catalog.ts';
 import { applicationOf, type Application } from '../../lint/plan/application.ts';
-import {
-  directoriesOffPvc,
-  outlivesPod,
-  serverIn,
-} from '../../catalog/plan/data/data-directories.ts';
+import { directoriesOffPvc, outlivesPod } from '../../catalog/plan/data/data-directories.ts';
+import { serversIn } from '../../catalog/plan/data/servers.ts';
 import { podWorkloadOf } from '../../catalog/plan/data/workload.ts';
 import { mainContainerOf } from './application-state.ts';
 import { isSet, type PodGroup, type CheckedApplication } from './subject.ts';
@@ -80,8 +77,8 @@ function hasDataOnEmptyDir({ isStore, podSpec }: PodGroup): boolean {
 }
 
 function transientDirectoriesOf({ members: [member] }: PodGroup, application: Application) {
-  const server = member && serverIn(podWorkloadOf(member.pod), application);
-  const directories = server ? directoriesOffPvc(server) : [];
+  const servers = member ? serversIn(podWorkloadOf(member.pod), application) : [];
+  const directories = servers.flatMap(directoriesOffPvc);
   return directories.filter((one) => !outlivesPod(one)).map(({ path }) => path);
 }
 

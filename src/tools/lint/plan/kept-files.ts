@@ -1,7 +1,8 @@
 // Pairs the containers of two versions that work on the same files.
 import { CATALOG, databaseOf, catalogEntryOf } from '../../catalog/plan/catalog.ts';
 import type { Change } from './change.ts';
-import { directoriesOf, locateVolume, serverIn } from '../../catalog/plan/data/data-directories.ts';
+import { directoriesOf, locateVolume } from '../../catalog/plan/data/data-directories.ts';
+import { serversIn } from '../../catalog/plan/data/servers.ts';
 import {
   commandAndConfigTextsOf,
   variablesOf,
@@ -22,13 +23,12 @@ type Pods = Omit<ContainerInVersion, 'container'>;
 export function dataVolumeNamesOf({ workload, application }: Pods): string[] {
   const claims = workload.disks.map(({ volume }) => volume);
   if (!workload.pod.volumes?.some(({ hostPath, nfs }) => hostPath ?? nfs)) return claims;
-  const server = serverIn(workload, application);
   // The catalog has no data directories for applications, so all their writable mounts count.
   const ofApplications = (workload.pod.containers ?? [])
     .filter((one) => catalogEntryOf(one)?.application === 'with-pvc')
     .flatMap(({ volumeMounts = [] }) => volumeMounts.filter(({ readOnly }) => !readOnly))
     .map(({ name }) => locateVolume(name, workload));
-  const others = [...(server ? directoriesOf(server) : []), ...ofApplications];
+  const others = [...serversIn(workload, application).flatMap(directoriesOf), ...ofApplications];
   return [...claims, ...others.flatMap(({ volume, source }) => (volume && source ? volume : []))];
 }
 

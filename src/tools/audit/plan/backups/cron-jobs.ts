@@ -11,7 +11,7 @@ import {
 } from '../../../../core/api/meta/object.ts';
 import { append } from '../../../../core/base/pure/lists.ts';
 import { DUMP_PROGRAMS } from '../../../catalog/plan/contents.ts';
-import type { DatabaseContainer } from '../../../catalog/plan/data/data-directories.ts';
+import { serversOfPod, type DatabaseContainer } from '../../../catalog/plan/data/servers.ts';
 import { kindAndNameOf } from '../../../lint/plan/object-names.ts';
 import { databaseOn, podSpecOf, serverNameOf } from '../content.ts';
 import { isAnyUnread, listOf, timeOf, type Inventory, WORKLOAD_RESOURCES } from '../inventory.ts';
@@ -21,7 +21,6 @@ import { intervalOf } from './interval.ts';
 import { handlesBackups } from './ordinal/calls.ts';
 import type { BackupSource, BackupCopy, DoubtfulBackup, BackupEvidence } from './source.ts';
 import { namedServers, type ServerName } from './named-servers.ts';
-import { databaseOf } from '../../../catalog/plan/catalog.ts';
 import { mountedNfsFolders, nfsFolderOf } from './nfs-folders.ts';
 
 const COPIES_FILES = /(?<![a-z])(backups?|restic|kopia|borg(matic)?)(?![a-z])/;
@@ -132,9 +131,8 @@ function serversIn(inventory: Inventory, volumes: readonly Volume[]): Map<string
   const withClaims = new Set(volumes.flatMap(({ workloads }) => workloads));
   const barePods = listOf(inventory, 'pods').filter((pod) => !controllerOf(pod));
   for (const one of [...listOf(inventory, ...WORKLOAD_RESOURCES), ...barePods]) {
-    const database =
-      !withClaims.has(one) && podSpecOf(one).containers.map(databaseOf).find(Boolean);
-    if (database) append(servers, database.name, namespacedName(one));
+    for (const { database } of withClaims.has(one) ? [] : serversOfPod(podSpecOf(one)))
+      append(servers, database.name, namespacedName(one));
   }
   return servers;
 }

@@ -1,7 +1,6 @@
 // Answers where a workload keeps its data.
 import type { Container, VolumeMount } from '../../../../core/api/generated/types.ts';
 import { databaseOf } from '../catalog.ts';
-import type { Database } from '../database.ts';
 import { defaultDataDirectoryOf, imageFamilyOf, imageVolumeOf } from '../families.ts';
 import {
   dataPathsOf,
@@ -9,25 +8,24 @@ import {
   isBelow,
   volumePathOf,
   settingsText,
-  commandAndConfigTextsOf,
+  directoryTextsOf,
   valueOfOption,
+  variablesOf,
   withSubPaths,
   type ContainerInVersion,
 } from './data-paths.ts';
+import { namedConfigOf } from './named-config.ts';
+import { startsServerDirectly } from './server-commands.ts';
+import { hasKnownImage, type DatabaseContainer } from './servers.ts';
 import {
   allContainers,
   mountsOf,
   containersOn,
   objectInNamespaceOf,
-  type KnownObjects,
   type PvcVolume,
   type Workload,
 } from './workload.ts';
 import { unmountedClaimTemplates } from '../../../../core/api/ordinal/unmounted-templates.ts';
-
-export interface DatabaseContainer extends ContainerInVersion {
-  readonly database: Database;
-}
 
 /** `image` is a volume that the image declares, and `other` any further source, such as iSCSI. */
 export type StorageType =
@@ -63,16 +61,6 @@ export interface Directory extends PathLocation {
 
 export const outlivesPod = ({ storage }: PathLocation) =>
   ['pvc', 'hostPath', 'nfs', 'other'].includes(storage);
-
-export function serverIn(
-  workload: Workload,
-  application: KnownObjects,
-): DatabaseContainer | undefined {
-  // Further containers with the image of a database are usually its clients.
-  const container = workload.pod.containers?.find(databaseOf);
-  const database = container && databaseOf(container);
-  return database && { database, container, workload, application };
-}
 
 /** Where a volume of the pods is. */
 export function locateVolume(volume: string, { disks, pod }: Workload): PathLocation {
@@ -113,13 +101,32 @@ export function directoriesOf(server: DatabaseContainer): Directory[] {
   const { files } = server.database;
   const settings = settingsText(server);
   if (files?.noneIf?.test(settings)) return [];
+  if (!hasKnownImage(server)) return directoriesOfUnknownImage(server);
   const main = dataDirectoryOf(server, settings);
   if (!main && !hasPvc(server)) return [];
   const further = (files?.further ?? []).flatMap(({ content, setting }) => {
     const path = valueOfOption(setting, [settings]);
     return path ? { content, path, ...locateContainerPath(path, server) } : [];
   });
-  return main ? [main, ...further, ...mountedInside(main, server)] : further;
+  if (!main) return further;
+  const parts = mountedParts(main, server);
+  return parts ? [...parts, ...further] : [main, ...further, ...mountedInside(main, server)];
+}
+
+/** Only the command tells where such a server has its files, and its image may differ from ours. */
+function directoriesOfUnknownImage(server: DatabaseContainer): Directory[] {
+  const option = server.database.files?.option;
+  if (!option || server.recognizedBy !== 'command' || !hasOwnPvc(server)) return [];
+  const path = valueOfOption(option, directoryTextsOf(server));
+  return path === undefined ? [] : [{ ...filesAt(path, server), isGuess: true }];
+}
+
+/** The subdirectories with the data, if lasting volumes are mounted at them and not above them. */
+function mountedParts(main: Directory, server: DatabaseContainer): Directory[] | undefined {
+  const parts = Object.entries(server.database.files?.subdirectories ?? {}).map(
+    ([name, content]) => ({ ...filesAt(`${main.path}/${name}`, server), content }),
+  );
+  return !outlivesPod(main) && parts.some(outlivesPod) ? parts : undefined;
 }
 
 /**
@@ -202,14 +209,28 @@ function certainPathOf(server: DatabaseContainer, settings: string): string | un
   const paths = dataPathsOf(container, workload, application);
   const usual = defaultDataDirectoryOf(container.image, database);
   const given =
-    (option && valueOfOption(option, commandAndConfigTextsOf(container, workload, application))) ??
+    (option && valueOfOption(option, directoryTextsOf(server))) ??
     (variable && paths.get(variable));
   if (given !== undefined && given !== usual) return given;
   // The default directory is trusted only for official images, or if the catalog knows the option
   // that moves it. Other image families use variables that the catalog does not know.
   const isKnown = option !== undefined || imageFamilyOf(container.image, database) === 'official';
   const isMoved = [...paths].some(([name, path]) => isDataSetting(name) && path !== usual);
-  return isKnown && !isMoved && !mayBeRedirected(server, settings, usual) ? usual : undefined;
+  if (!isKnown || isMoved) return undefined;
+  return mayBeRedirected(server, settings, usual) ? undefined : usual;
+}
+
+/**
+ * All settings of a server that reads only the files which its command names, if the manifests have
+ * each of them.
+ */
+function completeSettingsOf(server: DatabaseContainer): string | undefined {
+  const { database, container, workload, application } = server;
+  const isOfficial = imageFamilyOf(container.image, database) === 'official';
+  if (!database.savesOnStop || !isOfficial || !startsServerDirectly(server)) return undefined;
+  const { texts, isComplete } = namedConfigOf(server);
+  const variables = variablesOf(container, workload, application);
+  return isComplete ? [...texts, ...variables.values()].join('\n') : undefined;
 }
 
 const STARTS_WITH_FILE = /conf|\.cnf|(?<!entrypoint)\.sh\b/;
@@ -222,7 +243,11 @@ const SETTINGS_FOLDER = /conf|\.cnf|^\/etc\/my/;
 export function mayBeRedirected(server: DatabaseContainer, settings: string, usual = ''): boolean {
   const { container, workload, application } = server;
   const { command = [], args = [], volumeMounts = [], workingDir } = container;
-  if (workingDir || STARTS_WITH_FILE.test([...command, ...args].join(' '))) return true;
+  if (workingDir) return true;
+  const complete = completeSettingsOf(server);
+  const line = [...command, ...args].join(' ');
+  const mayReadMore = complete === undefined || /[$<]/.test(line);
+  if (mayReadMore && STARTS_WITH_FILE.test(line)) return true;
   return volumeMounts.some(({ name, mountPath }) => {
     const { secret, projected, configMap } =
       workload.pod.volumes?.find((one) => one.name === name) ?? {};
@@ -231,7 +256,7 @@ export function mayBeRedirected(server: DatabaseContainer, settings: string, usu
     if (secret || projected || configMap)
       return Boolean(secret ?? projected ?? isMissing) && SETTINGS_FOLDER.test(mountPath);
     const isElsewhere = !isBelow(usual, mountPath) && outlivesPod(locateVolume(name, workload));
-    return isElsewhere && settings.includes(mountPath);
+    return isElsewhere && (complete ?? settings).includes(mountPath);
   });
 }
 

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
+import { CATALOG } from '../catalog.ts';
 import { dataOutsidePvc } from './data-outside.ts';
-import { configAt, serverOf, type ServerParts } from './servers.fixture.ts';
+import { configAt, serversOf, type ServerParts } from './servers.fixture.ts';
 
 const PGDATA = '/var/lib/postgresql/data';
 const WRONG = { mountPath: '/mnt' };
@@ -13,7 +14,9 @@ const scratchAt = (mountPath: string) => ({
 const running = (...command: string[]) => ({ ...WRONG, container: { command } });
 
 function answer(image: string, parts: ServerParts, runtime?: string) {
-  const found = dataOutsidePvc(serverOf(image, parts), runtime);
+  const found = serversOf(image, parts).flatMap(
+    (server) => dataOutsidePvc(server, runtime) ?? [],
+  )[0];
   return found ? `${found.isCertain ? 'certain' : 'guess'} ${found.directory.path}` : 'sound';
 }
 
@@ -94,7 +97,8 @@ test.for<[string, string, ServerParts, string]>([
 
 test.for([
   ['containerd://1.7.2', 'certain'],
-  ['sandbox://0.2.0', 'certain'],
+  ['sandbox://0.2.0+image-volumes', 'certain'],
+  ['sandbox://0.2.0', 'guess'],
   ['cri-o://1.30.0', 'guess'],
   [undefined, 'guess'],
 ])("a PVC above the image's volume depends on the runtime: %s", ([runtime, expected]) => {
@@ -121,3 +125,95 @@ test.for(['"$PGDATA"', '$PGDATA', PGDATA])(
     );
   },
 );
+
+const SENTINEL = { 'sentinel.conf': 'port 26379\ndir /tmp' };
+
+test.for<[string, string[], object, string, string]>([
+  ['no dir', ['/etc/redis/redis.conf'], { 'redis.conf': '' }, '/data', 'sound'],
+  ['no dir', ['/etc/redis/redis.conf'], { 'redis.conf': '' }, '/mnt', 'certain /data'],
+  ['a dir', ['/etc/redis/redis.conf'], { 'redis.conf': 'dir /mnt' }, '/mnt', 'sound'],
+  ['a dir', ['/etc/redis/redis.conf'], { 'redis.conf': 'dir /srv' }, '/mnt', 'certain /srv'],
+  ['a file that is not named', [], { 'redis.conf': 'dir /mnt' }, '/mnt', 'certain /data'],
+  [
+    'an include',
+    ['/etc/redis/redis.conf'],
+    { 'redis.conf': 'include /etc/redis/*.conf', 'more.conf': 'dir /srv' },
+    '/mnt',
+    'certain /srv',
+  ],
+  [
+    'an include that the manifests lack',
+    ['/etc/redis/redis.conf'],
+    { 'redis.conf': 'include /opt/more.conf' },
+    '/mnt',
+    'sound',
+  ],
+  [
+    'a script',
+    ['sh', '/etc/redis/start.sh'],
+    { 'start.sh': 'exec redis-server /etc/redis/a.conf', 'a.conf': 'dir /srv' },
+    '/mnt',
+    'guess /srv',
+  ],
+])(
+  "Redis takes its dir from the files that it names, never from Sentinel's: %s, %j, %j, PVC at %s",
+  ([, args, files, mountPath, expected]) => {
+    const config = configAt('/etc/redis', { ...files, ...SENTINEL });
+    expect(answer('redis:7', { ...config, mountPath, container: { args } })).toBe(expected);
+  },
+);
+
+test.for([
+  ['rabbitmq:4.2', '/var/lib/rabbitmq'],
+  ['clickhouse/clickhouse-server:25.3', '/var/lib/clickhouse'],
+  ['couchdb:3', '/opt/couchdb/data'],
+  ['influxdb:1.11', '/var/lib/influxdb'],
+  ['influxdb:2.7', '/var/lib/influxdb2'],
+  ['neo4j:5', '/data'],
+  ['solr:9', '/var/solr'],
+  ['qdrant/qdrant:v1.15.0', '/qdrant/storage'],
+  ['getmeili/meilisearch:v1.15', '/meili_data'],
+  ['scylladb/scylla:6.2', '/var/lib/scylla'],
+  ['redpandadata/redpanda:v25.1.1', '/var/lib/redpanda/data'],
+  ['apache/kvrocks:2.12.0', '/var/lib/kvrocks'],
+  ['zookeeper:3.9', '/data'],
+  ['eqalpha/keydb:latest', '/data'],
+  ['docker.dragonflydb.io/dragonflydb/dragonfly:v1.30.0', '/data'],
+])('%s keeps its files in %s', ([image = '', mountPath = '']) => {
+  expect([answer(image, { mountPath }), answer(image, WRONG)]).toEqual([
+    'sound',
+    `certain ${mountPath}`,
+  ]);
+});
+
+test('each official directory comes with the names of files by which a look can clear it', () => {
+  const without = CATALOG.filter(({ files }) => files?.directories?.official && !files.names);
+  expect(without).toEqual([]);
+});
+
+test.for<[string, ServerParts]>([
+  ['rabbitmq:4.2', { mountPath: '/var/lib/rabbitmq/mnesia' }],
+  [
+    'rabbitmq:4.2',
+    { ...WRONG, container: { env: [{ name: 'RABBITMQ_MNESIA_BASE', value: '/mnt/a' }] } },
+  ],
+  [
+    'clickhouse/clickhouse-server:25.3',
+    { ...WRONG, ...configAt('/etc/clickhouse-server/config.d', { 'a.xml': '<path>/mnt/</path>' }) },
+  ],
+  ['clickhouse/clickhouse-keeper:25.3', { mountPath: '/var/lib/clickhouse-keeper' }],
+  ['influxdb:3-core', WRONG],
+  ['my-own:1', running('postgres')],
+])('%s is sound with %j', ([image, parts]) => {
+  expect(answer(image, parts, 'containerd://2')).toBe('sound');
+});
+
+test('Cassandra may have one PVC for its tables and another for its commit log', () => {
+  const tables = { mountPath: '/var/lib/cassandra/data' };
+  const log = {
+    mounts: [{ name: 'log', mountPath: '/var/lib/cassandra/commitlog' }],
+    volumes: [{ name: 'log', persistentVolumeClaim: { claimName: 'log-db-0' } }],
+  };
+  expect(answer('cassandra:5', { ...tables, ...log })).toBe('sound');
+  expect(answer('cassandra:5', tables)).toBe('certain /var/lib/cassandra/commitlog');
+});

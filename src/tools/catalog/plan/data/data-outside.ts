@@ -7,11 +7,12 @@ import {
   hasPvc,
   mayBeRedirected,
   outlivesPod,
-  type DatabaseContainer,
   type Directory,
 } from './data-directories.ts';
 import { settingsText, volumePathOf } from './data-paths.ts';
-import { hasHiddenSettings, runsOtherProgram, startsServerDirectly } from './hidden-settings.ts';
+import { hasHiddenSettings } from './hidden-settings.ts';
+import { startsServerDirectly } from './server-commands.ts';
+import type { DatabaseContainer } from './servers.ts';
 
 /**
  * The prefix of the annotation that accepts a finding of `lint`. The name of a rule follows it, and
@@ -19,8 +20,10 @@ import { hasHiddenSettings, runsOtherProgram, startsServerDirectly } from './hid
  */
 export const ACCEPT_ANNOTATION = 'lint.ordinal.dev/accept-';
 
+export const ACCEPT_DATA_OUTSIDE = `${ACCEPT_ANNOTATION}data-not-on-pvc`;
+
 export const acceptsDataOutside = ({ metadata }: KubernetesObject) =>
-  !!metadata.annotations?.[`${ACCEPT_ANNOTATION}data-not-on-pvc`]?.trim();
+  !!metadata.annotations?.[ACCEPT_DATA_OUTSIDE]?.trim();
 
 export interface DataOutside {
   readonly server: DatabaseContainer;
@@ -29,14 +32,17 @@ export interface DataOutside {
   readonly isCertain: boolean;
 }
 
-/** These runtimes mount a volume that the image declares on top of a volume of the pod. */
-const COVERS_MOUNTS = /^(containerd|docker|sandbox):/;
+/**
+ * These runtimes mount a volume that the image declares on top of a volume of the pod. The sandbox
+ * does so only with `--image-volumes anonymous`, which its version then shows.
+ */
+const COVERS_MOUNTS = /^(containerd|docker):|^sandbox:.*\+image-volumes$/;
 /** A plain process has no file system of its own, and does not run the image. */
 const PLAIN_PROCESS = /^process:/;
 
 /** `runtime` is the `containerRuntimeVersion` of the pod's node, if that is known. */
 export function dataOutsidePvc(server: DatabaseContainer, runtime = ''): DataOutside | undefined {
-  if (server.workload.disks.length === 0 || runsOtherProgram(server)) return undefined;
+  if (server.workload.disks.length === 0) return undefined;
   const directory = directoriesOffPvc(server).find((one) => !outlivesPod(one));
   if (!directory) return undefined;
   const dependsOnRuntime = coveredVolumeOf(directory, server) !== undefined;

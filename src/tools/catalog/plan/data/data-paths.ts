@@ -1,7 +1,9 @@
 // Finds the settings that tell a container where its data is, and the volume that has such a path.
 import type { ConfigMap, Container } from '../../../../core/api/generated/types.ts';
 import { databaseOf } from '../catalog.ts';
+import type { Database } from '../database.ts';
 import { defaultDataDirectoryOf, imageFamilyOf } from '../families.ts';
+import { namedConfigOf, withoutComments } from './named-config.ts';
 import { objectInNamespaceOf, type KnownObjects, type Workload } from './workload.ts';
 
 /** A container in one version of the application. */
@@ -58,9 +60,19 @@ export function volumePathOf(
  * configuration key.
  */
 export function dataPathsOf(container: Container, workload: Workload, application: KnownObjects) {
-  const inTexts = commandAndConfigTextsOf(container, workload, application).flatMap((text) =>
-    Array.from(text.matchAll(SETTING), ([, name = '', path = '']) => [name, path] as const),
-  );
+  const database = databaseOf(container);
+  const settingsIn = (texts: readonly string[]) =>
+    texts.flatMap((text) =>
+      Array.from(text.matchAll(SETTING), ([, name = '', path = '']) => [name, path] as const),
+    );
+  let inTexts = settingsIn(commandAndConfigTextsOf(container, workload, application));
+  if (database?.savesOnStop) {
+    const named = settingsIn(namedConfigOf({ container, workload, application }).texts);
+    inTexts = [
+      ...inTexts.filter(([name]) => name !== 'dir'),
+      ...named.filter(([name]) => name === 'dir'),
+    ];
+  }
   const paths = new Map(
     [...inTexts, ...variablesOf(container, workload, application)].filter(
       ([name, path]) =>
@@ -70,7 +82,6 @@ export function dataPathsOf(container: Container, workload: Workload, applicatio
         !ABOUT_OTHER_FILES.test(name),
     ),
   );
-  const database = databaseOf(container);
   // The charts of other families move the directory with variables of their own.
   const isOfficial = database && imageFamilyOf(container.image, database) === 'official';
   const directory = isOfficial && defaultDataDirectoryOf(container.image, database);
@@ -92,9 +103,11 @@ export function comparablePathsOf(
   application: KnownObjects,
 ) {
   const paths = dataPathsOf(container, workload, application);
-  const { option, variable } = databaseOf(container)?.files ?? {};
+  const database = databaseOf(container);
+  const { option, variable } = database?.files ?? {};
   if (!option) return paths;
-  const ofOption = valueOfOption(option, commandAndConfigTextsOf(container, workload, application));
+  const texts = directoryTextsOf({ container, workload, application, database });
+  const ofOption = valueOfOption(option, texts);
   const directory = ofOption ?? (variable && paths.get(variable));
   if (ofOption && variable) paths.delete(variable);
   if (directory) paths.set(DATA_DIRECTORY, directory);
@@ -141,9 +154,17 @@ export function commandAndConfigTextsOf(
   const files = (workload.pod.volumes ?? [])
     .filter((volume) => volumeMounts.some(({ name }) => name === volume.name))
     .flatMap(({ configMap }) => Object.values(dataOf(configMap?.name, workload, application)));
-  return [...files, [...command, ...args].join(' ')].map((text) =>
-    text.replaceAll(/^[ \t]*#.*/gm, ''),
-  );
+  return [...files, [...command, ...args].join(' ')].map(withoutComments);
+}
+
+/** The texts that may have the option for the data directory. The command line is the last. */
+export function directoryTextsOf(
+  server: ContainerInVersion & { readonly database: Database | undefined },
+): readonly string[] {
+  const { container, workload, application, database } = server;
+  return database?.savesOnStop
+    ? namedConfigOf(server).texts
+    : commandAndConfigTextsOf(container, workload, application);
 }
 
 /** The container's command line, its configuration files, and its variables as `NAME=VALUE`. */

@@ -2,29 +2,10 @@
 // settings that may be incomplete is only a guess.
 import type { Secret } from '../../../../core/api/generated/types.ts';
 import { imageFamilyOf } from '../families.ts';
-import type { DatabaseContainer } from './data-directories.ts';
-import { commandAndConfigTextsOf, valueOfOption, type ContainerInVersion } from './data-paths.ts';
+import { directoryTextsOf, valueOfOption, type ContainerInVersion } from './data-paths.ts';
+import { commandLineOf } from './server-commands.ts';
+import type { DatabaseContainer } from './servers.ts';
 import { objectInNamespaceOf } from './workload.ts';
-
-export const commandLineOf = ({ container: { command = [], args = [] } }: ContainerInVersion) =>
-  [...command, ...args].join(' ');
-
-/** Programs in the images of databases that store no data. */
-const STORES_NOTHING = /^(\S*\/)?(sleep|tail)\s|\bmongos\b|(-|--|\/)sentinel\b(?!\.sh)/;
-/** What stands before the server's name, such as `docker-entrypoint.sh` or `sh -c`. */
-const LAUNCHER = /^(\S*(entrypoint\S*|sh|tini|dumb-init)(\s+-(-|e?x?c)(?=\s))*(\s+|$))*/;
-
-export const runsOtherProgram = (server: DatabaseContainer) =>
-  STORES_NOTHING.test(commandLineOf(server).replace(LAUNCHER, ''));
-
-/** False for a script, whose arguments to the server are unknown, and for any other program. */
-export function startsServerDirectly(server: DatabaseContainer): boolean {
-  const line = commandLineOf(server);
-  const rest = line.replace(LAUNCHER, '');
-  if (server.database.protocol?.command?.test(rest)) return !runsOtherProgram(server);
-  const usesEntrypoint = !server.container.command || line.includes('entrypoint');
-  return usesEntrypoint && /^(-|\S*\.conf\b|$)/.test(rest) && !runsOtherProgram(server);
-}
 
 const SETTINGS_VARIABLE = /PGDATA|DIR|PATH|HOME|ARGS|FLAGS|OPT|CONF/i;
 const SETTINGS_MOUNT = /^\/etc\/my|\/conf(ig)?(\.d)?\/?$/;
@@ -68,11 +49,10 @@ export function hiddenVariablesOf(server: ContainerInVersion): string[] | undefi
 
 /** The command names the data directory with a variable or with a relative path. */
 function hasUnreadOption(server: DatabaseContainer): boolean {
-  const { container, workload, application, database } = server;
-  const option = database.files?.option;
+  const option = server.database.files?.option;
   if (!option) return false;
   const isNamed = new RegExp(String.raw`(?<![\w.-])(?:--)?(?:${option.source})(?![\w-])`);
-  const texts = commandAndConfigTextsOf(container, workload, application);
+  const texts = directoryTextsOf(server);
   return isNamed.test(commandLineOf(server)) && valueOfOption(option, texts) === undefined;
 }
 

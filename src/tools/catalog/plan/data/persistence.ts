@@ -1,11 +1,11 @@
 // Reads from the settings of Redis and its relatives whether they write their data to files.
-import type { ConfigMap } from '../../../../core/api/generated/types.ts';
 import type { PersistenceOption } from '../database.ts';
 import { imageFamilyOf } from '../families.ts';
-import type { DatabaseContainer } from './data-directories.ts';
 import { commandAndConfigTextsOf, variablesOf } from './data-paths.ts';
-import { commandLineOf, hasHiddenSettings, startsServerDirectly } from './hidden-settings.ts';
-import { objectInNamespaceOf } from './workload.ts';
+import { hasHiddenSettings } from './hidden-settings.ts';
+import { mountedFilesOf } from './named-config.ts';
+import { commandLineOf, startsServerDirectly } from './server-commands.ts';
+import { hasKnownImage, type DatabaseContainer } from './servers.ts';
 
 /** False if the option is on, and also if the manifests cannot tell. */
 export function isTurnedOff(way: PersistenceOption, server: DatabaseContainer): boolean {
@@ -31,30 +31,25 @@ export function keepsWritesInMemory(server: DatabaseContainer): boolean {
   return way !== undefined && isTurnedOff(way, server);
 }
 
+/** Whether the server may have data although it has written no file yet, and saves it at its end. */
+export function savesOnStop(server: DatabaseContainer): boolean {
+  const { savesOnStop: maySave, persistence } = server.database;
+  const storesNothing = persistence?.ways.every((way) => isTurnedOff(way, server));
+  return maySave === true && !storesNothing;
+}
+
 /**
  * The defaults are not assumed if the server may get settings that we cannot read, such as a config
  * file from a Secret or from the image.
  */
 function hasDefaults(server: DatabaseContainer, texts: readonly string[]): boolean {
   const { container, database } = server;
-  if (imageFamilyOf(container.image, database) !== 'official') return false;
+  if (!hasKnownImage(server) || imageFamilyOf(container.image, database) !== 'official')
+    return false;
   if (!startsServerDirectly(server) || hasHiddenSettings(server)) return false;
   const file = /[^\s'"]*\.conf\b/.exec(commandLineOf(server))?.[0];
   if (file === undefined) return true;
-  return mountedFiles(server).includes(file) && valuesIn(texts, inFile('include')).length === 0;
-}
-
-/** The paths at which the container sees the files of its known ConfigMaps. */
-function mountedFiles({ container, workload, application }: DatabaseContainer): string[] {
-  return (container.volumeMounts ?? []).flatMap(({ name, mountPath, subPath }) => {
-    const source = workload.pod.volumes?.find((volume) => volume.name === name)?.configMap;
-    const known =
-      source && objectInNamespaceOf<ConfigMap>(application, workload, ['ConfigMap', source.name]);
-    if (!known) return [];
-    if (subPath) return mountPath;
-    const files = source.items?.map(({ path }) => path) ?? Object.keys(known.data ?? {});
-    return files.map((file) => `${mountPath.replace(/\/$/, '')}/${file}`);
-  });
+  return mountedFilesOf(server).has(file) && valuesIn(texts, inFile('include')).length === 0;
 }
 
 const inFile = (option: string) => String.raw`^[ \t]*${option}(?=[ \t])`;

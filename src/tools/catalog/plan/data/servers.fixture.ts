@@ -1,6 +1,6 @@
 // Builds the container of a database in its pod, for the tests of this folder.
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { serverIn } from './data-directories.ts';
+import { serversIn } from './servers.ts';
 import { podWorkloadOf } from './workload.ts';
 
 export interface ServerParts {
@@ -14,7 +14,9 @@ export interface ServerParts {
   readonly known?: Readonly<Record<string, object>>;
 }
 
-export function serverOf(image: string, parts: ServerParts) {
+export const serverOf = (image: string, parts: ServerParts) => serversOf(image, parts)[0]!;
+
+export function serversOf(image: string, parts: ServerParts) {
   const { container, mountPath, mounts = [], volumes = [], sidecars = [], known = {} } = parts;
   const volumeMounts = [...(mountPath ? [{ name: 'data', mountPath }] : []), ...mounts];
   const spec = {
@@ -30,7 +32,7 @@ export function serverOf(image: string, parts: ServerParts) {
   const objects = Object.entries(known).map(
     ([key, data]) => [key.replace('/', '/shop/'), { data } as unknown as KubernetesObject] as const,
   );
-  return serverIn(podWorkloadOf(pod), { objects: new Map(objects) })!;
+  return serversIn(podWorkloadOf(pod), { objects: new Map(objects) });
 }
 
 export const configAt = (mountPath: string, data: object): ServerParts => ({

@@ -101,6 +101,12 @@ export function templateClaimsOf(object: KubernetesObject): KubernetesObject[] {
 export const mountsOf = ({ volumeMounts = [] }: Container, { volume }: PvcVolume) =>
   volumeMounts.filter(({ name }) => name === volume);
 
+/** The names of the PVCs that a container mounts. */
+export const mountedClaimsOf = (user: { container: Container; workload: Workload }) =>
+  user.workload.disks
+    .filter((disk) => mountsOf(user.container, disk).length > 0)
+    .flatMap((disk) => disk.claims);
+
 /** The containers that mount one of the disks, without init containers. */
 export const containersOn = ({ pod }: Workload, disks: readonly PvcVolume[]) =>
   (pod.containers ?? []).filter((one) => disks.some((disk) => mountsOf(one, disk).length > 0));

@@ -29,6 +29,7 @@ export const CASSANDRA = {
     alwaysWrites: true,
     directories: { official: '/var/lib/cassandra', Bitnami: '/bitnami/cassandra/data' },
     volume: '/var/lib/cassandra',
+    subdirectories: { data: 'files', commitlog: 'commit log' },
     owner: { user: 999 },
   },
   members: {

@@ -4,11 +4,13 @@ import type { Database } from '../database.ts';
 export const CLICKHOUSE: Database = {
   name: 'ClickHouse',
   image: /(^|-)clickhouse(-|$)/,
-  official: /^(clickhouse|yandex)\//,
+  // Keeper has an image and a data directory of its own.
+  official: /^(clickhouse|yandex)\/(?!.*keeper)/,
   files: {
     names: ['status', 'uuid'],
     alwaysWrites: true,
-    directories: { Bitnami: '/bitnami/clickhouse/data' },
+    directories: { official: '/var/lib/clickhouse', Bitnami: '/bitnami/clickhouse/data' },
+    volume: '/var/lib/clickhouse',
   },
   members: {
     advice: 'Move the data of a shard away first, and drop each replica with SYSTEM DROP REPLICA.',

@@ -5,6 +5,13 @@ import { STEPWISE_ADVICE } from '../upgrade-advice.ts';
 export const COUCHDB: Database = {
   name: 'CouchDB',
   image: /^couchdb$/,
+  official: /^apache\//,
+  files: {
+    names: ['*.couch'],
+    alwaysWrites: true,
+    directories: { official: '/opt/couchdb/data' },
+    volume: '/opt/couchdb/data',
+  },
   versions: { digits: 1, opens: 'next', advice: STEPWISE_ADVICE },
   members: {
     isSharded: true,

@@ -5,8 +5,16 @@ import { REDIS } from './redis.ts';
 export const DRAGONFLY: Database = {
   name: 'Dragonfly',
   image: /^dragonfly(-|$)/,
+  official: /^dragonflydb\//,
+  files: {
+    names: ['*.dfs', '*.rdb'],
+    directories: { official: '/data' },
+    option: /dir/,
+  },
+  command: /(^|exec )(\S*\/)?dragonfly(\s|$)/m,
   protocol: REDIS.protocol,
   otherKinds: /^Dragonfly\./,
   forgetsPassword: true,
   mayBeCache: true,
+  savesOnStop: true,
 };

@@ -2,9 +2,18 @@
 import type { Database } from '../database.ts';
 import { DUMP_ADVICE } from '../upgrade-advice.ts';
 
+/** Version 3 gets its directory from an option. */
+const directoryOf = (major: number) => ({ 1: '/var/lib/influxdb', 2: '/var/lib/influxdb2' })[major];
+
 export const INFLUXDB: Database = {
   name: 'InfluxDB',
   image: /^influxdb$/,
+  files: {
+    names: ['influxd.bolt', 'influxd.sqlite', 'meta.db', '*.wal', '*.tsm'],
+    alwaysWrites: true,
+    directories: { official: directoryOf },
+    volume: directoryOf,
+  },
   versions: { digits: 1, opens: 'none', latest: '2', advice: DUMP_ADVICE },
   protocol: {
     name: 'influxdb',

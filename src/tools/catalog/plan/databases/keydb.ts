@@ -1,12 +1,18 @@
 // KeyDB, which follows Redis 6.
 import type { Database } from '../database.ts';
 import { BACKUP_ADVICE } from '../upgrade-advice.ts';
-import { LIKE_REDIS } from './redis.ts';
+import { LIKE_REDIS, REDIS } from './redis.ts';
 
 export const KEYDB: Database = {
   name: 'KeyDB',
   image: /^keydb(-|$)/,
   official: /^eqalpha\/keydb$/,
+  files: {
+    names: REDIS.files.names,
+    directories: { official: '/data' },
+    option: /dir/,
+    defaultConfig: '/etc/keydb/keydb.conf',
+  },
   ...LIKE_REDIS,
   versions: {
     patterns: [/:(?:\w+_)?v?(\d+\.\d+)/],

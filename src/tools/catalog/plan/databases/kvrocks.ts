@@ -5,6 +5,14 @@ import { REDIS } from './redis.ts';
 export const KVROCKS: Database = {
   name: 'Kvrocks',
   image: /^kvrocks(-|$)/,
+  official: /^apache\//,
+  files: {
+    names: ['CURRENT', 'MANIFEST-*'],
+    alwaysWrites: true,
+    directories: { official: '/var/lib/kvrocks' },
+    volume: '/var/lib/kvrocks',
+    option: /dir/,
+  },
   protocol: REDIS.protocol,
   forgetsPassword: true,
 };

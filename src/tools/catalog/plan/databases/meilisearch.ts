@@ -5,6 +5,14 @@ import { DUMP_ADVICE } from '../upgrade-advice.ts';
 export const MEILISEARCH: Database = {
   name: 'Meilisearch',
   image: /^meilisearch$/,
+  official: /^getmeili\//,
+  files: {
+    names: ['data.mdb', 'lock.mdb'],
+    alwaysWrites: true,
+    // The images before version 1 differ.
+    directories: { official: (major) => (major >= 1 ? '/meili_data' : undefined) },
+    subdirectories: { 'data.ms': 'files' },
+  },
   versions: {
     digits: 2,
     longerFrom: '1.13.2',

@@ -4,6 +4,13 @@ import type { Database } from '../database.ts';
 export const NEO4J: Database = {
   name: 'Neo4j',
   image: /^neo4j$/,
+  files: {
+    names: ['neostore*', 'checkpoint.*'],
+    alwaysWrites: true,
+    directories: { official: '/data' },
+    volume: '/data',
+    subdirectories: { databases: 'files', transactions: 'transaction log' },
+  },
   versions: {
     digits: 1,
     opens: 'prepared',

@@ -5,6 +5,11 @@ import { STEPWISE_ADVICE } from '../upgrade-advice.ts';
 export const QDRANT: Database = {
   name: 'Qdrant',
   image: /^qdrant$/,
+  files: {
+    names: ['raft_state.json', 'segment.json', 'open-*'],
+    alwaysWrites: true,
+    directories: { official: '/qdrant/storage' },
+  },
   versions: { digits: 2, opens: 'next', advice: STEPWISE_ADVICE },
   members: {
     quorum: true,

@@ -13,7 +13,20 @@ export const RABBITMQ: Database = {
     latest: '4.3',
     advice: `Enable all feature flags before each step. ${STEPWISE_ADVICE}`,
   },
-  files: { owner: { user: 999, onAlpine: 100 } },
+  files: {
+    names: [
+      '*@*.pid',
+      'cluster_nodes.config',
+      'nodes_running_at_shutdown',
+      'recovery.dets',
+      '*.wal',
+    ],
+    alwaysWrites: true,
+    directories: { official: '/var/lib/rabbitmq' },
+    volume: '/var/lib/rabbitmq',
+    subdirectories: { mnesia: 'files' },
+    owner: { user: 999, onAlpine: 100 },
+  },
   members: {
     areNamedInData: true,
     quorum: /cluster_formation|peer_discovery/i,

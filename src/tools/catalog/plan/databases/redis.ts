@@ -50,6 +50,7 @@ export const REDIS = {
   otherKinds: /^Redis(Cluster|Replication|Failover)?\./,
   forgetsPassword: true,
   mayBeCache: true,
+  savesOnStop: true,
   persistence: {
     ways: [
       // `--save` with an empty argument is followed directly by the next option, or by nothing.
@@ -75,5 +76,6 @@ export const LIKE_REDIS = {
   logSigns: REDIS.logSigns,
   forgetsPassword: true,
   mayBeCache: true,
+  savesOnStop: true,
   persistence: REDIS.persistence,
 } as const;

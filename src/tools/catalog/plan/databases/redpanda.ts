@@ -5,6 +5,12 @@ import { KAFKA } from './kafka.ts';
 export const REDPANDA: Database = {
   name: 'Redpanda',
   image: /^redpanda$/,
+  official: /^(redpandadata|vectorized)\//,
+  files: {
+    names: ['pid.lock', '*-v1.log'],
+    alwaysWrites: true,
+    directories: { official: '/var/lib/redpanda/data' },
+  },
   members: {
     quorum: true,
     isSharded: true,

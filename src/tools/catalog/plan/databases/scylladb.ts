@@ -5,6 +5,13 @@ import { CASSANDRA } from './cassandra.ts';
 export const SCYLLADB: Database = {
   name: 'ScyllaDB',
   image: /^scylla(-enterprise)?$/,
+  official: /^scylladb\//,
+  files: {
+    names: ['CommitLog-*.log', '*-Data.db'],
+    alwaysWrites: true,
+    directories: { official: '/var/lib/scylla' },
+    subdirectories: { data: 'files', commitlog: 'commit log' },
+  },
   members: CASSANDRA.members,
   otherKinds: /^ScyllaCluster\./,
 };

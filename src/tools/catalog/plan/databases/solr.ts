@@ -2,9 +2,18 @@
 import type { Database } from '../database.ts';
 import { REINDEX_ADVICE } from '../upgrade-advice.ts';
 
+/** Before version 8, the image kept its cores beside the program. */
+const directoryOf = (major: number) => (major === 0 || major >= 8 ? '/var/solr' : undefined);
+
 export const SOLR: Database = {
   name: 'Solr',
   image: /^solr$/,
+  files: {
+    names: ['write.lock', 'segments_*', 'tlog.*'],
+    directories: { official: directoryOf },
+    volume: directoryOf,
+    subdirectories: { data: 'files' },
+  },
   versions: { digits: 1, opens: 'next', advice: REINDEX_ADVICE },
   members: {
     isSharded: true,

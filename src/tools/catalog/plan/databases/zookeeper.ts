@@ -7,7 +7,8 @@ export const ZOOKEEPER: Database = {
   files: {
     names: ['myid', 'snapshot.*', 'log.*'],
     alwaysWrites: true,
-    directories: { Bitnami: '/bitnami/zookeeper/data' },
+    directories: { official: '/data', Bitnami: '/bitnami/zookeeper/data' },
+    volume: '/data',
     further: [{ content: 'transaction log', setting: /ZOO_DATA_LOG_DIR|dataLogDir/ }],
   },
   members: {

@@ -1,8 +1,9 @@
-// Recognizes the container of a group that runs a database, and the port on which it listens.
+// Chooses the server of a group that `check` writes to, with its protocol and its port.
 import type { Container, Service, ServicePort } from '../../../../core/api/generated/types.ts';
 import { matches, selectorFromMap } from '../../../../core/api/meta/labels.ts';
 import { namespaceOf } from '../../../../core/api/meta/object.ts';
-import { PROTOCOLS, serverOf } from '../../../catalog/plan/catalog.ts';
+import { databaseOf, PROTOCOLS, serverOf } from '../../../catalog/plan/catalog.ts';
+import { serversOfPod } from '../../../catalog/plan/data/servers.ts';
 import { SENTINEL_PORT } from '../../../catalog/plan/databases/redis.ts';
 import {
   COMPANION_NAME_PATTERN,
@@ -127,7 +128,10 @@ export function findServer(
   group: PodGroup,
   named?: WorkloadName,
 ): Server | undefined {
+  const servers = serversOfPod(group.podSpec).map(({ container }) => container);
+  // The catalog decides for the images that it knows. Other programs are judged by their ports.
   const [best] = group.podSpec.containers
+    .filter((container) => servers.includes(container) || !databaseOf(container))
     .flatMap((container) => {
       const ports = portsOf(subject, group, container);
       return (named ? [named] : WORKLOAD_NAMES).map((workload) => ({ container, ports, workload }));

@@ -4,9 +4,13 @@ import {
   backendOf,
   locateContainerPath,
   outlivesPod,
-  serverIn,
-  type DatabaseContainer,
 } from '../../../catalog/plan/data/data-directories.ts';
+import {
+  hasKnownImage,
+  serversIn,
+  successorAmong,
+  type DatabaseContainer,
+} from '../../../catalog/plan/data/servers.ts';
 import { settingsText } from '../../../catalog/plan/data/data-paths.ts';
 import type { Problem } from '../finding.ts';
 import { movesFiles } from '../moved-path.ts';
@@ -15,9 +19,13 @@ import { allContainers } from '../../../catalog/plan/data/workload.ts';
 export const backendChanged: Rule = ({ before, after }) =>
   [...before.workloads].flatMap(([identity, workload]) => {
     const successor = after.workloads.get(identity);
-    const old = serverIn(workload, before);
-    const next = successor && serverIn(successor, after);
-    return (old && next && (otherBackend(old, next) ?? otherDirectory(old, next))) ?? [];
+    const servers = successor ? serversIn(successor, after).filter(hasKnownImage) : [];
+    return serversIn(workload, before)
+      .filter(hasKnownImage)
+      .flatMap((old) => {
+        const next = successorAmong(servers, old);
+        return (next && (otherBackend(old, next) ?? otherDirectory(old, next))) ?? [];
+      });
   });
 
 function otherBackend(old: DatabaseContainer, next: DatabaseContainer): Problem | undefined {

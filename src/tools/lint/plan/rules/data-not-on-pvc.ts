@@ -7,18 +7,18 @@ import type { Application } from '../application.ts';
 import type { Rule } from '../change.ts';
 import {
   directoriesOffPvc,
+  locateVolume,
   hasPvc,
   outlivesPod,
-  serverIn,
   unmountedTemplatesOf,
   type Directory,
-  type DatabaseContainer,
 } from '../../../catalog/plan/data/data-directories.ts';
+import { serversIn, type DatabaseContainer } from '../../../catalog/plan/data/servers.ts';
 import { locationText, lossText, mountAdvice } from '../../../catalog/plan/data/data-outside.ts';
-import { hasHiddenSettings, runsOtherProgram } from '../../../catalog/plan/data/hidden-settings.ts';
+import { hasHiddenSettings } from '../../../catalog/plan/data/hidden-settings.ts';
 import type { Problem } from '../finding.ts';
 import { listText } from '../object-names.ts';
-import type { Workload } from '../../../catalog/plan/data/workload.ts';
+import { allContainers, type Workload } from '../../../catalog/plan/data/workload.ts';
 import { unmountedText } from '../../../../core/api/ordinal/unmounted-templates.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 
@@ -26,8 +26,10 @@ export const dataNotOnPvc: Rule = ({ before, after, live }) => [
   ...[...after.workloads].flatMap(([identity, workload]) => {
     const old = before.workloads.get(identity);
     const lostNow = old && losesDirectory(old, workload, before);
-    const standing = lostWithPod(workload, after) ?? unmounted(workload);
-    if (lostNow) return lostInUpgrade(lostNow, workload, standing);
+    const isOfPresentPods = !!old && !editsMounts(old, workload);
+    const outside = lostWithPod(workload, after);
+    const standing = outside ? { ...outside, isOfPresentPods } : unmounted(workload);
+    if (lostNow) return { ...lostInUpgrade(lostNow, workload, standing), isOfPresentPods };
     if (!old) return standing ?? [];
     const stored: AnySet | undefined = live.get(identity);
     const hasPods = ((stored ? stored.status : old)?.replicas ?? 0) > 0;
@@ -41,6 +43,23 @@ export const dataNotOnPvc: Rule = ({ before, after, live }) => [
 export function losesDirectory(old: Workload, next: Workload, before: Application) {
   const isMeantToStay = old.disks.length + next.disks.length > 0;
   return isMeantToStay && !jsonEqual(old.pod, next.pod) ? lostWithPod(old, before) : undefined;
+}
+
+/** Another mount of a ConfigMap or a Secret, or a new sidecar, leaves the files where they are. */
+function editsMounts(old: Workload, next: Workload): boolean {
+  const storageOf = (workload: Workload, name: string) => {
+    const { volumeMounts = [] } = allContainers(workload).find((own) => own.name === name) ?? {};
+    return volumeMounts.flatMap(({ name: volume, mountPath, subPath, subPathExpr }) => {
+      const source = workload.pod.volumes?.find((own) => own.name === volume);
+      if (source?.configMap ?? source?.secret ?? source?.projected) return [];
+      const claim = source?.persistentVolumeClaim?.claimName;
+      const { storage } = locateVolume(volume, workload);
+      return [volume, storage, claim, mountPath, subPath, subPathExpr].join(' ');
+    });
+  };
+  return allContainers(old).some(
+    ({ name }) => !jsonEqual(storageOf(old, name).toSorted(), storageOf(next, name).toSorted()),
+  );
 }
 
 function replacedEmptyDir(old: Workload, { object }: Workload, standing?: Problem) {
@@ -70,10 +89,11 @@ function mountedLater(old: Workload, next: Workload): Problem | undefined {
 }
 
 function lostWithPod(workload: Workload, application: Application): Problem | undefined {
-  const server = serverIn(workload, application);
-  if (!server || runsOtherProgram(server)) return undefined;
-  const lost = directoriesOffPvc(server).find((one) => !outlivesPod(one));
-  return lost && lostDirectory(lost, server);
+  const problems = serversIn(workload, application).flatMap((server) => {
+    const lost = directoriesOffPvc(server).find((directory) => !outlivesPod(directory));
+    return lost ? lostDirectory(lost, server) : [];
+  });
+  return problems[0];
 }
 
 /**

@@ -1,12 +1,13 @@
 // Finds databases that keep their files on a host path or on NFS, and will look for them elsewhere.
 import { defaultDataDirectoryOf } from '../../../catalog/plan/families.ts';
 import type { Rule } from '../change.ts';
+import { backendOf, locateContainerPath } from '../../../catalog/plan/data/data-directories.ts';
 import {
-  backendOf,
-  locateContainerPath,
-  serverIn,
+  hasKnownImage,
+  serversIn,
+  successorAmong,
   type DatabaseContainer,
-} from '../../../catalog/plan/data/data-directories.ts';
+} from '../../../catalog/plan/data/servers.ts';
 import { comparablePathsOf, DATA_DIRECTORY } from '../../../catalog/plan/data/data-paths.ts';
 import type { Problem } from '../finding.ts';
 
@@ -15,9 +16,13 @@ export const dataLeftOnNodes: Rule = ({ before, after }) =>
     const successor = after.workloads.get(identity);
     if (!successor || !workload.pod.volumes?.some(({ hostPath, nfs }) => hostPath ?? nfs))
       return [];
-    const old = serverIn(workload, before);
-    const next = serverIn(successor, after);
-    return (old && next && problemOf(old, next)) ?? [];
+    const servers = serversIn(successor, after).filter(hasKnownImage);
+    return serversIn(workload, before)
+      .filter(hasKnownImage)
+      .flatMap((old) => {
+        const next = successorAmong(servers, old);
+        return (next && problemOf(old, next)) ?? [];
+      });
   });
 
 function problemOf(old: DatabaseContainer, next: DatabaseContainer): Problem | undefined {

@@ -4,12 +4,14 @@ import type { Container, Service } from '../../../../core/api/generated/types.ts
 import { jsonText } from '../../../../core/api/meta/exact-json.ts';
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { serverIn, type DatabaseContainer } from '../../../catalog/plan/data/data-directories.ts';
-import { settingsText } from '../../../catalog/plan/data/data-paths.ts';
 import {
-  hiddenVariablesOf,
-  startsServerDirectly,
-} from '../../../catalog/plan/data/hidden-settings.ts';
+  hasKnownImage,
+  serversIn,
+  type DatabaseContainer,
+} from '../../../catalog/plan/data/servers.ts';
+import { settingsText } from '../../../catalog/plan/data/data-paths.ts';
+import { hiddenVariablesOf } from '../../../catalog/plan/data/hidden-settings.ts';
+import { startsServerDirectly } from '../../../catalog/plan/data/server-commands.ts';
 import { objectInNamespaceOf, type Workload } from '../../../catalog/plan/data/workload.ts';
 import { isDockerOfficial } from '../../../catalog/plan/families.ts';
 import { objectsOfKind, type Application } from '../application.ts';
@@ -20,8 +22,11 @@ import { replicasOf } from './pvc-shared.ts';
 export const replicasUnrelated: Rule = (change) =>
   [...change.after.workloads.values()].flatMap((workload): Problem[] => {
     const replicas = replicasOf(workload, change);
-    const server = replicas > 1 ? serverIn(workload, change.after) : undefined;
-    if (!server || sharesVolume(workload) || mayBeJoined(server, change.after)) return [];
+    if (replicas < 2 || sharesVolume(workload)) return [];
+    const server = serversIn(workload, change.after)
+      .filter(hasKnownImage)
+      .find((candidate) => !mayBeJoined(candidate, change.after));
+    if (!server) return [];
     const service = objectsOfKind<Service>(change.after, 'Service').find((one) =>
       spreadsClientsOver(workload, one),
     );

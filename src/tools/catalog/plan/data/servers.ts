@@ -1,0 +1,89 @@
+// The one answer to "which containers of a pod are database servers?".
+import type { Container, PodSpec } from '../../../../core/api/generated/types.ts';
+import { CATALOG, catalogEntryOf, DATABASE_OF_WORKLOAD, databaseOf } from '../catalog.ts';
+import type { Database } from '../database.ts';
+import { COMPANION_NAME_PATTERN, imageNameOf, PROXY_NAME_PATTERN } from '../image.ts';
+import type { ContainerInVersion } from './data-paths.ts';
+import { commandLineOf, runsOtherProgram, startsServerDirectly } from './server-commands.ts';
+import type { KnownObjects, Workload } from './workload.ts';
+
+export interface Server {
+  readonly container: Container;
+  readonly database: Database;
+  /** The catalog's defaults, such as the data directory, hold only for an image that it knows. */
+  readonly recognizedBy: 'image' | 'command' | 'mount';
+}
+
+export interface DatabaseContainer extends Server, ContainerInVersion {}
+
+/** Every server, whatever the order of the containers, and no client, exporter or dump loop. */
+export function serversOfPod({ containers, initContainers }: Partial<PodSpec>): Server[] {
+  const sidecars = (initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always');
+  const candidates = [...(containers ?? []), ...sidecars]
+    .flatMap((container) => recognize(container) ?? [])
+    .filter((candidate) => !runsOtherProgram(candidate));
+  return candidates.filter((candidate) => !accompaniesServer(candidate, candidates));
+}
+
+/** The servers of a workload, with what is needed to read their settings. */
+export const serversIn = (workload: Workload, application: KnownObjects): DatabaseContainer[] =>
+  serversOfPod(workload.pod).map((server) => ({ ...server, workload, application }));
+
+export const hasKnownImage = ({ recognizedBy }: Server) => recognizedBy === 'image';
+
+/** The server that takes the place of `old` in the next version of its workload. */
+export function successorAmong<T extends Server>(servers: readonly T[], old: Server) {
+  return (
+    servers.find(({ container }) => container.name === old.container.name) ??
+    servers.find(({ database }) => database.protocol === old.database.protocol)
+  );
+}
+
+/** Several databases share a protocol. Its command then stands for the original one. */
+const WITH_PROTOCOL = CATALOG.filter(
+  (database) => database.protocol && DATABASE_OF_WORKLOAD[database.protocol.name] === database,
+);
+
+function recognize(container: Container): Server | undefined {
+  const ofImage = databaseOf(container);
+  if (ofImage) return { container, database: ofImage, recognizedBy: 'image' };
+  if (catalogEntryOf(container) || isCompanionName(imageNameOf(container))) return undefined;
+  const line = commandLineOf({ container });
+  const ofCommand =
+    WITH_PROTOCOL.find(({ protocol }) => protocol?.command?.test(line)) ??
+    CATALOG.find(({ command }) => command?.test(line));
+  if (ofCommand) return { container, database: ofCommand, recognizedBy: 'command' };
+  const ofMount = WITH_PROTOCOL.find(({ protocol }) =>
+    container.volumeMounts?.some(({ mountPath }) => protocol?.dataPath?.test(mountPath)),
+  );
+  return ofMount && { container, database: ofMount, recognizedBy: 'mount' };
+}
+
+const isCompanionName = (name = '') =>
+  COMPANION_NAME_PATTERN.test(name) || PROXY_NAME_PATTERN.test(name);
+
+const hasServerPort = ({ container, database }: Server) =>
+  (container.ports ?? []).some(({ containerPort }) =>
+    database.protocol?.ports.includes(containerPort),
+  );
+
+const isEvidentServer = (candidate: Server) =>
+  candidate.recognizedBy !== 'mount' &&
+  (startsServerDirectly(candidate) || hasServerPort(candidate));
+
+/**
+ * A script does not show what it runs. Beside a likelier server of the same kind, such a container
+ * is taken for a sidecar that uses the server's image or its volume.
+ */
+function accompaniesServer(candidate: Server, all: readonly Server[]): boolean {
+  if (isEvidentServer(candidate)) return false;
+  const kindOf = ({ database }: Server) => database.protocol?.name ?? database.name;
+  const rankOf = (server: Server) => {
+    if (isEvidentServer(server)) return 3;
+    if (isCompanionName(server.container.name)) return 0;
+    return hasKnownImage(server) ? 2 : 1;
+  };
+  return all.some(
+    (other) => kindOf(other) === kindOf(candidate) && rankOf(other) > rankOf(candidate),
+  );
+}
