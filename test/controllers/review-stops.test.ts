@@ -93,7 +93,7 @@ async function questions({ cluster, live, members }: Awaited<ReturnType<typeof d
   const reviews = [
     await reviewScaling(cluster, [{ object: live, from: 2, to: 1 }], { clock }),
     await change(withPatch(live, restartPatch('now'))),
-    await reviewDeletion(cluster.client, members.slice(0, 1), { orphans: false }),
+    await reviewDeletion(cluster, members.slice(0, 1), { orphans: false }),
   ];
   if (live.kind === 'OrdinalSet')
     reviews.push(await change({ ...live, spec: { ...live.spec, stopped: true } } as AnySet));

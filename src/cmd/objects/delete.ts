@@ -76,7 +76,7 @@ export async function deleteObjects(
   }
   const orphans = options.cascade === 'orphan';
   const targets = found.map(({ object }) => object);
-  const review = await reviewDeletion(client, targets, { orphans });
+  const review = await reviewDeletion(cluster, targets, { orphans });
   const deletion = {
     reason: await confirmRisks(review, options),
     propagationPolicy: POLICIES[options.cascade],

@@ -10,7 +10,7 @@ import { lintLiveChange } from '../lint/render/lint-in-cluster.ts';
 import { fatesAfterScaling, type ScaleChange } from '../objects/plan/claim-fates.ts';
 import { mayHoldData, reviewData, uncheckedText, type DataReview } from '../objects/review-data.ts';
 import { DATA_NOT_ON_PVC_TAG } from '../stops/plan/stop-losses.ts';
-import { lintRemarks } from './plan/lint-remarks.ts';
+import { examineDatabases } from './examine-databases.ts';
 import { otherWarningsOf } from './review.ts';
 import { isBuiltIn } from '../../core/api/meta/built-in.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
@@ -27,7 +27,7 @@ export interface ObjectChange {
 }
 
 /**
- * Changes nothing. Pipelines have narrow roles, so a missing permission is only a warning. Any
+ * Changes no object of the user. Pipelines have narrow roles, so a missing permission is only a warning. Any
  * other failure of the check is a risk.
  */
 export async function reviewChange(
@@ -112,12 +112,17 @@ async function examine(given: OpenCluster, change: ObjectChange, options: Change
   const { client } = withRepeatedReads(given, options.clock);
   const failures: unknown[] = [];
   const onFailure = (error: unknown) => void failures.push(error);
-  const forecast = await forecastChange(client, change, options).catch(onFailure);
-  const forecasts = forecast ? [forecast] : [];
-  const { losses = [], refusal } = forecast ?? {};
+  const foreseen = await forecastChange(client, change, options).catch(onFailure);
   // The controller does not carry out an invalid spec.
-  const linted = refusal ? undefined : await lintLiveChange(client, change).catch(onFailure);
-  const remarks = linted && lintRemarks(linted, forecasts);
+  const linted = foreseen?.refusal
+    ? undefined
+    : await lintLiveChange(client, change).catch(onFailure);
+  const { forecasts, remarks } = await examineDatabases(given, {
+    forecasts: foreseen ? [foreseen] : [],
+    linted,
+  });
+  const [forecast] = forecasts;
+  const { losses = [] } = forecast ?? {};
   const messagesOf = (all: readonly { message: string }[] = []) =>
     all.map(({ message }) => message);
   const plain = (text: string) => text.replace(/^warning: /, '');

@@ -1,7 +1,15 @@
 // Adds to a forecast the databases that are lost with the pods which the change stops.
 import type { FieldChange } from '../../core/api/meta/changed-fields.ts';
 import { nameOf, type KubernetesObject } from '../../core/api/meta/object.ts';
+import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
+import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
+import { daemonSets } from '../../core/api/other-resources.ts';
+import { deployments, replicaSets, statefulSets } from '../../core/api/resources.ts';
 import type { Client } from '../../core/client/client.ts';
+import type { OpenCluster } from '../../core/client/open-cluster.ts';
+import { confirmFindings } from '../stops/confirm-findings.ts';
+import { DATA_NOT_ON_PVC_TAG, stopLossesOf } from '../stops/plan/stop-losses.ts';
+import { readDataOutside } from '../stops/read-databases.ts';
 import { readDatabasePods, reviewStops } from '../stops/review-stops.ts';
 import type { SetChangeForecast } from './forecast-set-change.ts';
 
@@ -12,7 +20,7 @@ interface Change {
 
 type Effects = Pick<SetChangeForecast, 'notes' | 'losses' | 'warnings' | 'stoppedPods'>;
 
-/** A path that is only guessed is left to the warning of `lint`. */
+/** Judges only the manifests. A path that is only guessed is left to the warning of `lint`. */
 export async function withLostDatabases<T extends Effects>(
   client: Client,
   { live, changes }: Change,
@@ -20,10 +28,8 @@ export async function withLostDatabases<T extends Effects>(
 ): Promise<T> {
   const { stoppedPods, notes = [], losses = [], warnings = [] } = effects;
   if (!live || !(stoppedPods ? stoppedPods.length > 0 : changes.some(mayStopPods))) return effects;
-  const stopped = (await readDatabasePods(client, live)).filter(
-    (pod) => stoppedPods?.includes(nameOf(pod)) ?? true,
-  );
-  const lost = (await reviewStops(client, stopped)).losses.map((text) => `warning: ${text}`);
+  const stopped = await readStoppedPods(client, live, stoppedPods);
+  const lost = (await reviewStops(client, stopped)).losses.map(asWarning);
   if (lost.length === 0) return effects;
   return {
     ...effects,
@@ -31,6 +37,59 @@ export async function withLostDatabases<T extends Effects>(
     losses: [...losses, ...lost],
     warnings: [...warnings, ...lost],
   };
+}
+
+const WORKLOADS: readonly ResourceDefinition[] = [
+  statefulSets,
+  ordinalSets,
+  deployments,
+  daemonSets,
+  replicaSets,
+];
+
+export const isLostDatabase = (text: string) => text.endsWith(DATA_NOT_ON_PVC_TAG);
+
+/**
+ * Looks at the PVCs of the pods that a forecast stops, and corrects what it says about their
+ * databases. `isCleared` means that each database which seemed to be outside its PVC is on it.
+ */
+export async function withExaminedDatabases<
+  T extends Effects & { readonly object: string; readonly namespace?: string },
+>(cluster: OpenCluster, forecast: T): Promise<{ forecast: T; isCleared: boolean }> {
+  const { client } = cluster;
+  const { object, namespace = '', stoppedPods } = forecast;
+  const [kind, name = ''] = object.split('/');
+  const resource = WORKLOADS.find((workload) => workload.kind === kind);
+  const live = resource && (await client.resource(resource).get({ namespace, name }));
+  // With `OnDelete`, an edit stops no pod now, but it concerns them all.
+  const names = stoppedPods?.length ? stoppedPods : undefined;
+  const found = await readDataOutside(
+    client,
+    live ? await readStoppedPods(client, live, names) : [],
+  );
+  if (found.length === 0) return { forecast, isCleared: false };
+  const remaining = await confirmFindings(cluster, found);
+  const lost = stopLossesOf(remaining).losses.map(asWarning);
+  const corrected = (texts: readonly string[] = []) =>
+    texts.some(isLostDatabase)
+      ? [...texts.filter((text) => !isLostDatabase(text)), ...lost]
+      : texts;
+  return {
+    forecast: {
+      ...forecast,
+      notes: corrected(forecast.notes),
+      losses: corrected(forecast.losses),
+      warnings: corrected(forecast.warnings),
+    },
+    isCleared: remaining.length === 0,
+  };
+}
+
+const asWarning = (text: string) => `warning: ${text}`;
+
+async function readStoppedPods(client: Client, live: KubernetesObject, names?: readonly string[]) {
+  const pods = await readDatabasePods(client, live);
+  return pods.filter((pod) => names?.includes(nameOf(pod)) ?? true);
 }
 
 /** For a workload whose steps are not known. */

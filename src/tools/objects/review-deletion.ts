@@ -1,9 +1,10 @@
 // Says what a deletion would do to the data in volumes, and to the databases outside them.
 import type { Pod } from '../../core/api/generated/types.ts';
 import type { KubernetesObject } from '../../core/api/meta/object.ts';
-import type { Client } from '../../core/client/client.ts';
+import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import { groupKindOf } from '../lint/plan/object-names.ts';
-import { readDatabasePods, reviewStops } from '../stops/review-stops.ts';
+import { stopLossesOf } from '../stops/plan/stop-losses.ts';
+import { examineStops, readDatabasePods, reviewStops } from '../stops/review-stops.ts';
 import { fatesAfterDeletion } from './plan/claim-fates.ts';
 import { reviewData, uncheckedText, type DataReview } from './review-data.ts';
 
@@ -16,16 +17,17 @@ export interface DeletionReview extends DataReview {
  * workload is only warned that its PVCs do not keep the database.
  */
 export async function reviewDeletion(
-  client: Client,
+  cluster: OpenCluster,
   targets: readonly KubernetesObject[],
   { orphans }: { orphans: boolean },
 ): Promise<DeletionReview> {
+  const { client } = cluster;
   const review = await reviewData(client, targets, (known) =>
     fatesAfterDeletion(targets, known, { orphans }),
   );
   const pods = targets.filter((one): one is Pod => groupKindOf(one) === '/Pod');
   try {
-    const ofPods = await reviewStops(client, pods);
+    const ofPods = stopLossesOf(await examineStops(cluster, pods));
     const warnings = [...ofPods.warnings];
     for (const workload of orphans ? [] : targets) {
       const { losses } = await reviewStops(client, await readDatabasePods(client, workload));

@@ -1,72 +1,127 @@
-// Looks on a pod's PVCs for the files of its database, which overrule what its manifests suggest.
-import type { PersistentVolumeClaim } from '../../core/api/generated/types.ts';
+// Looks on a pod's PVCs for the files of its databases, which overrule what its manifests suggest.
+import type { PersistentVolumeClaim, Pod } from '../../core/api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../core/api/meta/object.ts';
 import { isBlock } from '../../core/api/storage/volume-disk.ts';
-import { OrdinalError } from '../../core/base/errors.ts';
+import { errorMessage } from '../../core/base/errors.ts';
 import { shellWord } from '../../core/base/pure/shell-words.ts';
 import { parseTime } from '../../core/base/pure/time.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
-import { mountAll, mountPathOf, outputOf, withHelper } from '../../core/volume-copy/helper-job.ts';
+import { mountAll, outputOf, withHelper } from '../../core/volume-copy/helper-job.ts';
 import type { HelperPodRequirements, Shell } from '../../core/volume-copy/helper-job.ts';
 import type { OperationContext } from '../../core/volume-copy/operation-context.ts';
 import type { Member } from '../../core/volume-copy/plan/member.ts';
 import { runningUserOf } from '../../core/volume-copy/running-user.ts';
 import { trySecondMount } from '../../core/volume-copy/second-mount.ts';
-import { mountsOf } from '../catalog/plan/data/workload.ts';
+import type { DataOutside } from '../catalog/plan/data/data-outside.ts';
+import { mountedClaimsOf } from '../catalog/plan/data/workload.ts';
+import { findInVolumes, type LookResult } from './find-any-file.ts';
+import { containerStatusOf } from './plan/lost-data.ts';
 import type { PodWithDataOutside } from './plan/stop-losses.ts';
 
-export interface FileSearch extends Pick<PodWithDataOutside, 'pod' | 'outside'> {
+interface PodSearch {
+  readonly pod: Pod;
   readonly member: Member;
   readonly claims: readonly PersistentVolumeClaim[];
   readonly helper?: HelperPodRequirements;
 }
 
+export interface FileSearch extends PodSearch, Pick<PodWithDataOutside, 'outside'> {}
+
 /** Deep enough for `18/docker/global/pg_control` below a `subPath`. */
 const DEPTH_MAX = 7;
 
-/**
- * True if the running server has written its files to a PVC. Older files prove nothing, because
- * they may be from before the mount was changed. False if the PVCs cannot be examined.
- */
+/** False also if the PVCs cannot be examined. */
 export async function hasOwnFilesOnPvc(
   cluster: OpenCluster,
-  { pod, outside: { server, directory }, member, claims, helper }: FileSearch,
+  search: FileSearch,
   work: OperationContext,
 ): Promise<boolean> {
-  const { container, workload, database } = server;
-  const status = pod.status?.containerStatuses?.find(({ name }) => name === container.name);
-  const startedMs = parseTime(status?.state?.running?.startedAt);
-  const names = database.files?.names;
-  const mounted = workload.disks
-    .filter((disk) => mountsOf(container, disk).length > 0)
-    .flatMap((disk) => disk.claims);
-  const own = claims.filter((claim) => mounted.includes(nameOf(claim)) && !isBlock(claim));
-  if (directory.content !== 'files' || !names || startedMs === undefined || own.length === 0)
-    return false;
+  const results = await lookForOwnFiles(cluster, { ...search, findings: [search.outside] }, work);
+  return results.get(search.outside) === 'found';
+}
+
+/**
+ * Finds out for each server whether it has written its files to a PVC since it started. Older files
+ * prove nothing, because they may be from before the mount was changed. One helper pod serves all
+ * servers of the pod. It throws only if the operation is aborted.
+ */
+export async function lookForOwnFiles(
+  cluster: OpenCluster,
+  search: PodSearch & { readonly findings: readonly DataOutside[] },
+  work: OperationContext,
+): Promise<Map<DataOutside, LookResult>> {
+  const { pod, member, claims, helper, findings } = search;
+  const results = new Map<DataOutside, LookResult>();
+  const targets: Target[] = [];
+  for (const outside of findings) {
+    const target = targetOf(outside, search);
+    results.set(outside, typeof target === 'string' ? target : 'not-examined');
+    if (typeof target !== 'string') targets.push(target);
+  }
+  const mounted = claims.filter((claim) => targets.some(({ own }) => own.includes(claim)));
+  if (mounted.length === 0) return results;
   const request = {
     ...helper,
     namespace: namespaceOf(pod),
     member,
     placement: 'beside-member' as const,
     volumes: mountAll(
-      own.map((claim) => ({ claim: nameOf(claim), isRaw: false })),
+      mounted.map((claim) => ({ claim: nameOf(claim), isRaw: false })),
       { readOnly: true },
     ),
     findUser: () => runningUserOf(cluster, member),
   };
-  let newestMs = 0;
   const look = async (shell: Shell) => {
-    const paths = own.map((_, index) => mountPathOf(index)).join(' ');
-    const tests = names.map((name) => `-name ${shellWord(name)}`).join(' -o ');
-    const times = `find ${paths} -maxdepth ${DEPTH_MAX} -type f \\( ${tests} \\) -exec stat -c %Y {} +`;
-    newestMs = 1000 * Number(await outputOf(shell, `${times} 2>/dev/null | sort -n | tail -n 1`));
+    for (const target of targets)
+      results.set(target.outside, await lookForNewFiles(shell, target, mounted));
   };
-  await trySecondMount(own, () => withHelper(cluster, { request, work }, look)).catch(
+  // The loss of this helper pod is no reason to restart the whole operation.
+  const apart = { ...work, onHelperLost: undefined };
+  await trySecondMount(mounted, () => withHelper(cluster, { request, work: apart }, look)).catch(
     (error: unknown) => {
       work.signal.throwIfAborted();
-      if (!(error instanceof OrdinalError)) throw error;
-      work.warn(`the PVCs of ${nameOf(pod)} could not be examined: ${error.message}`);
+      work.warn(`the PVCs of ${nameOf(pod)} could not be examined: ${errorMessage(error)}`);
     },
   );
-  return newestMs >= startedMs;
+  return results;
+}
+
+interface Target {
+  readonly outside: DataOutside;
+  readonly names: readonly string[];
+  readonly startedMs: number;
+  /** The PVCs that the server mounts. */
+  readonly own: readonly PersistentVolumeClaim[];
+}
+
+/** Returns the result instead if it needs no helper pod, or if none can find it. */
+function targetOf(outside: DataOutside, { pod, claims }: PodSearch): Target | LookResult {
+  const { server, directory } = outside;
+  const mounted = mountedClaimsOf(server);
+  if (mounted.length === 0) return 'absent';
+  const own = claims.filter((claim) => mounted.includes(nameOf(claim)) && !isBlock(claim));
+  const names = server.database.files?.names;
+  const startedMs = parseTime(containerStatusOf(pod, server.container)?.state?.running?.startedAt);
+  if (directory.content !== 'files' || !names || startedMs === undefined || own.length === 0)
+    return 'not-examined';
+  return { outside, names, startedMs, own };
+}
+
+async function lookForNewFiles(
+  shell: Shell,
+  { outside, names, startedMs, own }: Target,
+  mounted: readonly PersistentVolumeClaim[],
+): Promise<LookResult> {
+  const find = findInVolumes(
+    own.map((claim) => mounted.indexOf(claim)),
+    `-maxdepth ${DEPTH_MAX}`,
+  );
+  const tests = names.map((name) => `-name ${shellWord(name)}`).join(' -o ');
+  const times = `${find} -type f \\( ${tests} \\) -exec stat -c %Y {} + 2>/dev/null`;
+  // The first line shows whether a directory was unreadable, and the last has the newest time.
+  const output = await outputOf(shell, `{ ${times} || echo -1; } | sort -n | sed -n '1p;$p'`);
+  const [first, newestSeconds = 0] = output.split('\n', 2).map(Number);
+  if (1000 * newestSeconds >= startedMs) return 'found';
+  const hasSeenAll = first !== -1 && own.length === new Set(mountedClaimsOf(outside.server)).size;
+  return hasSeenAll ? 'absent' : 'not-examined';
 }

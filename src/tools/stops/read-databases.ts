@@ -8,15 +8,18 @@ import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { configMaps, nodes, replicaSets, secrets, statefulSets } from '../../core/api/resources.ts';
 import type { Client } from '../../core/client/client.ts';
-import { serverIn } from '../catalog/plan/data/data-directories.ts';
 import { acceptsDataOutside, dataOutsidePvc } from '../catalog/plan/data/data-outside.ts';
+import { serversIn } from '../catalog/plan/data/servers.ts';
 import { podWorkloadOf } from '../catalog/plan/data/workload.ts';
 import type { PodWithDataOutside } from './plan/stop-losses.ts';
 
 /** A ReplicaSet has the annotations of its Deployment. */
 const OWNERS: readonly ResourceDefinition[] = [statefulSets, ordinalSets, replicaSets];
 
-/** The pods' own specs count, because a template may already have been corrected. */
+/**
+ * Returns an entry for each such server. The pods' own specs count, because a template may already
+ * have been corrected.
+ */
 export async function readDataOutside(
   client: Client,
   pods: readonly Pod[],
@@ -35,20 +38,21 @@ export async function readDataOutside(
   const found: PodWithDataOutside[] = [];
   for (const pod of pods) {
     const workload = podWorkloadOf(pod);
-    const server = workload.disks.length > 0 && serverIn(workload, { objects });
-    if (!server) continue;
+    const servers = workload.disks.length > 0 ? serversIn(workload, { objects }) : [];
+    if (servers.length === 0) continue;
     const namespace = namespaceOf(pod);
     for (const name of podReferences(pod).configMaps) await read(configMaps, namespace, name);
-    if (!dataOutsidePvc(server)) continue;
-    // Only the names of a Secret's keys are used, which tell whether it may move the files.
-    for (const { secretRef } of server.container.envFrom ?? [])
-      await read(secrets, namespace, secretRef?.name);
-    const node: Node | undefined = await read(nodes, '', pod.spec?.nodeName);
-    const outside = dataOutsidePvc(server, node?.status?.nodeInfo?.containerRuntimeVersion)!;
-    const reference = controllerOf(pod);
-    const resource = OWNERS.find(({ kind }) => kind === reference?.kind);
-    const owner = resource && (await read(resource, namespace, reference?.name));
-    found.push({ pod, outside, isAccepted: acceptsDataOutside(owner ?? pod) });
+    for (const server of servers.filter((candidate) => dataOutsidePvc(candidate))) {
+      // Only the names of a Secret's keys are used, which tell whether it may move the files.
+      for (const { secretRef } of server.container.envFrom ?? [])
+        await read(secrets, namespace, secretRef?.name);
+      const node: Node | undefined = await read(nodes, '', pod.spec?.nodeName);
+      const outside = dataOutsidePvc(server, node?.status?.nodeInfo?.containerRuntimeVersion)!;
+      const reference = controllerOf(pod);
+      const resource = OWNERS.find(({ kind }) => kind === reference?.kind);
+      const owner = resource && (await read(resource, namespace, reference?.name));
+      found.push({ pod, outside, isAccepted: acceptsDataOutside(owner ?? pod) });
+    }
   }
   return found;
 }

@@ -6,20 +6,35 @@ import { ignoring, isForbidden } from '../../core/api/meta/status-error.ts';
 import { pods } from '../../core/api/resources.ts';
 import { listAll } from '../../core/client/list-all.ts';
 import { parsedSelector } from '../../core/workload/plan/selector.ts';
-import { databaseOf } from '../catalog/plan/catalog.ts';
+import { serversOfPod } from '../catalog/plan/data/servers.ts';
 import { workloadOf } from '../catalog/plan/data/workload.ts';
 import type { Client } from '../../core/client/client.ts';
-import { stopLossesOf, type StopLosses } from './plan/stop-losses.ts';
+import type { OpenCluster } from '../../core/client/open-cluster.ts';
+import type { OperationContext } from '../../core/volume-copy/operation-context.ts';
+import { confirmFindings } from './confirm-findings.ts';
+import { stopLossesOf, type PodWithDataOutside, type StopLosses } from './plan/stop-losses.ts';
 import { readDataOutside } from './read-databases.ts';
 
+/** Judges only the manifests, and so creates no pod. */
 export async function reviewStops(client: Client, stopped: readonly Pod[]): Promise<StopLosses> {
   return stopLossesOf(await readDataOutside(client, stopped));
+}
+
+/** Like `readDataOutside`, but looks at the PVCs if the command would otherwise have to ask. */
+export async function examineStops(
+  cluster: OpenCluster,
+  stopped: readonly Pod[],
+  work?: Partial<OperationContext>,
+): Promise<PodWithDataOutside[]> {
+  const found = await readDataOutside(cluster.client, stopped);
+  const wouldAsk = stopLossesOf(found).losses.length > 0;
+  return wouldAsk ? await confirmFindings(cluster, found, work) : found;
 }
 
 /** The pods of a workload that has a known database and a PVC. None if they may not be listed. */
 export async function readDatabasePods(client: Client, object: KubernetesObject): Promise<Pod[]> {
   const workload = workloadOf(object);
-  if (!workload?.pod.containers?.some(databaseOf) || workload.disks.length === 0) return [];
+  if (!workload?.disks.length || serversOfPod(workload.pod).length === 0) return [];
   const selector = parsedSelector(workload.selector);
   if (!selector) return [];
   const selection = { namespace: namespaceOf(object), labelSelector: formatSelector(selector) };

@@ -1,4 +1,5 @@
 // Chooses the findings of `lint` that a command reports before it changes a workload.
+import { namespaceOf } from '../../../core/api/meta/object.ts';
 import type { Change } from '../../lint/plan/change.ts';
 import type { Finding, RuleName } from '../../lint/plan/finding.ts';
 import { kindAndNameOf } from '../../lint/plan/object-names.ts';
@@ -9,6 +10,17 @@ export interface ObjectMessage {
   /** `statefulset/web`. */
   readonly object: string;
   readonly message: string;
+}
+
+export interface LintOutcome {
+  readonly findings: readonly Finding[];
+  readonly change: Change;
+}
+
+/** As in a forecast, such as `StatefulSet/web`. */
+interface NamedWorkload {
+  readonly object: string;
+  readonly namespace?: string;
 }
 
 /** An error of these rules means that data is deleted, or that pods start without it. */
@@ -34,9 +46,24 @@ function remarkOf(finding: Finding): ObjectMessage {
   return { object: kindAndNameOf(object), message: `${message}${advice} [${rule}]` };
 }
 
+/** The finding says that the present pods of the workload have a database outside their PVCs. */
+const isOfPresentPods = ({ isOfPresentPods: isMarked, object }: Finding, workload: NamedWorkload) =>
+  isMarked === true &&
+  kindAndNameOf(object) === workload.object.toLowerCase() &&
+  namespaceOf(object) === workload.namespace;
+
+export const asksAboutDatabase = ({ findings }: LintOutcome, workload: NamedWorkload) =>
+  findings.some((finding) => isLoss(finding) && isOfPresentPods(finding, workload));
+
+/** For a workload whose pods were seen to have their databases on their PVCs. */
+export const withoutDisproved = (result: LintOutcome, workload: NamedWorkload): LintOutcome => ({
+  ...result,
+  findings: result.findings.filter((finding) => !isOfPresentPods(finding, workload)),
+});
+
 /** An accepted loss counts too, because an acceptance outlasts the change that it was meant for. */
 export function lintRemarks(
-  result: { findings: readonly Finding[]; change: Change },
+  result: LintOutcome,
   forecasts: readonly { object: string; losses?: readonly string[] }[] = [],
 ) {
   // The forecast names the PVCs that a set deletes, and the pods that lose their database.

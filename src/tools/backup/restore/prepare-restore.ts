@@ -33,6 +33,8 @@ export interface PreparedRestore {
   readonly refusals: readonly OrdinalError[];
   readonly isSmaller: boolean;
   readonly refresh?: Refresh;
+  /** The precautions of a dry run create no pod. */
+  readonly isDryRun?: boolean;
 }
 
 export async function openSource(

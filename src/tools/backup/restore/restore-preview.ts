@@ -62,7 +62,11 @@ export async function previewRestore(
   asked: RestoreOptions,
 ): Promise<RestorePreview> {
   const work = operationContextOf(asked);
-  const { prepared } = await planRestore(cluster, { ...asked, confirm: undefined });
+  const { prepared } = await planRestore(
+    cluster,
+    { ...asked, confirm: undefined },
+    { isDryRun: true },
+  );
   const { backup, decision } = prepared;
   const {
     extent,

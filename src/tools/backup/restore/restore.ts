@@ -43,14 +43,18 @@ export async function decideAndRestore(given: OpenCluster, options: RestoreOptio
 }
 
 /** The steps that change nothing. A dry run takes them too. */
-export async function planRestore(cluster: OpenCluster, options: RestoreOptions) {
+export async function planRestore(
+  cluster: OpenCluster,
+  options: RestoreOptions,
+  { isDryRun = false } = {},
+) {
   const work = operationContextOf(options);
   refuseInvalidOptions(options);
   const request = requestOf(options);
   const source = await openSource(cluster, request, options);
   const decision = decideRestore(request, await readFacts(cluster.client, request, source));
   const prepared = await fitToTarget(cluster, { source, decision, options }, work);
-  const afterwards = await takePrecautions(cluster, prepared, work);
+  const afterwards = await takePrecautions(cluster, { ...prepared, isDryRun }, work);
   return { prepared, afterwards };
 }
 

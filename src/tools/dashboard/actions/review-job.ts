@@ -55,7 +55,7 @@ async function reviewCommand(
   const [live] = objects;
   const options = { clock: state.clock, writeStep: write };
   if (!live) return undefined;
-  if (verb === 'delete') return reviewDeletion(cluster.client, objects, { orphans: false });
+  if (verb === 'delete') return reviewDeletion(cluster, objects, { orphans: false });
   const { spec } = live as AnySet;
   if (!spec?.template) return undefined;
   if (verb === 'scale') {

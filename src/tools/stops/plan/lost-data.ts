@@ -1,6 +1,6 @@
 // The reasons against a stop that would lose data.
 import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
-import type { Pod } from '../../../core/api/generated/types.ts';
+import type { Container, Pod } from '../../../core/api/generated/types.ts';
 import { isTerminating, keyOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { quotedCommand } from '../../../core/base/pure/command.ts';
 import {
@@ -27,10 +27,15 @@ export function correctionOf({ directory, server }: DataOutside): string {
   return `take a dump of ${server.database.name} first, then ${advice[0]!.toLowerCase()}${advice.slice(1, -1)}, and load the dump`;
 }
 
+/** A server may also run as a sidecar, which is an init container. */
+export const containerStatusOf = ({ status }: Pod, container: Container) =>
+  [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])].find(
+    ({ name }) => name === container.name,
+  );
+
 /** A container's own files end with it. Only a volume of the pod outlasts a crash. */
-function hasFiles({ status }: Pod, { server, directory }: DataOutside): boolean {
-  const { state, lastState } =
-    status?.containerStatuses?.find(({ name }) => name === server.container.name) ?? {};
+function hasFiles(pod: Pod, { server, directory }: DataOutside): boolean {
+  const { state, lastState } = containerStatusOf(pod, server.container) ?? {};
   if (state?.running) return true;
   return (
     directory.volume !== undefined && (state?.terminated ?? lastState?.terminated) !== undefined

@@ -12,6 +12,8 @@ export interface PodWithDataOutside {
   readonly outside: DataOutside;
   /** The workload accepts the finding. That silences a warning, and never allows a stop. */
   readonly isAccepted: boolean;
+  /** A look at the pod's PVCs has confirmed the finding. */
+  readonly isConfirmed?: boolean;
 }
 
 export interface StopLosses {
@@ -24,23 +26,27 @@ export interface StopLosses {
 /** Ends each text, as it ends the same finding of `lint`. */
 export const DATA_NOT_ON_PVC_TAG = '[data-not-on-pvc]';
 
+/** Completes the message of a loss, unless a look has confirmed it. */
+export const basisText = ({ isConfirmed }: PodWithDataOutside) =>
+  isConfirmed ? '' : ' (only the manifests were judged, not the files on the PVC)';
+
 export function stopLossesOf(found: readonly PodWithDataOutside[]): StopLosses {
-  const alike = new Map<string, { pod: Pod; reason: StopReason }[]>();
-  for (const { pod, outside, isAccepted } of found) {
+  const alike = new Map<string, { finding: PodWithDataOutside; reason: StopReason }[]>();
+  for (const finding of found) {
+    const { pod, outside, isAccepted, isConfirmed = false } = finding;
     const [reason] = reasonsAgainstStop({ pod, outside }, ['data-not-on-pvc']);
     if (!reason || (reason.isGuess && isAccepted)) continue;
-    append(alike, `${namespaceOf(pod)} ${outside.isCertain} ${whereText(outside)}`, {
-      pod,
-      reason,
-    });
+    const key = `${namespaceOf(pod)} ${outside.isCertain} ${isConfirmed} ${whereText(outside)}`;
+    append(alike, key, { finding, reason });
   }
   const losses: string[] = [];
   const warnings: string[] = [];
   for (const [first, ...others] of alike.values()) {
     const { message, action, isGuess } = first!.reason;
-    const names = abbreviatedList(others.map(({ pod }) => nameOf(pod)));
+    const names = abbreviatedList(others.map(({ finding }) => nameOf(finding.pod)));
     const same = names && `. The same holds for ${names}`;
-    const text = `${message}${same}. To keep the data, ${action} ${DATA_NOT_ON_PVC_TAG}`;
+    const basis = isGuess ? '' : basisText(first!.finding);
+    const text = `${message}${basis}${same}. To keep the data, ${action} ${DATA_NOT_ON_PVC_TAG}`;
     (isGuess ? warnings : losses).push(text);
   }
   return { losses, warnings };

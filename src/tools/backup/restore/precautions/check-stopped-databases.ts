@@ -2,9 +2,10 @@
 // and neither the backup nor the undo brings it back.
 import { namespaceOf } from '../../../../core/api/meta/object.ts';
 import { ordinalOf } from '../../../../statefulset/controller/plan/identity.ts';
-import { stopLossesOf } from '../../../stops/plan/stop-losses.ts';
+import { basisText, stopLossesOf } from '../../../stops/plan/stop-losses.ts';
 import { reasonsAgainstStop } from '../../../stops/plan/stop-reasons.ts';
 import { readDataOutside } from '../../../stops/read-databases.ts';
+import { examineStops } from '../../../stops/review-stops.ts';
 import { byNamespace, podsUsing } from '../../objects/claim-users.ts';
 import { listPods } from '../../objects/list-pods.ts';
 import { isClaim } from '../../objects/stored-objects.ts';
@@ -22,11 +23,17 @@ export async function databasesOutsideClaims(restore: CheckedRestore): Promise<C
     const stopped = podsUsing(near, await listPods(client, namespaceOf(near[0]!))).filter(
       (pod) => extent.of !== 'member' || ordinalOf(pod) === extent.ordinal,
     );
-    const found = await readDataOutside(client, stopped);
+    const found = restore.isDryRun
+      ? await readDataOutside(client, stopped)
+      : await examineStops(restore.cluster, stopped, restore.work);
     concerns.push(...stopLossesOf(found).warnings.map(warning));
-    const reasons = found.flatMap((one) => reasonsAgainstStop(one, ['data-not-on-pvc']));
-    const reason = reasons.find(({ isGuess }) => !isGuess);
-    if (reason) concerns.push({ loss: { reason: reason.message, advice: reason.action } });
+    for (const finding of found) {
+      const [reason] = reasonsAgainstStop(finding, ['data-not-on-pvc']);
+      if (!reason || reason.isGuess) continue;
+      const loss = { reason: reason.message + basisText(finding), advice: reason.action };
+      concerns.push({ loss });
+      break;
+    }
   }
   return concerns;
 }

@@ -1,0 +1,41 @@
+// Finds out whether the volumes that a helper pod has mounted have any file.
+import type { PersistentVolumeClaim } from '../../core/api/generated/types.ts';
+import { isBlock } from '../../core/api/storage/volume-disk.ts';
+import { shellWord } from '../../core/base/pure/shell-words.ts';
+import { mountPathOf, outputOf, type Shell } from '../../core/volume-copy/helper-job.ts';
+import type { OperationContext } from '../../core/volume-copy/operation-context.ts';
+import { STORAGE_ENTRIES } from '../../core/volume-guard/plan/storage-entries.ts';
+
+/** Only `absent` is evidence that the files are elsewhere. */
+export type LookResult = 'found' | 'absent' | 'not-examined';
+
+/** The start of a `find` command for the mounted volumes, which skips what storage puts there. */
+export function findInVolumes(indexes: readonly number[], options = ''): string {
+  const roots = indexes.map(mountPathOf);
+  const skipped = roots.flatMap((root) =>
+    STORAGE_ENTRIES.map((name) => `-path ${shellWord(`${root}/${name}`)}`),
+  );
+  return `find ${roots.join(' ')} ${options} \\( ${skipped.join(' -o ')} \\) -prune -o`;
+}
+
+/**
+ * Ends at the first regular file, also one that a backup excludes. `claims` are in the order of
+ * their mounts. It throws only if the operation is aborted.
+ */
+export async function lookForAnyFile(
+  shell: Shell,
+  claims: readonly PersistentVolumeClaim[],
+  { signal }: OperationContext,
+): Promise<LookResult> {
+  if (claims.some(isBlock)) return 'not-examined';
+  try {
+    const first = await outputOf(
+      shell,
+      `${findInVolumes([...claims.keys()])} -type f -print -quit`,
+    );
+    return first === '' ? 'absent' : 'found';
+  } catch {
+    signal.throwIfAborted();
+    return 'not-examined';
+  }
+}
