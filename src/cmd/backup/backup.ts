@@ -68,9 +68,11 @@ export async function backupTo(
     process.stdout.write(`${done.name}: ${done.objects} objects and ${amount} in ${seconds} s\n`);
   if (to.startsWith('s3:')) noteFullCopy(done);
   if (options.cronjob) await recordStoredClaimsOnCronJob(cluster, options.cronjob, done);
-  if (done.leftOut.length === 0) return 0;
-  warn(`the backup is partial; it lacks: ${done.leftOut.map(({ what }) => what).join(', ')}`);
-  return PARTIAL_EXIT_CODE;
+  const { leftOut, down = [] } = done;
+  if (leftOut.length > 0)
+    warn(`the backup is partial; it lacks: ${leftOut.map(({ what }) => what).join(', ')}`);
+  if (down.length > 0) warn(`the backup is stored, but it has left down: ${down.join(', ')}`);
+  return leftOut.length > 0 || down.length > 0 ? PARTIAL_EXIT_CODE : 0;
 }
 
 function noteFullCopy({ bytes, newBytes }: BackupResult): void {

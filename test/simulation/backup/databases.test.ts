@@ -3,11 +3,27 @@ import { utimesSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Pod } from '../../../src/core/api/generated/types.ts';
-import { backup, type BackupOptions } from '../../../src/tools/backup/create/backup.ts';
+import { statusError } from '../../../src/core/api/meta/status-error.ts';
+import {
+  backup,
+  type BackupOptions,
+  type BackupResult,
+} from '../../../src/tools/backup/create/backup.ts';
+import { isUsableBackup } from '../../../src/tools/backup/format/backup-description.ts';
+import { namespaceScope } from '../../../src/tools/backup/format/backup-format.ts';
+import { listBackups } from '../../../src/tools/backup/format/read-backup.ts';
+import { backupViewForScope } from '../../../src/tools/backup/format/scope-view.ts';
+import { previewRestore } from '../../../src/tools/backup/restore/restore-preview.ts';
+import { openLocation } from '../../../src/tools/backup/storage/open-location.ts';
 import { verifyBackup } from '../../../src/tools/backup/verify/verify.ts';
+import type { Command } from './command.ts';
 import {
   addressOf,
+  CLAIM,
   containersOf,
+  forbid,
+  setOf,
+  type Faults,
   hasGnuTar,
   play,
   refusalWith,
@@ -15,6 +31,7 @@ import {
 } from './small-application.ts';
 
 const POD = addressOf('Pod', 'db-0');
+const ACCEPTED = { 'lint.ordinal.dev/accept-data-not-on-pvc': 'test data' };
 const STOPPING = { withoutSnapshots: true };
 const NOT_STORED = /^ok: .*the database is not in the backup.* in \/var\/lib\/postgresql\/data/;
 
@@ -26,6 +43,97 @@ const backUp = (app: SmallApplication, options: Partial<BackupOptions> = {}) =>
   app.run(({ cluster, work }) =>
     backup(cluster, { to: app.location, set: 'sts/db', ...options, ...work }),
   );
+
+/** The look compares the times of files with that of the container's start. */
+async function markStarted({ site }: SmallApplication): Promise<void> {
+  const { status } = (await site.get(POD)) as Pod;
+  const state = { running: { startedAt: '2020-01-01T00:00:00Z' } };
+  const containerStatuses = [{ ...status!.containerStatuses![0], state }];
+  await site.patch(POD, { status: { containerStatuses } }, '/status');
+}
+
+async function resultOf(app: SmallApplication, options: Partial<BackupOptions>, faults?: Faults) {
+  let result: BackupResult | undefined;
+  const wanted = { to: app.location, set: 'sts/db', ...options };
+  const text = await app.run(async ({ cluster, work }) => {
+    result = await backup(cluster, { ...wanted, ...work });
+  }, faults);
+  expect(text).toMatch(/^ok/);
+  return result!;
+}
+
+const lacking = async (...args: Parameters<typeof resultOf>) =>
+  (await resultOf(...args)).leftOut.map(({ what }) => what);
+const LACKS_DATABASE = ['the database of PVC default/data-db-0'];
+
+describe.skipIf(!hasGnuTar)('a backup without its database', () => {
+  test.for(['postgres:17', 'quay.io/coreos/etcd:v3.6.0'])('is partial: %s', (image) =>
+    play(async (app) => {
+      await app.start(running(image));
+      expect([await lacking(app, {}), await lacking(app, STOPPING)]).toEqual([
+        LACKS_DATABASE,
+        LACKS_DATABASE,
+      ]);
+    }),
+  );
+
+  test('is partial with other files on the PVC only if the look succeeds', () =>
+    play(async (app) => {
+      await app.start(running('postgres:17'));
+      await markStarted(app);
+      await app.write('not a file of the database');
+      expect(await lacking(app, {})).toEqual(LACKS_DATABASE);
+      let jobs = 0;
+      const refuseFirstJob: Faults['admit'] = (request) => {
+        if (request.method === 'POST' && request.path.endsWith('/jobs') && jobs++ === 0)
+          throw statusError('Forbidden', 'not now');
+      };
+      expect(await lacking(app, {}, { admit: refuseFirstJob })).toEqual([]);
+    }));
+
+  test.for<[string, object, object?, object?]>([
+    ['a guess', running('postgres:17', { command: ['/manager'] })],
+    ['an unknown program', running('notes:1')],
+    ['a Redis, which may not have saved yet', running('redis:7')],
+    ['an excluded PVC', running('postgres:17'), { 'ordinal.dev/exclude-from-backup': 'true' }],
+    ['an accepted finding', running('postgres:17'), {}, ACCEPTED],
+  ])('is complete with %s', ([, shape, ofClaim = {}, ofSet = {}]) =>
+    play(async (app) => {
+      await app.start(shape);
+      await markStarted(app);
+      await app.site.patch(CLAIM, { metadata: { annotations: ofClaim } });
+      await app.site.patch(app.set, { metadata: { annotations: ofSet } });
+      expect(await lacking(app, {})).toEqual([]);
+    }),
+  );
+
+  test('leaves the other namespaces complete', () =>
+    play(async (app) => {
+      await app.site.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop' } });
+      await app.site.create({ ...setOf(), metadata: { namespace: 'shop', name: 'db' } });
+      await app.start(running('postgres:17'));
+      await resultOf(app, { set: undefined });
+      const [stored] = await listBackups((await openLocation(app.location, {})).place);
+      const isComplete = (scope: string) => isUsableBackup(backupViewForScope(stored!, scope));
+      const scopes = ['default.db', namespaceScope('default'), 'shop.db', namespaceScope('shop')];
+      expect(scopes.map(isComplete)).toEqual([false, false, true, true]);
+    }));
+
+  test.for(['backups', 'db.tar'])('keeps the last complete one in %s', (name) =>
+    play(async (app) => {
+      const options = { to: join(app.stage.directory, name), keep: 1 };
+      await app.start(running('postgres:17'));
+      await markStarted(app);
+      await app.write('17', 'PG_VERSION');
+      const complete = await resultOf(app, options);
+      utimesSync(join(await app.site.directoryOf('default', 'data-db-0'), 'PG_VERSION'), 1, 1);
+      await resultOf(app, options);
+      const last = await resultOf(app, options);
+      const { place } = await openLocation(options.to, {});
+      expect(await place.list()).toEqual([complete.name, last.name]);
+    }),
+  );
+});
 
 describe.skipIf(!hasGnuTar)('a database that is outside its PVC', () => {
   test('keeps running through backups, a verification and a refused restore', () =>
@@ -49,8 +157,7 @@ describe.skipIf(!hasGnuTar)('a database that is outside its PVC', () => {
   test('is not stopped although its finding is accepted, which only ends the warning', () =>
     play(async (app) => {
       await app.start(running('postgres:17'));
-      const annotations = { 'lint.ordinal.dev/accept-data-not-on-pvc': 'test data' };
-      await app.site.patch(app.set, { metadata: { annotations } });
+      await app.site.patch(app.set, { metadata: { annotations: ACCEPTED } });
       const uid = await uidOfPod(app);
       expect(await backUp(app, STOPPING)).toMatch(/^ok: (?!.*not in the backup)/);
       expect(await uidOfPod(app)).toBe(uid);
@@ -59,10 +166,7 @@ describe.skipIf(!hasGnuTar)('a database that is outside its PVC', () => {
   test('is believed to be on its PVC only if it has written files there since its start', () =>
     play(async (app) => {
       await app.start(running('postgres:17'));
-      const { status } = (await app.site.get(POD)) as Pod;
-      const state = { running: { startedAt: '2020-01-01T00:00:00Z' } };
-      const containerStatuses = [{ ...status!.containerStatuses![0], state }];
-      await app.site.patch(POD, { status: { containerStatuses } }, '/status');
+      await markStarted(app);
       await app.write('17', 'PG_VERSION');
       const file = join(await app.site.directoryOf('default', 'data-db-0'), 'PG_VERSION');
       utimesSync(file, 1, 1);
@@ -71,9 +175,46 @@ describe.skipIf(!hasGnuTar)('a database that is outside its PVC', () => {
       expect(await backUp(app, STOPPING)).toMatch(/^ok: stopping pod default\/db-0/);
     }));
 
-  test('only by a guess is stopped, with a warning', () =>
+  test('is not stopped behind a sidecar with its image, or behind another server', () =>
+    play(async (app) => {
+      const dumps = { name: 'dump', image: 'postgres:17', command: ['/nightly.sh'] };
+      const containers = [
+        dumps,
+        { name: 'cache', image: 'redis:7' },
+        ...containersOf('postgres:17'),
+      ];
+      await app.start({ pod: { containers } });
+      await app.write('not a file of the database');
+      const uid = await uidOfPod(app);
+      expect(await backUp(app, STOPPING)).toMatch(NOT_STORED);
+      expect(await uidOfPod(app)).toBe(uid);
+    }));
+
+  test('is restored without a question if a look finds its files, which a dry run does not take', () =>
+    play(async (app) => {
+      await app.start(running('postgres:17'));
+      await markStarted(app);
+      await app.write('17', 'PG_VERSION');
+      await app.backUp();
+      const options = { from: app.location, set: 'sts/db', inPlace: true };
+      const preview = ({ cluster, work }: Command) =>
+        previewRestore(cluster, { ...options, ...work });
+      const unseen = refusalWith('only the manifests were judged');
+      const requests: string[] = [];
+      const admit: Faults['admit'] = ({ method, path }) => void requests.push(`${method} ${path}`);
+      expect(await app.run(preview, { admit })).toMatch(unseen);
+      expect(requests.filter((request) => /^POST .*(jobs|pods)$/.test(request))).toEqual([]);
+      expect(await app.restore({ inPlace: true }, forbid(/^POST .*jobs/))).toMatch(unseen);
+      expect([await app.restore({ inPlace: true }), await app.read()]).toEqual([
+        expect.stringMatching(/^ok/),
+        'old',
+      ]);
+    }));
+
+  test('only by a guess is stopped, with a warning, if its PVC has files', () =>
     play(async (app) => {
       await app.start(running('postgres:17', { command: ['/manager'] }));
+      await app.write('rows');
       expect(await backUp(app, STOPPING)).toMatch(
         /^ok: .*probably not in the backup.*stopping pod/,
       );

@@ -15,6 +15,7 @@ import { listAll } from '../../../core/client/list-all.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { isUnexamined } from '../../../core/volume-guard/plan/reason.ts';
+import type { LeftOutItem } from '../format/backup-format.ts';
 import { backupBeingWritten } from '../plan/unfinished-restore.ts';
 import { listBlockingRestores } from '../unfinished/read-unfinished.ts';
 import { backUpFromSnapshots, type NamespaceBackup } from './backup-snapshots.ts';
@@ -45,27 +46,32 @@ const VOLUME_ERRORS = [
 
 export interface ClaimsBackup extends Pick<
   NamespaceBackup,
-  'objects' | 'output' | 'mayOmit' | 'hooks' | 'databases' | 'continuesAfterFailure'
+  'objects' | 'output' | 'mayOmit' | 'hooks' | 'databases' | 'continuesAfterFailure' | 'outages'
 > {
   readonly withoutSnapshots: boolean;
   /** Stop the pods whose volumes cannot have snapshots. */
   readonly allowDowntime: boolean;
 }
 
-/** Returns the reason for each PVC, by `namespace/name`, whose data is not in the backup. */
+/** Returns an item for each PVC, by `namespace/name`, whose data is not in the backup. */
 export async function backUpClaims(
   cluster: OpenCluster,
   wanted: ClaimsBackup,
   work: OperationContext,
-): Promise<Map<string, string>> {
+): Promise<Map<string, LeftOutItem>> {
   const { objects, output, withoutSnapshots, continuesAfterFailure } = wanted;
-  const missing = new Map<string, string>();
+  const missing = new Map<string, LeftOutItem>();
+  const leaveOut = (claim: PersistentVolumeClaim, cause: Omit<LeftOutItem, 'what'>) =>
+    missing.set(keyOf(claim), { what: `data of PVC ${keyOf(claim)}`, ...cause });
+  const onCutShort: NamespaceBackup['onCutShort'] = (claims, reason) => {
+    for (const claim of claims) leaveOut(claim, { reason, isCutShort: true });
+  };
   const mayPass = new Set<PersistentVolumeClaim>();
   const onFailure: OnFailure = (claims, error) => {
     work.signal.throwIfAborted();
     if (!continuesAfterFailure || !concernsVolume(error)) throw error;
     const action = error instanceof OrdinalError && error.action ? ` (${error.action})` : '';
-    for (const claim of claims) missing.set(keyOf(claim), errorMessage(error) + action);
+    for (const claim of claims) leaveOut(claim, { reason: errorMessage(error) + action });
     if (!isLasting(error)) for (const claim of claims) mayPass.add(claim);
   };
   const readable: PersistentVolumeClaim[] = [];
@@ -79,9 +85,9 @@ export async function backUpClaims(
   for (const claim of objects.filter(isClaim).filter((one) => !missing.has(keyOf(one)))) {
     const phase = claim.status?.phase;
     if (isExcluded(claim)) continue;
-    if (phase === 'Lost') missing.set(keyOf(claim), 'its PersistentVolume no longer exists');
+    if (phase === 'Lost') leaveOut(claim, { reason: 'its PersistentVolume no longer exists' });
     else if (phase !== 'Bound') continue;
-    else if (isTerminating(claim)) missing.set(keyOf(claim), BEING_DELETED);
+    else if (isTerminating(claim)) leaveOut(claim, { reason: BEING_DELETED });
     else if (backupBeingWritten([], [claim]) || isUnexamined(claim))
       onFailure([claim], beingRestored(claim));
     else if (hasValidExclusions(claim, onFailure)) readable.push(claim);
@@ -90,17 +96,19 @@ export async function backUpClaims(
   if (withoutSnapshots) output.idleWork?.start();
   const copy = async (claims: readonly PersistentVolumeClaim[]) => {
     const backUp = withoutSnapshots ? backUpWithoutSnapshots : backUpRunning;
-    await backUp(cluster, { ...wanted, claims, onFailure }, work).catch(async (error: unknown) => {
-      onFailure(claims, error);
-      await discardVolumes(output, claims);
-    });
+    await backUp(cluster, { ...wanted, claims, onFailure, onCutShort }, work).catch(
+      async (error: unknown) => {
+        onFailure(claims, error);
+        await discardVolumes(output, claims);
+      },
+    );
   };
   for (const claims of byNamespace(readable)) await copy(claims);
   for (const claims of byNamespace(readable)) {
     const again = claimsOfSameApplications([...mayPass], claimUsers(claims, { objects, pods: [] }));
     if (again.length === 0) continue;
     for (const key of again.map(keyOf)) {
-      if (missing.has(key)) work.warn(`trying PVC ${key} again: ${missing.get(key)}`);
+      if (missing.has(key)) work.warn(`trying PVC ${key} again: ${missing.get(key)?.reason}`);
       missing.delete(key);
     }
     await Promise.all(output.cleanups ?? []);

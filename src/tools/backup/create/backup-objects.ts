@@ -26,7 +26,6 @@ import { readRollouts } from '../objects/rollouts.ts';
 import { CLAIM_SUBJECT, isSetName, otherKindHint, type SetName } from '../objects/set-name.ts';
 import { isMemberClaim, isSet } from '../objects/set-objects.ts';
 import { subjectObjects } from '../objects/named-objects.ts';
-import { EXCLUDE_ANNOTATION, isExcluded } from '../plan/excluded-claims.ts';
 import { finishedJobNotes, isFinishedJob } from '../objects/stored-jobs.ts';
 import { podSpecsOf, sharedVolumesOf, volumeText } from '../objects/shared-volumes.ts';
 import { MEMBERS_MAX } from '../../../core/api/ordinal/ordinal-ranges.ts';
@@ -110,7 +109,6 @@ export async function backupObjects(
       ...divided.map(dividedNote),
       ...included.flatMap(volumeNote),
       ...objects.flatMap(sharedVolumeNote),
-      ...objects.filter(isClaim).flatMap(exclusionNote),
     ],
     divided: divided.flatMap((set) => {
       const { cluster: own, division } = set.status ?? {};
@@ -207,13 +205,6 @@ const dividedNote = (set: AnySet): LeftOutItem => ({
   what: titleOf(set),
   reason: `${nameOf(set)} has members in other clusters, whose data needs a backup in each of them`,
 });
-
-function exclusionNote(claim: KubernetesObject): LeftOutItem[] {
-  const value = claim.metadata.annotations?.[EXCLUDE_ANNOTATION]?.trim();
-  if (!value || /^false$/i.test(value)) return [];
-  const reason = `its annotation ${EXCLUDE_ANNOTATION} leaves out ${isExcluded(claim) ? 'all its data' : value}`;
-  return [{ what: `excluded data of ${titleOf(claim)}`, reason }];
-}
 
 function volumeNote(object: KubernetesObject): LeftOutItem[] {
   if (!isVolume(object)) return [];

@@ -20,6 +20,8 @@ import { claimGroups } from './claim-groups.ts';
 import { claimUsers, type ClaimUser } from '../objects/claim-users.ts';
 import { listPods } from '../objects/list-pods.ts';
 import type { ExaminedDatabases } from './examine-databases.ts';
+import { checkExclusions } from './excluded-data.ts';
+import type { Outages } from './member-down.ts';
 import { omissionCutoff } from './omitted-files.ts';
 import type { BackupOutput } from './part-writer.ts';
 import type { BackupHooks } from './plan-hooks.ts';
@@ -42,6 +44,9 @@ export interface NamespaceBackup {
   readonly objects: readonly KubernetesObject[];
   readonly output: BackupOutput;
   readonly onFailure: OnFailure;
+  /** Gets the PVCs that are not copied, because another member has not returned. */
+  readonly onCutShort: (claims: readonly PersistentVolumeClaim[], reason: string) => void;
+  readonly outages: Outages;
   readonly hooks: BackupHooks;
   readonly databases: ExaminedDatabases;
   /**
@@ -117,7 +122,7 @@ export async function backUpFromSnapshots(
       if (own.length === 0) continue;
       const isWhole = own.length === user.claims.length;
       const readable = isWhole ? user : { ...user, claims: own.map(({ claim }) => claim) };
-      databases.warnOfUnsavedWrites(readable);
+      databases.onCopy(readable, 'running');
       const common = { readers, job, omitsUnchangedSince, output, temporary, volumes, template };
       await readSnapshots(cluster, { user: readable, snapshots: own, ...common }, work).catch(
         (error: unknown) => onFailure(readable.claims, error),
@@ -161,6 +166,7 @@ async function readSnapshots(
   await stopRetainingVolumes(cluster.client, provisioned);
   const mounted = { claims: user.claims, snapshotMs: job.createdMs, omitsUnchangedSince };
   await output.volumes.write(helper, mounted, work);
+  await checkExclusions(helper, { claims: user.claims, output }, work);
 }
 
 /**

@@ -52,7 +52,7 @@ export async function backUpWithoutSnapshots(
   backup: NamespaceBackup,
   work: OperationContext,
 ): Promise<void> {
-  const { claims, objects, output, onFailure, hooks, databases } = backup;
+  const { claims, objects, output, onFailure, hooks, databases, outages } = backup;
   const users = await currentUsers(cluster, backup, claims);
   const claimsOf = ({ members }: Application) => members.flatMap((member) => member.claims);
   const stoppable = applicationsOf(users).filter((application) => {
@@ -74,7 +74,7 @@ export async function backUpWithoutSnapshots(
     await orFail(claimsOf(application), copyApplication(cluster, { application, backup }, work));
   const copyOther = async (user: ClaimUser) => {
     const deployment = await stoppableDeployments(cluster, { ...user, objects }, work);
-    const copying = { ...user, output, hooks, databases };
+    const copying = { ...user, output, hooks, databases, outages };
     if (deployment) await copyDeployment(cluster, { ...copying, stoppable: deployment }, work);
     else await copyWhileInUse(cluster, copying, work);
   };
@@ -150,7 +150,13 @@ async function copyMembers(
 ): Promise<void> {
   const { application, backup, leadership } = wanted;
   const leftOut = new Map<SetMember, OrdinalError>();
+  const skipped: SetMember[] = [];
   for (const user of inCopyOrder(application.members, leadership.leaders)) {
+    const outage = backup.outages.get(application.title);
+    if (outage && outage.member !== user.member.name) {
+      skipped.push(user);
+      continue;
+    }
     try {
       await copyMember(cluster, { ...wanted, user }, work);
     } catch (error) {
@@ -161,6 +167,13 @@ async function copyMembers(
       if (!backup.continuesAfterFailure || !(isOfUnready || isLeftOut)) throw error;
       leftOut.set(user, isLeftOut ? error : new MemberLeftOut(errorMessage(error)));
     }
+  }
+  const outage = backup.outages.get(application.title);
+  if (outage) {
+    // A change of the leader is ignored now, because another attempt would discard the copies.
+    const claims = [...skipped, ...leftOut.keys()].flatMap((user) => user.claims);
+    backup.onCutShort(claims, `the backup stopped no further member, because ${outage.message}`);
+    return await discardVolumes(backup.output, claims);
   }
   await leadership.isUnchanged();
   for (const [{ claims }, error] of leftOut) {
@@ -178,12 +191,12 @@ async function copyMember(
   }: MembersBackup & { readonly user: SetMember },
   work: OperationContext,
 ): Promise<void> {
-  const { output, hooks, databases } = backup;
+  const { output, hooks, databases, outages } = backup;
   // Reads the member again, because its pod may have moved while the other members were copied.
   const current = async () => {
     const users = await currentUsers(cluster, backup, claims);
     const now = users.find((one) => one.member.name === member.name)!;
-    return { ...now, claims, set, output, hooks, databases, leadership };
+    return { ...now, claims, set, output, hooks, databases, outages, leadership };
   };
   const first = await current();
   if (first.member.pod && (await wouldLoseDatabase(first.member.pod, databases)))

@@ -10,10 +10,12 @@ import {
 } from '../../../core/volume-copy/operation-context.ts';
 import { readMissingClaimWarnings } from '../../../core/workload/stopped-claims.ts';
 import { isClaimIncomplete } from '../format/left-out.ts';
-import { backUpClaims } from './backup-claims.ts';
+import { backUpClaims, type ClaimsBackup } from './backup-claims.ts';
 import type { LeftOutItem } from '../format/backup-format.ts';
 import { backupObjects } from './backup-objects.ts';
 import { examineDatabases } from './examine-databases.ts';
+import { describeExclusions } from './excluded-data.ts';
+import type { Outages } from './member-down.ts';
 import type { EncryptionOptions } from '../format/encryption.ts';
 import { readNamespaceFacts } from '../objects/namespace-facts.ts';
 import { withFullSnapshotsIfNeeded } from './omitted-files.ts';
@@ -65,9 +67,14 @@ export interface BackupResult {
   readonly leftOut: readonly LeftOutItem[];
   /** The UIDs of the PVCs whose data is complete in the backup. */
   readonly claims: readonly string[];
+  /** What the backup has stopped and has not become ready again, such as `pod shop/db-0`. */
+  readonly down?: readonly string[];
 }
 
-/** Throws OrdinalError, and then leaves nothing behind. A partial backup does not throw. */
+/**
+ * Throws OrdinalError, and then leaves nothing behind. Neither a partial backup nor a member that
+ * stays down makes it throw.
+ */
 export async function backup(given: OpenCluster, options: BackupOptions): Promise<BackupResult> {
   if (options.set !== undefined && options.excludeNamespace?.length) {
     const message = `--exclude-namespace is for the whole cluster, and cannot be used with ${options.set}`;
@@ -75,10 +82,17 @@ export async function backup(given: OpenCluster, options: BackupOptions): Promis
   }
   const work = withoutRepeatedWarnings(operationContextOf(options));
   const cluster = withOutageRetries(given, operationContextOf(options));
-  return await retryIfHelperLost(work, (attempt) => backUpOnce(cluster, options, attempt));
+  const outages: Outages = new Map();
+  const result = await retryIfHelperLost(work, (attempt) =>
+    backUpOnce(cluster, { ...options, outages }, attempt),
+  );
+  const down = [...outages.values()].map(({ title }) => title);
+  return down.length > 0 ? { ...result, down } : result;
 }
 
-async function backUpOnce(cluster: OpenCluster, options: BackupOptions, work: OperationContext) {
+type Attempt = BackupOptions & { readonly outages: Outages };
+
+async function backUpOnce(cluster: OpenCluster, options: Attempt, work: OperationContext) {
   const { to: target, set: words, environment = {} } = options;
   const set = words === undefined ? undefined : await readBackupSubject(words, cluster);
   const { place, backup: named } = await openLocation(
@@ -107,26 +121,14 @@ async function backUpOnce(cluster: OpenCluster, options: BackupOptions, work: Op
       set && readNamespaceFacts(cluster.client, { namespace: set.namespace, stored: objects });
     const facts = output.idleWork?.add(readFacts) ?? readFacts;
     const continuesAfterFailure = !set || set.kind === 'Namespace';
-    const subject = { objects, hooks: options, helper: output.volumes.helper };
-    const databases = await examineDatabases(cluster, subject, work);
-    const claims = {
-      objects,
-      output,
-      mayOmit,
-      withoutSnapshots: options.withoutSnapshots === true,
-      allowDowntime: options.allowDowntime === true,
-      continuesAfterFailure,
-      hooks: options,
-      databases,
-    };
-    const missing = await backUpClaims(cluster, claims, work);
-    const unread = [...missing].map(([key, reason]) => ({ what: `data of PVC ${key}`, reason }));
-    leftOut = [...read.leftOut, ...unread, ...output.leftOut.values()];
+    const wanted = { objects, output, mayOmit, continuesAfterFailure, options };
+    const { missing, absent, ...data } = await collectData(cluster, wanted, work);
+    leftOut = [...read.leftOut, ...missing.values(), ...absent, ...output.leftOut.values()];
     const isStored = (key: string) =>
       output.measures.has(key) && !isClaimIncomplete({ leftOut }, key);
     stored = objects.filter((one) => isClaim(one) && isStored(keyOf(one))).map(uidOf);
     for (const { what, reason } of leftOut) work.warn(`left out: ${what}: ${reason}`);
-    const allNotes = [...notes, ...databases.notes];
+    const allNotes = [...notes, ...data.notes];
     const details = {
       ...(allNotes.length > 0 && { notes: allNotes }),
       ...(missing.size > 0 && { claimsWithoutData: [...missing.keys()] }),
@@ -137,7 +139,8 @@ async function backUpOnce(cluster: OpenCluster, options: BackupOptions, work: Op
         !set.custom && { setKind: set.kind, covers: coveredScopes(objects) }),
     };
     const current = await withoutOutdatedMemberRevisions(cluster.client, objects);
-    return { objects: current, leftOut, details, namespace: await facts() };
+    const lacksDatabase = absent.length > 0;
+    return { objects: current, leftOut, details, lacksDatabase, namespace: await facts() };
   };
   const wanted = { ...options, cluster, source: target, set: set && setKeyOf(set) };
   const written = await withFullSnapshotsIfNeeded(({ mayOmit }) =>
@@ -147,6 +150,38 @@ async function backUpOnce(cluster: OpenCluster, options: BackupOptions, work: Op
   });
   const seconds = (monotonicMs(systemClock) - startMs) / 1000;
   return { ...written, objects: objects.length, seconds, leftOut, claims: stored };
+}
+
+interface WantedData extends Pick<
+  ClaimsBackup,
+  'objects' | 'output' | 'mayOmit' | 'continuesAfterFailure'
+> {
+  readonly options: Attempt;
+}
+
+/** Copies the volumes. `missing` has the PVCs without data, and `absent` those without their database. */
+async function collectData(
+  cluster: OpenCluster,
+  { options, ...wanted }: WantedData,
+  work: OperationContext,
+) {
+  const { objects, output } = wanted;
+  const subject = { objects, hooks: options, helper: output.volumes.helper };
+  const databases = await examineDatabases(cluster, subject, work);
+  const claims = {
+    ...wanted,
+    withoutSnapshots: options.withoutSnapshots === true,
+    allowDowntime: options.allowDowntime === true,
+    hooks: options,
+    outages: options.outages,
+    databases,
+  };
+  const missing = await backUpClaims(cluster, claims, work);
+  const exclusions = describeExclusions(objects.filter(isClaim), output);
+  for (const { what, reason } of exclusions.notes) work.warn(`${what}: ${reason}`);
+  for (const warning of exclusions.warnings) work.warn(warning);
+  const absent = databases.conclude(output.measures);
+  return { missing, absent, notes: [...exclusions.notes, ...databases.notes] };
 }
 
 function warnOfExclusions(

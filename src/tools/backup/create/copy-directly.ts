@@ -11,11 +11,14 @@ import { trySecondMount } from '../../../core/volume-copy/second-mount.ts';
 import { runningUserOf } from '../../../core/volume-copy/running-user.ts';
 import { HelperLost } from '../../../core/volume-copy/start-again.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
+import { lookForAnyFile } from '../../stops/find-any-file.ts';
 import { mountsOf, podsUsing, type ClaimUser } from '../objects/claim-users.ts';
 import { listPods } from '../objects/list-pods.ts';
 import { isTemporaryObject } from '../objects/stored-objects.ts';
 import { withHooks } from './backup-hooks.ts';
 import type { NamespaceBackup } from './backup-snapshots.ts';
+import { checkExclusions } from './excluded-data.ts';
+import { awaitReturnOrReport, MemberDown } from './member-down.ts';
 import type { StoppableWorkload } from './stop-member.ts';
 import { watchFileChanges } from './watch-changes.ts';
 import { discardVolumes } from './write-volumes.ts';
@@ -27,6 +30,10 @@ import {
 } from './ask-to-stop.ts';
 
 export type DirectCopy = ClaimUser & Pick<NamespaceBackup, 'output' | 'hooks' | 'databases'>;
+
+interface StoppingCopy extends DirectCopy, Pick<NamespaceBackup, 'outages'> {
+  readonly stoppable: StoppableWorkload;
+}
 
 function readerOf(cluster: OpenCluster, { member, claims, output }: DirectCopy): HelperRequest {
   // Caches the member's user, which can no longer be queried once the member has stopped.
@@ -59,26 +66,64 @@ export async function preCopyWhileRunning(
   );
 }
 
+/** Keeps the copy even if the pods do not return, which it records in `outages`. */
 export async function copyStopped(
   cluster: OpenCluster,
-  { stoppable, ...copying }: DirectCopy & { readonly stoppable: StoppableWorkload },
+  copying: StoppingCopy,
   work: OperationContext,
 ): Promise<void> {
-  const { claims, output } = copying;
+  const { stoppable, claims, hooks } = copying;
+  const copyAndAwaitReturn = async () => {
+    let stoppedMs: number | undefined;
+    const onStop = () => (stoppedMs ??= monotonicMs(systemClock));
+    try {
+      await stoppable.whileMarked(() => stopAndCopy(cluster, { ...copying, onStop }, work));
+    } finally {
+      // If the backup is going to restart, it first waits for the stopped pods to return, so that
+      // the next attempt finds the application running.
+      const reason: unknown = work.signal.reason;
+      if (reason instanceof HelperLost)
+        await awaitReturnOrReport(copying, { ...work, signal: reason.signal });
+    }
+    if (stoppedMs === undefined) return;
+    // As an error, it keeps a hook that fails in the unready pod from failing the copy.
+    if (!(await awaitReturnOrReport(copying, work))) throw new MemberDown();
+    work.warn(
+      `the backup stopped ${stoppable.title} for ${((monotonicMs(systemClock) - stoppedMs) / 1000).toFixed(1)} s`,
+    );
+  };
+  await withHooks(cluster, { claims, hooks, stopsPods: true, work }, copyAndAwaitReturn).catch(
+    (error: unknown) => {
+      if (!(error instanceof MemberDown)) throw error;
+    },
+  );
+}
+
+async function stopAndCopy(
+  cluster: OpenCluster,
+  copying: StoppingCopy & { readonly onStop: () => void },
+  work: OperationContext,
+): Promise<void> {
+  const { stoppable, claims, output, databases } = copying;
   const reader = readerOf(cluster, copying);
-  let stoppedMs: number | undefined;
   const stop = async () => {
-    for (const pod of stoppable.pods) await refuseLossOfData(cluster, pod, copying.databases);
-    await stoppable.stop(() => (stoppedMs ??= monotonicMs(systemClock)));
+    for (const pod of stoppable.pods) await refuseLossOfData(cluster, pod, databases);
+    await stoppable.stop(copying.onStop);
     return !(await warnOfWriters(cluster, copying, work));
   };
-  // An exclusive volume can be mounted only after the member has stopped, by a second helper.
-  const stopAndWrite = async (helper: Shell, isExclusive: boolean) => {
-    if (output.volumes.stopAndWrite && !isExclusive)
+  const stopAndWrite = async (helper: Shell) => {
+    await checkExclusions(helper, copying, work);
+    if (output.volumes.stopAndWrite)
       return await output.volumes.stopAndWrite(helper, { claims, stop }, work);
+    await output.volumes.write(helper, { claims, isStopped: await stop() }, work);
+  };
+  // An exclusive volume can be mounted only after the member has stopped, by a second helper.
+  const stopAndMount = async () => {
     const isStopped = await stop();
-    const write = (shell: Shell) => output.volumes.write(shell, { claims, isStopped }, work);
-    await (isExclusive ? withHelper(cluster, { request: reader, work }, write) : write(helper));
+    await withHelper(cluster, { request: reader, work }, async (helper) => {
+      await output.volumes.write(helper, { claims, isStopped }, work);
+      await checkExclusions(helper, copying, work);
+    });
   };
   const copy = async ({ isExclusive }: { isExclusive: boolean }) => {
     const blocker = {
@@ -89,30 +134,47 @@ export async function copyStopped(
     };
     await withHelper(cluster, { request: blocker, work }, async (helper) => {
       await output.volumes.check(helper, claims, work);
-      await stopAndWrite(helper, isExclusive);
+      if (!isExclusive && (await copyIfEmpty(helper, copying, work))) return;
+      databases.onCopy(copying, 'stopped');
+      await (isExclusive ? stopAndMount() : stopAndWrite(helper));
       await stoppable.checkStillStopped();
       await helper.end();
       await stoppable.wake();
     });
   };
-  await withHooks(cluster, { claims, hooks: copying.hooks, stopsPods: true, work }, async () => {
-    try {
-      await stoppable.whileMarked(async () => {
-        if (!(await trySecondMount(claims, () => copy({ isExclusive: false }))))
-          await copy({ isExclusive: true });
-      });
-    } finally {
-      // If the backup is going to restart, it first waits for the stopped pods to return, so that
-      // the next attempt finds the application running.
-      const reason: unknown = work.signal.reason;
-      if (reason instanceof HelperLost) await stoppable.awaitReturn(reason.signal);
-    }
-    await stoppable.awaitReturn();
-    if (stoppedMs === undefined) return;
-    work.warn(
-      `the backup stopped ${stoppable.title} for ${((monotonicMs(systemClock) - stoppedMs) / 1000).toFixed(1)} s`,
-    );
-  });
+  if (!(await trySecondMount(claims, () => copy({ isExclusive: false }))))
+    await copy({ isExclusive: true });
+}
+
+/**
+ * Copies volumes without a file while their pods run, because a stop would gain nothing, and would
+ * erase data that is elsewhere. Returns false, and stores nothing, unless they stay empty.
+ */
+async function copyIfEmpty(
+  helper: Shell,
+  copying: StoppingCopy,
+  work: OperationContext,
+): Promise<boolean> {
+  const { stoppable, claims, output, databases } = copying;
+  const isEmpty = async () => (await lookForAnyFile(helper, claims, work)) === 'absent';
+  if (stoppable.pods.length === 0 || !(await isEmpty())) return false;
+  for (const pod of stoppable.pods) if (await databases.mayWriteOnStop(copying, pod)) return false;
+  try {
+    await output.volumes.write(helper, { claims }, work);
+  } catch (error) {
+    // tar fails if a new file changes while it is being read.
+    const mayBeChange = error instanceof OrdinalError && error.code === 'ORD_VOLUME_DATA';
+    if (!mayBeChange || (await isEmpty())) throw error;
+    await discardVolumes(output, claims);
+    return false;
+  }
+  if (!(await isEmpty())) {
+    await discardVolumes(output, claims);
+    return false;
+  }
+  await checkExclusions(helper, copying, work);
+  databases.onCopy(copying, 'empty');
+  return true;
 }
 
 /**
@@ -126,8 +188,9 @@ export async function copyWhileInUse(
 ): Promise<void> {
   const { claims, output, hooks } = copying;
   const isInUse = await warnOfWriters(cluster, copying, work);
-  copying.databases.warnOfUnsavedWrites(copying);
+  copying.databases.onCopy(copying, 'running');
   await withHelper(cluster, { request: readerOf(cluster, copying), work }, async (helper) => {
+    await checkExclusions(helper, copying, work);
     const isWatched = isInUse && !!output.volumes.copyAhead;
     if (isWatched) await output.volumes.copyAhead?.(helper, { claims }, work);
     await withHooks(cluster, { claims, hooks, work }, async () => {
@@ -152,7 +215,7 @@ const KEEPS_CHANGING =
  */
 export async function copyDeployment(
   cluster: OpenCluster,
-  copying: DirectCopy & { readonly stoppable: StoppableWorkload },
+  copying: StoppingCopy,
   work: OperationContext,
 ): Promise<void> {
   for (const pod of copying.stoppable.pods) {
@@ -185,6 +248,7 @@ export async function copyIfUnchanged(
     return !(await hasChanged());
   };
   const copyLive = async (helper: Shell) => {
+    await checkExclusions(helper, copying, work);
     await output.volumes.copyAhead?.(helper, { claims }, work);
     return await withHooks(cluster, { claims, hooks, work }, () => writeWatched(helper));
   };
@@ -193,7 +257,7 @@ export async function copyIfUnchanged(
   await trySecondMount(claims, async () => {
     isCopied = await withHelper(cluster, { request, work }, copyLive);
   });
-  if (isCopied) copying.databases.warnOfUnsavedWrites(copying);
+  if (isCopied) copying.databases.onCopy(copying, 'running');
   else await discardVolumes(output, claims);
   return isCopied;
 }

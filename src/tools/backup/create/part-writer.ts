@@ -22,6 +22,8 @@ export interface BackupOutput extends PartWriterOptions {
   /** The name of the new backup. */
   readonly backup: string;
   readonly volumes: VolumeWriter;
+  /** Receives the excluded paths that each PVC lacks, by `namespace/name`. */
+  readonly unmatchedExclusions: Map<string, readonly string[]>;
 }
 
 export interface PartWriterOptions extends WriteTotals {

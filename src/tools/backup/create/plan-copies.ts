@@ -21,7 +21,9 @@ export function applicationsOf(users: readonly ClaimUser[]): Application[] {
   });
 }
 
-function titleOf({ set }: SetMember): string {
+const titleOf = ({ set }: SetMember) => applicationTitleOf(set);
+
+export function applicationTitleOf(set: AnySet): string {
   const owner = controllerOf(set);
   return owner ? `${owner.kind} ${namespaceOf(set)}/${owner.name}` : `${set.kind} ${keyOf(set)}`;
 }

@@ -11,7 +11,12 @@ import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import { VERSION } from '../../../core/base/version.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
-import { readDescription, type DescribedBackup } from '../format/backup-description.ts';
+import {
+  isCutShort,
+  isPartial,
+  readDescription,
+  type DescribedBackup,
+} from '../format/backup-description.ts';
 import {
   bytesMaxOf,
   ENCRYPTED_SUFFIX,
@@ -58,6 +63,8 @@ export interface BackupContent {
     'notes' | 'claimsWithoutData' | 'divided' | 'setKind' | 'covers' | 'previous' | 'excluded'
   >;
   readonly namespace?: NamespaceFacts | undefined;
+  /** A database was seen to be on none of its PVCs. */
+  readonly lacksDatabase?: boolean;
 }
 
 export interface NewBackup extends EncryptionOptions, RetentionPolicy {
@@ -116,16 +123,16 @@ export async function writeBackup(
   let info: BackupInfo;
   let related: DescribedBackup[];
   try {
-    const content = await wanted.collect({ ...output, volumes, backup: name });
+    const own = { volumes, backup: name, unmatchedExclusions: new Map() };
+    const content = await wanted.collect({ ...output, ...own });
     const stored = await volumes.complete();
     info = { ...describe(content, { created, set, here, encryption }), ...stored };
     related = await describeEarlier();
     const history = { ...content, ...output, name, info, earlier: related };
     if (!info.previous) info = await withHistory(place, history);
-    for (const { before } of info.breaks ?? []) await draft.spare?.(before);
     await writeObjects(output, info, content);
     work.signal.throwIfAborted();
-    await draft.finish(withinLimit(SUMS_FILE, Buffer.from(formatSums(output.sums))));
+    await finish(output, info, content);
   } catch (error) {
     // The first error is the one to report.
     await draft.abandon().catch((cause: unknown) => {
@@ -139,6 +146,22 @@ export async function writeBackup(
   warnOfHistoryBreaks({ name, info, earlier: related }, work);
   await removeExpiredBackups(place, { name, info, here, policy: wanted, source }, work);
   return { name, bytes: written.bytes, newBytes: Math.min(written.newBytes, written.bytes) };
+}
+
+/** In a file, the new backup replaces the old one, unless that would lose data. */
+async function finish(
+  output: Pick<PartWriterOptions, 'draft' | 'sums'> & {
+    readonly earlier: EarlierBackup | undefined;
+  },
+  info: BackupInfo,
+  { lacksDatabase }: BackupContent,
+): Promise<void> {
+  const { draft, earlier } = output;
+  const sums = withinLimit(SUMS_FILE, Buffer.from(formatSums(output.sums)));
+  if (isCutShort(info) && draft.finishBeside) return await draft.finishBeside(sums);
+  for (const { before } of info.breaks ?? []) await draft.spare?.(before);
+  if (lacksDatabase && earlier && !isPartial(earlier.info)) await draft.spare?.(earlier.backup);
+  await draft.finish(sums);
 }
 
 async function encryptionFor(place: BackupLocation, options: EncryptionOptions) {
@@ -211,12 +234,14 @@ function withinLimit<T extends FileContent>(file: string, content: T): T {
   throw new OrdinalError('ORD_BACKUP_WHAT', message, { action: 'back up one set at a time' });
 }
 
+type EarlierBackup = PreviousBackup & { readonly info: BackupInfo };
+
 /** The last of `names` that is from this cluster, or else the last that can be read. */
 async function findEarlier(
   place: BackupLocation,
   names: readonly string[],
   here: ClusterIdentity,
-): Promise<(PreviousBackup & { readonly info: BackupInfo }) | undefined> {
+): Promise<EarlierBackup | undefined> {
   let found;
   for (const backup of names.toReversed()) {
     const description = await readDescription(place, backup).catch(ignoreDamaged);

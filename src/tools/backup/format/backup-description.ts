@@ -122,6 +122,13 @@ export const isReplacedDataOfCopy = ({ info }: Pick<DescribedBackup, 'info'>) =>
 export const isPartial = ({ leftOut = [] }: BackupInfo) => leftOut.length > 0;
 
 /**
+ * The backup lacks members, because one that it had stopped did not return. It never takes the
+ * place of an earlier backup.
+ */
+export const isCutShort = (info: BackupInfo | undefined) =>
+  info?.leftOut?.some((item) => item.isCutShort) === true;
+
+/**
  * Returns the last failed verification. To check only one application, pass the result of
  * `backupViewForScope` for that application.
  */

@@ -145,6 +145,8 @@ export interface LeftOutItem {
   /** What was left out. left-out.ts parses the name of the missing object from this text. */
   readonly what: string;
   readonly reason: string;
+  /** The backup has skipped it, because a member that the backup had stopped did not return. */
+  readonly isCutShort?: boolean;
 }
 
 /** The data of a claim: compressed, in parts. */

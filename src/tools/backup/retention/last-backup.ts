@@ -3,6 +3,7 @@
 import { OrdinalError } from '../../../core/base/errors.ts';
 import {
   failureOf,
+  isCutShort,
   isUsableBackup,
   isPartial,
   type DescribedBackup,
@@ -56,17 +57,21 @@ export function lastBackup(
   const hasFailed = (one: DescribedBackup) => !allowFailed && !!failureOf(one);
   // An older backup of another set is no substitute.
   const isAlike = ({ name }: DescribedBackup) => !!scope || scopeOf(name) === scopeOf(newest.name);
-  const last = eligible.findLast((one) => !hasFailed(one) && isAlike(one));
-  if (!last) throw allFailed(newest);
+  const isPassedOver = (backup: DescribedBackup) => hasFailed(backup) || isCutShort(backup.info);
+  const last = eligible.findLast((one) => !isPassedOver(one) && isAlike(one));
+  if (!last) throw isCutShort(newest.info) ? onlyCutShort(newest) : allFailed(newest);
   const complete = eligible.findLast(isUsableBackup);
   if (!last.info) throw unreadable(last, complete);
   const newer = backups.slice(backups.indexOf(last) + 1).filter(isAlike);
   const warnings = newer
     .filter((one) => eligible.includes(one))
-    .map((one) => `${failureText(one)}; using the older backup ${last.name}`);
+    .map(
+      (one) =>
+        `${isCutShort(one.info) ? cutShortText(one) : failureText(one)}; using the older backup ${last.name}`,
+    );
   const strangers = newer.filter((one) => !eligible.includes(one));
   const doubtful = strangers.findLast(
-    (one) => originOf(one.info, here) === 'unknown' && !hasFailed(one),
+    (one) => originOf(one.info, here) === 'unknown' && !isPassedOver(one),
   );
   if (doubtful && !isRehearsal) {
     const message = `${last.name} is the last backup that is known to be from this cluster, but ${doubtful.name} is newer and may be from it too`;
@@ -100,6 +105,15 @@ export function failureText(backup: DescribedBackup): string | undefined {
       ? ` in namespace ${namespaceIn(found.scope)}`
       : '';
   return `${backup.name} failed its verification${where} at ${found.time}: ${found.failure}`;
+}
+
+const cutShortText = ({ name }: DescribedBackup) =>
+  `${name} lacks members, because one that it had stopped did not return`;
+
+function onlyCutShort(newest: DescribedBackup): OrdinalError {
+  const message = `no backup is usable: ${cutShortText(newest)}`;
+  const action = `to restore the members that it has, add /${newest.name} to the source`;
+  return new OrdinalError('ORD_BACKUP_FAILED', message, { action });
 }
 
 function allFailed(newest: DescribedBackup): OrdinalError {

@@ -213,3 +213,22 @@ describe('in the backups of a whole cluster', () => {
     expect(remarks.at(-1)).toContain('2 backups are held, and only 1 is kept otherwise');
   });
 });
+
+describe('a backup that was cut short', () => {
+  const CUT_SHORT = { leftOut: [{ what: 'data of PVC shop/a', reason: '', isCutShort: true }] };
+
+  test('starts no retention', async () => {
+    expect(await deleted([backupOf(18), backupOf(19), backupOf(20, CUT_SHORT)])).toEqual([]);
+  });
+
+  test('takes no place of another, and stays as long as an older one does', async () => {
+    const related = [15, 16, 17, 18, 19, 20].map((day) =>
+      backupOf(day, [16, 19].includes(day) ? CUT_SHORT : {}),
+    );
+    const { removable } = await planRemoval(
+      { name: nameOf(20), info: related.at(-1)!.info!, here, policy: { keep: 2 } },
+      { related, nowMs: Date.UTC(2026, 11, 22), isIntact: async () => true },
+    );
+    expect(removable.map(({ name }) => dayOf(name))).toEqual([15, 16, 17]);
+  });
+});

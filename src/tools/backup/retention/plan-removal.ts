@@ -3,6 +3,7 @@
 import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
 import {
   type DescribedBackup,
+  isCutShort,
   isReplacedDataOfCopy,
   isVerified,
   isUsableBackup,
@@ -67,16 +68,22 @@ export async function planRemoval(
   { name: newest, info: own, here, policy, source }: RetentionInput,
   { related, nowMs, isIntact }: Location,
 ) {
-  if (isInFuture(newest, nowMs)) return { removable: [], remarks: [] };
+  if (isInFuture(newest, nowMs) || isCutShort(own)) return { removable: [], remarks: [] };
   const all = related.filter(
     ({ name, info }) => name <= newest && scopeOf(name) === scopeOf(newest) && !info?.previous,
   );
-  const ours = all.filter(({ info }) => isOfSameSeries(info, own, here));
+  const series = all.filter(({ info }) => isOfSameSeries(info, own, here));
+  const ours = series.filter(({ info }) => !isCutShort(info));
   const histories = historiesOf(ours, scopeOf(newest));
   const expired = new Set(ours.map(({ name }) => name));
   for (const views of histories.values()) {
     const unneeded = new Set(expiredBackups(views, policy));
     for (const view of views) if (!unneeded.has(view)) expired.delete(view.name);
+  }
+  // A backup that was cut short takes no place of another, and stays as long as an older one does.
+  for (const { name, info } of series) {
+    if (ours.some((backup) => backup.name === name && !expired.has(name))) break;
+    if (isCutShort(info)) expired.add(name);
   }
   const remarks = remarksOnUnknown(expiredBackups(all, policy), here);
   const keep = (name: string | undefined, reason: string) => {
@@ -97,14 +104,14 @@ export async function planRemoval(
   }
   for (const [scope, name] of lastVerified(ours))
     keep(name, `it is the last verified one${of(scope)}`);
-  for (const [{ name }, claim] of lastBackupsWithData(ours))
+  for (const [{ name }, claim] of [ours, series].flatMap((some) => [...lastBackupsWithData(some)]))
     keep(name, `it is the last one of PVC ${claim}`);
   for (const { info } of related.filter((one) => one.name > newest && !isReplacedDataOfCopy(one)))
     keep(info?.previous?.replacedBy, 'no backup has followed its restore yet');
   const staying = ours.filter(({ name }) => !expired.has(name));
   remarks.push(...manyHoldsWarnings(staying, { all: inOrder, policy, source }));
   const replaced = expiredReplacedData(related, { newest, here, policy, nowMs });
-  return { removable: [...replaced, ...ours.filter(({ name }) => expired.has(name))], remarks };
+  return { removable: [...replaced, ...series.filter(({ name }) => expired.has(name))], remarks };
 }
 
 function holdReason(backup: string, holds: readonly HistoryBreak[]): string {

@@ -2,7 +2,7 @@
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
-import { describeBackups, isUsableBackup } from '../format/backup-description.ts';
+import { describeBackups, isCutShort, isUsableBackup } from '../format/backup-description.ts';
 import { type BackupInfo, isInFuture, scopeOf } from '../format/backup-format.ts';
 import { recordedIdentity } from '../format/cluster-id.ts';
 import { backupViewForScope } from '../format/scope-view.ts';
@@ -42,7 +42,9 @@ export async function pruneBackups(
   for (const warning of futureWarnings(names, nowMs)) work.warn(warning);
   const good = described.filter(
     (one) =>
-      !isInFuture(one.name, nowMs) && isUsableBackup(backupViewForScope(one, scopeOf(one.name))),
+      !isInFuture(one.name, nowMs) &&
+      !isCutShort(one.info) &&
+      isUsableBackup(backupViewForScope(one, scopeOf(one.name))),
   );
   for (const { name, info } of good.toReversed()) {
     if (!info || done.some((own) => isOfSameSeries(info, own, recordedIdentity(own)))) continue;

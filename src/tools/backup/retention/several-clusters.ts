@@ -1,7 +1,7 @@
 // Lists the choices when a location has the backups of several other clusters, because nothing in
 // it tells production from a rehearsal. Each cluster is judged as if it were alone. Pure.
 import { OrdinalError } from '../../../core/base/errors.ts';
-import { failureOf, type DescribedBackup } from '../format/backup-description.ts';
+import { failureOf, isCutShort, type DescribedBackup } from '../format/backup-description.ts';
 import { namespaceIn, scopeOf } from '../format/backup-format.ts';
 import { groupByCluster, originOf } from '../format/cluster-id.ts';
 import { backupViewForScope, scopesIn } from '../format/scope-view.ts';
@@ -24,8 +24,10 @@ export function refuseSeveralClusters(
   const { all, here, scope, allowFailed } = listing;
   const backups = candidates.filter(({ info }) => !info?.previous);
   if (backups.some(({ info }) => originOf(info, here) === 'own')) return;
-  const works = (one: DescribedBackup) =>
-    allowFailed || !failureOf(backupViewForScope(one, scope ?? scopeOf(one.name)));
+  const works = (backup: DescribedBackup) => {
+    const view = backupViewForScope(backup, scope ?? scopeOf(backup.name));
+    return !isCutShort(view.info) && (allowFailed || !failureOf(view));
+  };
   const names = groupByCluster(backups).map((own) => (own.findLast(works) ?? own.at(-1)!).name);
   if (names.length < 2) return;
   const commandFor = (name: string) => {

@@ -54,6 +54,8 @@ export interface BackupDraft {
   spare?(backup: string): Promise<void>;
   /** Writes SHA256SUMS and makes the backup durable. */
   finish(sums: Buffer): Promise<void>;
+  /** Like `finish`, but overwrites no backup. Only a single-file location needs it. */
+  finishBeside?(sums: Buffer): Promise<void>;
   /** Removes what was written. */
   abandon(): Promise<void>;
 }

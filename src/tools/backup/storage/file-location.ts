@@ -14,7 +14,7 @@ import {
   fileTooLargeError,
 } from '../format/backup-format.ts';
 import { AMENDED_FILES } from '../format/backup-format.ts';
-import { readIntact, type BackupDraft, type BackupLocation } from './backup-location.ts';
+import { readIntact, type BackupLocation } from './backup-location.ts';
 import { readFileOf, removeLeftDrafts, replaceFile, syncFolder } from './folder-location.ts';
 import { openRegularFile, readRange } from './bounded-read.ts';
 import { removeOnExit } from './cleanup/unfinished-files.ts';
@@ -29,6 +29,9 @@ interface Part {
 const INDEX_BYTES_MAX = bytesMaxOf(SUMS_FILE);
 /** The overhead of an index entry, besides its name. */
 const ENTRY_BYTES = 64;
+
+/** The file beside `path` for a backup that must neither replace another nor be replaced. */
+export const besidePathOf = (path: string, backup: string) => `${path}.${backup}.tar`;
 
 export function fileLocation(path: string, nowMs: () => number): BackupLocation {
   let index: Promise<ReadonlyMap<string, Part>> | undefined;
@@ -64,7 +67,7 @@ export function fileLocation(path: string, nowMs: () => number): BackupLocation 
         await handle.close();
       }
     },
-    async create(backup) {
+    async create(backup, warn) {
       // A mistyped name must not overwrite an unrelated file.
       if ((await exists(path)) && (await parts()).size === 0) throw foreign(path);
       await removeLeftDrafts(dirname(path), nowMs());
@@ -78,7 +81,12 @@ export function fileLocation(path: string, nowMs: () => number): BackupLocation 
         },
         async finish(sums) {
           await removeBeside();
-          await draft.finish(sums).finally(() => (index = undefined));
+          await draft.finish(sums, path).finally(() => (index = undefined));
+        },
+        async finishBeside(sums) {
+          const target = (await exists(path)) ? besidePathOf(path, backup) : path;
+          await draft.finish(sums, target).finally(() => (index = undefined));
+          if (target !== path) warn?.(`${path} is not replaced; the new backup is in ${target}`);
         },
       };
     },
@@ -88,10 +96,7 @@ export function fileLocation(path: string, nowMs: () => number): BackupLocation 
   return place;
 }
 
-async function createDraft(
-  path: string,
-  { backup, mtime }: { backup: string; mtime: string },
-): Promise<Omit<BackupDraft, 'reuse'>> {
+async function createDraft(path: string, { backup, mtime }: { backup: string; mtime: string }) {
   const draft = join(dirname(path), `.${basename(path)}.${backup}.part`);
   const handle = await open(draft, 'wx', 0o600);
   const endWatch = removeOnExit(draft);
@@ -113,12 +118,12 @@ async function createDraft(
     // A discarded file stays in the archive, where SHA256SUMS does not list it and a later entry
     // replaces it.
     discard: async () => {},
-    async finish(sums) {
+    async finish(sums: Buffer, target: string) {
       await write(SUMS_FILE, sums);
       await handle.writeFile(ARCHIVE_END);
       await handle.sync();
       await handle.close();
-      await rename(draft, path);
+      await rename(draft, target);
       endWatch();
       await syncFolder(dirname(path));
     },

@@ -1,17 +1,17 @@
 // A backup file holds one backup, which the next backup replaces. If retention must keep the old
 // backup because of a break in the data's history, it is moved to a file beside the original,
-// `web.tar.NAME.tar`, and still belongs to the location.
+// `web.tar.NAME.tar`, and still belongs to the location. So does a backup that was cut short.
 import { constants, copyFile, link, readdir, rename } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import { exists } from '../../../core/base/path-exists.ts';
 import { AMENDED_FILES, isBackupName } from '../format/backup-format.ts';
 import { readIntact, type BackupLocation } from './backup-location.ts';
-import { fileLocation } from './file-location.ts';
+import { besidePathOf, fileLocation } from './file-location.ts';
 
 export function fileLocationWithHolds(path: string, nowMs: () => number): BackupLocation {
   const main = fileLocation(path, nowMs);
   const spared = new Map<string, BackupLocation>();
-  const pathOf = (backup: string) => `${path}.${backup}.tar`;
+  const pathOf = (backup: string) => besidePathOf(path, backup);
   const sparedPlace = (backup: string) => {
     if (!spared.has(backup)) spared.set(backup, fileLocation(pathOf(backup), nowMs));
     return spared.get(backup)!;

@@ -1,9 +1,11 @@
 import { expect, test } from 'vitest';
-import { emptyDatabaseText } from './empty-databases.ts';
+import { emptyDatabaseText, emptyVolumesText } from './empty-databases.ts';
 
 const EXCLUDED = { 'ordinal.dev/exclude-from-backup': '/pgdata' };
 
-function textOf(image: string, counts: readonly (number | undefined)[], annotations = {}) {
+const textOf = (...args: Parameters<typeof storedSet>) => emptyDatabaseText(...storedSet(...args));
+
+function storedSet(image: string, counts: readonly (number | undefined)[], annotations = {}) {
   const containers = [
     { name: 'main', image, volumeMounts: [{ name: 'data', mountPath: '/data' }] },
   ];
@@ -27,7 +29,7 @@ function textOf(image: string, counts: readonly (number | undefined)[], annotati
     return [`PersistentVolumeClaim/shop/${name}`, claim] as const;
   });
   const fileCounts = new Map(names.map((name, at) => [name, counts[at]]));
-  return emptyDatabaseText(set, { known: { objects: new Map(claims) }, fileCounts });
+  return [set, { known: { objects: new Map(claims) }, fileCounts }] as const;
 }
 
 test('a database whose PVCs have no file is not verified, and its real path is named', () => {
@@ -44,4 +46,10 @@ test.for([
   ['the program is unknown', 'shop:1', [0], {}],
 ] as const)('an empty PVC is no evidence if %s', ([, image, counts, annotations]) => {
   expect(textOf(image, counts, annotations)).toBeUndefined();
+});
+
+test('the PVCs of any program are named if all of them are empty', () => {
+  expect(emptyVolumesText(...storedSet('shop:1', [0]))).toMatch(/data-db-0.*may be elsewhere/);
+  expect(emptyVolumesText(...storedSet('shop:1', [0, 1]))).toBeUndefined();
+  expect(emptyVolumesText(...storedSet('shop:1', [0], EXCLUDED))).toBeUndefined();
 });

@@ -2,11 +2,20 @@
 // image initializes a new database, so a ready pod proves nothing.
 import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
-import { ownDisksOf, serverIn } from '../../../catalog/plan/data/data-directories.ts';
+import { ownDisksOf } from '../../../catalog/plan/data/data-directories.ts';
 import { dataOutsidePvc, locationText } from '../../../catalog/plan/data/data-outside.ts';
-import { runsOtherProgram } from '../../../catalog/plan/data/hidden-settings.ts';
+import {
+  hasKnownImage,
+  serversIn,
+  type DatabaseContainer,
+} from '../../../catalog/plan/data/servers.ts';
 import { settingsText } from '../../../catalog/plan/data/data-paths.ts';
-import { podWorkloadOf, type KnownObjects } from '../../../catalog/plan/data/workload.ts';
+import {
+  podWorkloadOf,
+  type KnownObjects,
+  type PvcVolume,
+  type Workload,
+} from '../../../catalog/plan/data/workload.ts';
 import { EXCLUDE_ANNOTATION } from '../../plan/excluded-claims.ts';
 
 export interface StoredData {
@@ -20,22 +29,41 @@ export function emptyDatabaseText(
   object: KubernetesObject,
   stored: StoredData,
 ): string | undefined {
+  const servers = serversIn(podWorkloadOf(object), stored.known).filter(hasKnownImage);
+  return servers.flatMap((server) => emptyServerText(server, stored) ?? [])[0];
+}
+
+/** Whatever the program is, a copy that starts on empty PVCs has not shown any data. */
+export function emptyVolumesText(object: KubernetesObject, stored: StoredData): string | undefined {
   const workload = podWorkloadOf(object);
-  const server = serverIn(workload, stored.known);
-  const files = server?.database.files;
-  if (!server || !files?.alwaysWrites || runsOtherProgram(server)) return undefined;
-  if (files.noneIf?.test(settingsText(server))) return undefined;
-  const claims = ownDisksOf(server)
+  const names = emptyClaimsText(workload.disks, workload, stored);
+  return (
+    names &&
+    `the backup has no file of PVC ${names}, so the copy has started empty, and the data of ${object.kind} ${nameOf(object)} may be elsewhere`
+  );
+}
+
+function emptyServerText(server: DatabaseContainer, stored: StoredData): string | undefined {
+  const { files, name } = server.database;
+  if (!files?.alwaysWrites || files.noneIf?.test(settingsText(server))) return undefined;
+  const names = emptyClaimsText(ownDisksOf(server), server.workload, stored);
+  if (!names) return undefined;
+  const outside = dataOutsidePvc(server);
+  const cause = outside ? `. ${locationText(outside.directory, server)}` : '';
+  return `the backup has no file of PVC ${names}, so the copy of ${name} has started with an empty database${cause}`;
+}
+
+/** The names of the PVCs, if all of them are known to be empty. */
+function emptyClaimsText(disks: readonly PvcVolume[], { namespace }: Workload, stored: StoredData) {
+  const claims = disks
     .flatMap((disk) => disk.claims)
     .flatMap(
-      (name) =>
-        stored.known.objects.get(`PersistentVolumeClaim/${workload.namespace}/${name}`) ?? [],
+      (name) => stored.known.objects.get(`PersistentVolumeClaim/${namespace}/${name}`) ?? [],
     );
   const isKnownEmpty = (claim: KubernetesObject) =>
     stored.fileCounts.get(nameOf(claim)) === 0 &&
     /^(false)?$/i.test(claim.metadata.annotations?.[EXCLUDE_ANNOTATION]?.trim() ?? '');
-  if (claims.length === 0 || !claims.every(isKnownEmpty)) return undefined;
-  const outside = dataOutsidePvc(server);
-  const cause = outside ? `. ${locationText(outside.directory, server)}` : '';
-  return `the backup has no file of PVC ${abbreviatedList(claims.map(nameOf))}, so the copy of ${server.database.name} has started with an empty database${cause}`;
+  return claims.length > 0 && claims.every(isKnownEmpty)
+    ? abbreviatedList(claims.map(nameOf))
+    : undefined;
 }
