@@ -17,6 +17,8 @@
 #   etcd           localhost/etcd:1                          etcd and etcdctl from K8S_BIN or the PATH, and curl
 #   mariadb        localhost/mariadb:1                       Debian's mariadb-server with galera-4, rsync and socat
 #   stock-mariadb  docker.io/library/mariadb:10.11           Debian's mariadb-server, with mariadb-entrypoint.sh
+#   clickhouse     docker.io/clickhouse/clickhouse-server:18.16  Debian's ClickHouse, with clickhouse-entrypoint.sh
+#   notes          localhost/notes:1                         a program on Debian's SQLite: notes-entrypoint.sh
 #   controller     localhost/ordinal:test                    the controller of this checkout, as last built
 #
 # An image with a public name is a stand-in, so that manifests and defaults work unchanged. Its versions differ.
@@ -200,6 +202,33 @@ build_stock_mariadb() {
   config='{ "Entrypoint": ["docker-entrypoint.sh"], "Cmd": ["mariadbd"], "Volumes": { "/var/lib/mysql": {} } }'
 }
 
+build_clickhouse() {
+  add_debian_base
+  add_programs_of clickhouse-server clickhouse-client
+  tar -C / -c usr/share/zoneinfo/{Etc/,}UTC etc/clickhouse-server/users.xml | tar -C "$root" -x
+  chmod -R a+rX "$root/etc/clickhouse-server"
+  ln -s /usr/share/zoneinfo/UTC "$root/etc/localtime"
+  # The directory and the addresses are those of the official image.
+  add_server clickhouse clickhouse /var/lib/clickhouse var/lib/clickhouse
+  cat >"$root/etc/clickhouse-server/config.xml" <<'END'
+<yandex>
+  <logger><level>warning</level><console>1</console></logger>
+  <listen_host>0.0.0.0</listen_host><http_port>8123</http_port><tcp_port>9000</tcp_port>
+  <path>/var/lib/clickhouse/</path><users_config>users.xml</users_config>
+  <mark_cache_size>67108864</mark_cache_size>
+</yandex>
+END
+  config='{ "Entrypoint": ["docker-entrypoint.sh"], "Volumes": { "/var/lib/clickhouse": {} } }'
+}
+
+build_notes() {
+  add_debian_base
+  add_programs_of sqlite3
+  cp "$(command -v busybox)" "$root/usr/bin"
+  add_server notes notes /var/lib/notes var/lib/notes
+  config='{ "Entrypoint": ["docker-entrypoint.sh"], "Volumes": { "/var/lib/notes": {} } }'
+}
+
 # Writes the format of `docker save`. The layer is not compressed, because every node has to unpack it.
 write_archive() { # FILE
   local digest architecture
@@ -215,12 +244,13 @@ write_archive() { # FILE
 }
 
 case $name in
-  pause | busybox | node-zstd | mongosh | redis | etcd | mariadb) tag=localhost/$name:1 ;;
+  pause | busybox | node-zstd | mongosh | redis | etcd | mariadb | notes) tag=localhost/$name:1 ;;
   node) tag=docker.io/library/node:22-bookworm-slim ;;
   postgresql) tag=$(sed -n 's/^ *image: \([^ ]*\).*/\1/p' "$project/examples/postgresql.yaml") ;;
   postgres) tag=docker.io/library/postgres:17 ;;
   stock-redis) tag=docker.io/library/redis:7 ;;
   stock-mariadb) tag=docker.io/library/mariadb:10.11 ;;
+  clickhouse) tag=docker.io/clickhouse/clickhouse-server:18.16 ;;
   restic) tag=docker.io/restic/restic:0.18.1 ;;
   mongodb) tag=docker.io/library/mongo:8.0 ;;
   controller) tag=localhost/ordinal:test ;;

@@ -25,10 +25,19 @@ export async function backUp(set: StockSet, ...options: readonly string[]): Prom
   return { ...outcome, folder, mark };
 }
 
+const PARTIAL_EXIT_CODE = 3;
+
+/** A backup is partial if it lacks a known database that always writes files. */
+function expectStored(set: StockSet, backup: Outcome): void {
+  const { savesLate, isUnknown } = set.row.database;
+  const isComplete = set.isSound || savesLate || isUnknown;
+  expect(backup.exitCode, 'the exit code').toBe(isComplete ? 0 : PARTIAL_EXIT_CODE);
+}
+
 /** The cheapest backup that has the rows of a sound set. */
 async function wholeBackup(set: StockSet): Promise<Backup> {
   const backup = await backUp(set, ...(set.row.database.savesLate ? [BY_STOP] : []));
-  expectSuccess(backup);
+  expectStored(set, backup);
   return backup;
 }
 
@@ -45,6 +54,8 @@ export async function restoredRows(set: StockSet, { folder, mark }: Backup): Pro
 }
 
 function expectNotStored(set: StockSet, backup: Outcome): void {
+  expect(backup.text).toContain('is empty, so the data may be elsewhere');
+  if (set.row.database.isUnknown) return;
   expect(backup.text).toContain(NOT_STORED);
   expectDirectoryNamed(set, backup);
 }
@@ -53,12 +64,12 @@ const backupCell =
   (...options: readonly string[]): Cell =>
   async (set) => {
     const backup = await backUp(set, ...options);
-    expectSuccess(backup);
+    expectStored(set, backup);
     const rows = await restoredRows(set, backup);
     if (!set.isSound) {
       expectNotStored(set, backup);
       expect(rows, 'the restored rows that the backup is said to lack').toBe(0);
-      return 'says that the database is missing';
+      return `says that the data is missing, and exits with ${backup.exitCode}`;
     }
     if (set.row.database.savesLate && !options.includes(BY_STOP)) {
       expect(backup.text, `the warning, with ${rows} rows restored`).toContain('appendonly');

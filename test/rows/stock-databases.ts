@@ -18,6 +18,13 @@ export interface StockDatabase {
   readonly wrongPath: string;
   /** By default it writes its rows to disk only now and then, and when it stops. */
   readonly savesLate?: true;
+  /** The catalog does not know it, so only a backup, which looks at the volume, protects it. */
+  readonly isUnknown?: true;
+  readonly args?: readonly string[];
+  /** The files of a ConfigMap, which all containers mount at `/etc/db`. */
+  readonly settings?: Readonly<Record<string, string>>;
+  /** The command of a container with the same image, which is listed before the server. */
+  readonly sidecar?: readonly string[];
   /** Writes `ROWS` rows with this mark, and resolves when they are acknowledged. */
   write(namespace: TestNamespace, mark: string): Promise<unknown>;
   /** Rejects if the server does not answer. A missing table has no rows. */
@@ -130,3 +137,62 @@ const mongo: StockDatabase = {
 };
 
 export const STOCK_DATABASES = { postgres, mariadb, redis, mongo };
+
+const atClickhouse = (query: string) =>
+  `clickhouse-client -h 127.0.0.1 -n -q "create table if not exists ledger (mark String, id Int32) engine = MergeTree order by id; ${query}"`;
+
+const clickhouse: StockDatabase = {
+  name: 'clickhouse',
+  testImage: 'clickhouse',
+  image: 'clickhouse/clickhouse-server:18.16',
+  port: 8123,
+  env: {},
+  directory: '/var/lib/clickhouse',
+  wrongPath: '/data',
+  ...withClient(
+    (mark) => atClickhouse(`insert into ledger select '${mark}', number from numbers(${ROWS})`),
+    (mark) => atClickhouse(`select count() from ledger where mark = '${mark}'`),
+  ),
+};
+
+const sqlite: StockDatabase = {
+  name: 'sqlite',
+  testImage: 'notes',
+  image: 'localhost/notes:1',
+  port: 8080,
+  env: {},
+  directory: '/var/lib/notes',
+  wrongPath: '/data',
+  isUnknown: true,
+  ...withSql('sqlite3 /var/lib/notes/notes.db'),
+};
+
+const UNTIL_TERM = 'trap "exit 0" TERM;';
+
+const postgresWithSidecar: StockDatabase = {
+  ...postgres,
+  name: 'postgres-sidecar',
+  sidecar: [
+    'sh',
+    '-c',
+    `${UNTIL_TERM} while :; do sleep 3600 & wait $!; pg_dump -h 127.0.0.1 -U postgres >/tmp/dump.sql; done`,
+  ],
+};
+
+const redisWithSentinel: StockDatabase = {
+  ...redis,
+  name: 'redis-sentinel',
+  args: ['redis-server', '/etc/db/redis.conf'],
+  settings: {
+    'redis.conf': 'maxmemory 100mb\n',
+    'sentinel.conf': 'port 26379\ndir /tmp\nsentinel monitor db 127.0.0.1 6379 1\n',
+  },
+  sidecar: [
+    'sh',
+    '-c',
+    'cp /etc/db/sentinel.conf /tmp && exec redis-server /tmp/sentinel.conf --sentinel',
+  ],
+};
+
+/** These run only as a sound set and with a wrong path. */
+export const FURTHER_DATABASES = [clickhouse, sqlite, postgresWithSidecar, redisWithSentinel];

@@ -24,6 +24,8 @@ export interface Row {
 /** What a command or an action of the dashboard has done. */
 export interface Outcome {
   readonly succeeded: boolean;
+  /** Absent for an action of the dashboard. */
+  readonly exitCode?: number | null;
   /** All that the user gets to read. */
   readonly text: string;
 }
@@ -35,7 +37,7 @@ export interface Edit {
   readonly env?: Readonly<Record<string, string>>;
 }
 
-/** The user of all four official images. */
+/** The user of all test images. */
 const USER = { runAsUser: 999, runAsGroup: 999, fsGroup: 999 };
 
 export const newWord = () => `w${randomBytes(4).toString('hex')}`;
@@ -76,19 +78,32 @@ export class StockSet {
   manifest({ spec, annotations, args, env: moreEnv }: Edit = {}) {
     const { database, mountPath, profile } = this.row;
     const env = { ...database.env, ...(this.isSound && database.envOnPvc), ...moreEnv };
+    const settings = database.settings ? [{ name: 'settings', mountPath: '/etc/db' }] : [];
+    const mounts = [...(mountPath ? [{ name: 'data', mountPath }] : []), ...settings];
     const container = {
       image: database.image,
       command: undefined,
-      args,
+      args: args ?? database.args,
       env: Object.entries(env).map(([name, value]) => ({ name, value })),
       ports: [{ containerPort: database.port }],
       readinessProbe: { tcpSocket: { port: database.port }, periodSeconds: 2 },
       resources: { requests: { cpu: '5m', memory: '64Mi' }, limits: { cpu: '1', memory: '1Gi' } },
-      volumeMounts: mountPath ? [{ name: 'data', mountPath }] : undefined,
+      volumeMounts: mounts.length > 0 ? mounts : undefined,
     };
+    const sidecar = {
+      name: 'second',
+      image: database.image,
+      command: database.sidecar,
+      volumeMounts: [...settings, { name: 'scratch', mountPath: '/tmp' }],
+    };
+    const volumes = [
+      { name: 'scratch', emptyDir: {} },
+      ...settings.map(({ name }) => ({ name, configMap: { name: 'db' } })),
+    ];
     const { securityContext } = hardening(profile).pod;
     const pod = {
       terminationGracePeriodSeconds: 60,
+      ...(database.sidecar && { volumes }),
       securityContext: securityContext && {
         ...securityContext,
         ...USER,
@@ -98,10 +113,12 @@ export class StockSet {
     const manifest = manifestOf(this.namespace, 'db', {
       kind: this.kind,
       container,
+      moreContainers: database.sidecar ? [sidecar] : [],
       pod,
       claims: { data: sized('512Mi') },
       spec: { replicas: 1, ...spec },
     });
+    manifest.spec.template.spec.containers.reverse();
     Object.assign(manifest.spec.template.metadata, { annotations });
     return manifest;
   }
@@ -109,7 +126,9 @@ export class StockSet {
   /** Creates the set with an earlier revision, which no pod has run, so that it can be undone. */
   async create(): Promise<void> {
     const earlier = this.manifest({ spec: { replicas: 0 }, annotations: { version: 'earlier' } });
-    await this.namespace.apply([headlessService('db'), earlier]);
+    const { settings: data } = this.row.database;
+    const settings = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'db' }, data };
+    await this.namespace.apply([headlessService('db'), ...(data ? [settings] : []), earlier]);
     await this.settle();
     await this.apply();
   }
@@ -170,7 +189,7 @@ export class StockSet {
     const { cluster, name } = this.namespace;
     const { code, stdout, stderr } = await cluster.api.tryOrdinal([...args, '-n', name]);
     this.transcript.push(`$ ordinal ${args.join(' ')}\n${stderr}${stdout}exit code ${code}`);
-    return { succeeded: code === 0, text: stderr + stdout };
+    return { succeeded: code === 0, exitCode: code, text: stderr + stdout };
   }
 
   ordinalApply(edit: Edit): Promise<Outcome> {

@@ -4,7 +4,7 @@ import { withoutLedger } from '../scenarios/scenario-ledger.ts';
 import type { Scenario } from '../scenarios/scenario.ts';
 import { BACKUP_CELLS, MOVE_CELL } from './backup-cells.ts';
 import { REDIS_CELLS } from './redis-cells.ts';
-import { STOCK_DATABASES, type StockDatabase } from './stock-databases.ts';
+import { FURTHER_DATABASES, STOCK_DATABASES, type StockDatabase } from './stock-databases.ts';
 import { StockSet, type Row } from './stock-set.ts';
 import { STOP_CELLS } from './stop-cells.ts';
 import { expectDirectoryNamed, expectQuietSuccess, type Cell } from './verdicts.ts';
@@ -35,11 +35,18 @@ function selectedColumns(): [string, Cell][] {
 
 const COLUMNS = selectedColumns();
 
+/** The columns of the commands that protect a program which the catalog does not know. */
+const FOR_ANY_PROGRAM = ['snapshot', 'without-snapshots'];
+
+function hasColumn({ isSound, row: { database } }: StockSet, column: string): boolean {
+  if (column in REDIS_CELLS) return isSound && database === STOCK_DATABASES.redis;
+  return isSound || !database.isUnknown || FOR_ANY_PROGRAM.includes(column);
+}
+
 /** Runs all columns even if some fail, and prints a line for each. */
 async function runRow(set: StockSet, name: string): Promise<void> {
   const failed: string[] = [];
-  const isSoundRedis = set.isSound && set.row.database === STOCK_DATABASES.redis;
-  const columns = COLUMNS.filter(([column]) => isSoundRedis || !(column in REDIS_CELLS));
+  const columns = COLUMNS.filter(([column]) => hasColumn(set, column));
   if (columns.length === 0) throw new Error('this row has none of the selected columns');
   await set.create();
   for (const [column, cell] of columns) {
@@ -96,5 +103,8 @@ const covered = scenarioOf({
 
 export const rowScenarios: readonly Scenario[] = [
   ...Object.values(STOCK_DATABASES).flatMap(rowsOf).map(scenarioOf),
+  ...FURTHER_DATABASES.flatMap(rowsOf)
+    .filter(({ mountPath }) => mountPath)
+    .map(scenarioOf),
   { ...covered, needsRealCluster: true },
 ];
