@@ -1,0 +1,86 @@
+// The commands that stop a pod look at its PVC before they ask about a database outside it.
+import { describe, expect, test } from 'vitest';
+import type { Pod } from '../../../src/core/api/generated/types.ts';
+import type { AnySet } from '../../../src/core/api/ordinal/any-set.ts';
+import { restartPatch, withPatch } from '../../../src/statefulset/rollout/plan/rollout-changes.ts';
+import { reviewChange, reviewScaling } from '../../../src/tools/apply/review-change.ts';
+import { reviewDeletion } from '../../../src/tools/objects/review-deletion.ts';
+import {
+  addressOf,
+  containersOf,
+  forbid,
+  hasGnuTar,
+  play,
+  type Faults,
+  type SmallApplication,
+} from './small-application.ts';
+
+const POD = addressOf('Pod', 'db-0');
+const UNSEEN = 'only the manifests were judged';
+
+async function start(app: SmallApplication, mountPath: string): Promise<void> {
+  await app.start({ pod: { containers: containersOf('postgres:17.1', { mountPath }) } });
+  const { status } = (await app.site.get(POD)) as Pod;
+  const state = { running: { startedAt: '2020-01-01T00:00:00Z' } };
+  const containerStatuses = [{ ...status!.containerStatuses![0], state }];
+  await app.site.patch(POD, { status: { containerStatuses } }, '/status');
+}
+
+/** What a deletion, a scale-down, a restart, a new image and a new mount ask about. */
+async function questions(app: SmallApplication, faults?: Faults): Promise<string[]> {
+  const pod = (await app.site.get(POD)) as Pod;
+  const live = (await app.site.get(app.set)) as AnySet;
+  const { mountPath } = pod.spec!.containers[0]!.volumeMounts![0]!;
+  const running = (image: string, mount: object) =>
+    withPatch(live, { spec: { template: { spec: { containers: containersOf(image, mount) } } } });
+  const changes = [
+    withPatch(live, restartPatch('now')),
+    running('postgres:17.2', { mountPath }),
+    running('postgres:17.1', { mountPath: '/srv' }),
+  ];
+  const options = { clock: app.stage.time.clock };
+  const asked: string[] = [];
+  const outcome = await app.run(async ({ cluster }) => {
+    const reviews = [
+      await reviewDeletion(cluster, [pod], { orphans: false }),
+      await reviewScaling(cluster, [{ object: live, from: 1, to: 0 }], options),
+    ];
+    for (const wanted of changes)
+      reviews.push(await reviewChange(cluster, { live, wanted }, options));
+    asked.push(...reviews.map(({ risks }) => risks.join('\n')));
+  }, faults);
+  expect(outcome).toMatch(/^ok/);
+  return asked;
+}
+
+describe.skipIf(!hasGnuTar)('a database that seems to be outside its PVC', () => {
+  test('causes no question if its files are there, except for an edit of its mounts', () =>
+    play(async (app) => {
+      await start(app, '/data');
+      await app.write('17', 'PG_VERSION');
+      const ofMount = expect.stringContaining('[data-not-on-pvc]');
+      expect(await questions(app)).toEqual(['', '', '', '', ofMount]);
+    }));
+
+  test('causes a question otherwise, which says if the command could not look', () =>
+    play(async (app) => {
+      await start(app, '/data');
+      for (const question of await questions(app)) {
+        expect(question).toContain('db-0 loses its data');
+        expect(question).not.toContain(UNSEEN);
+      }
+      await app.write('17', 'PG_VERSION');
+      for (const question of await questions(app, forbid(/^POST .*jobs/)))
+        expect(question).toContain(UNSEEN);
+    }));
+});
+
+test.skipIf(!hasGnuTar)('sound manifests cause no look', () =>
+  play(async (app) => {
+    await start(app, '/var/lib/postgresql/data');
+    const paths: string[] = [];
+    const asked = await questions(app, { admit: ({ path }) => void paths.push(path) });
+    expect(asked.slice(0, 4)).toEqual(['', '', '', '']);
+    expect(paths.filter((path) => path.endsWith('/jobs'))).toEqual([]);
+  }),
+);
