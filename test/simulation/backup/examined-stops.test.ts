@@ -31,8 +31,11 @@ async function questions(app: SmallApplication, faults?: Faults): Promise<string
   const pod = (await app.site.get(POD)) as Pod;
   const live = (await app.site.get(app.set)) as AnySet;
   const { mountPath } = pod.spec!.containers[0]!.volumeMounts![0]!;
-  const running = (image: string, mount: object) =>
-    withPatch(live, { spec: { template: { spec: { containers: containersOf(image, mount) } } } });
+  const running = (image: string, mount: object) => {
+    const wanted = structuredClone(live);
+    Object.assign(wanted.spec!.template.spec!.containers[0]!, containersOf(image, mount)[0]);
+    return wanted;
+  };
   const changes = [
     withPatch(live, restartPatch('now')),
     running('postgres:17.2', { mountPath }),
