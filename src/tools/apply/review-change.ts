@@ -27,8 +27,8 @@ export interface ObjectChange {
 }
 
 /**
- * Changes no object of the user. Pipelines have narrow roles, so a missing permission is only a warning. Any
- * other failure of the check is a risk.
+ * Changes no object of the user. Pipelines have narrow roles, so a missing permission is only a
+ * warning. Any other failure of the check is a risk.
  */
 export async function reviewChange(
   cluster: OpenCluster,

@@ -159,7 +159,7 @@ interface WantedData extends Pick<
   readonly options: Attempt;
 }
 
-/** Copies the volumes. `missing` has the PVCs without data, and `absent` those without their database. */
+/** In the result, `missing` has the PVCs without data, and `absent` those without a database. */
 async function collectData(
   cluster: OpenCluster,
   { options, ...wanted }: WantedData,

@@ -18,7 +18,7 @@ export function absenceText(outside: DataOutside): string {
   return `${what} ${absence}, because ${whereText(outside)}. To correct that, ${correctionOf(outside)}`;
 }
 
-/** For a server whose manifests show it outside its PVCs, where the look has not found it either. */
+/** For a server that its manifests show outside its PVCs, and that the look has not found. */
 export function absentByFinding(
   outside: DataOutside,
   pod: Pod,

@@ -104,7 +104,7 @@ export interface Problem {
   readonly losesData?: boolean;
   /** It is about the PVCs that `whenScaled: Delete` deletes, which a forecast knows better. */
   readonly isOfScaleDown?: boolean;
-  /** It is about a database outside a PVC whose mount stays, so a look at the PVC can disprove it. */
+  /** It is about a database outside a PVC whose mount stays, so a look can disprove it. */
   readonly isOfPresentPods?: boolean;
   /** The scenarios of `ordinal check` that show what really happens. */
   readonly scenarios?: readonly string[];

@@ -31,7 +31,7 @@ export function keepsWritesInMemory(server: DatabaseContainer): boolean {
   return way !== undefined && isTurnedOff(way, server);
 }
 
-/** Whether the server may have data although it has written no file yet, and saves it at its end. */
+/** Whether the server may have data without any file, which it then saves when it stops. */
 export function savesOnStop(server: DatabaseContainer): boolean {
   const { savesOnStop: maySave, persistence } = server.database;
   const storesNothing = persistence?.ways.every((way) => isTurnedOff(way, server));
