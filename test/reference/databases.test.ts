@@ -28,10 +28,10 @@ gets a warning, because it may need steps that the catalog does not know.
 If a database needs a quorum, losing half of its members or more is an error (\`members-removed\`).`;
 
 const DIRECTORIES = `A command notices that a database is [outside its PVC](deletions.md#a-database-outside-its-pvc), and asks before it
-stops the pod, only if it knows the data directory. The table has that of the official image. Where it has none, the
-directory depends on settings, so a command can at most guess and warn. A backup
-[stops no pod whose PVCs are empty](backup.md#empty-volumes), whatever the program, and is partial if it lacks a database
-that always writes files.`;
+stops the pod, only if it knows the data directory. The table has that of the official image. Where
+it has none, the directory depends on settings, so a command can at most guess and warn. A backup
+[stops no pod whose PVCs are empty](backup.md#empty-volumes), whatever the program, and is partial
+if it lacks a database that always writes files.`;
 
 const FAMILIES = `The rule \`image-replaced\` tells the official images from those of Bitnami, Red Hat, Percona,
 Zalando (Spilo) and Crunchy Data. A change of family is an error if the new image looks for the
