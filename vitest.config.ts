@@ -64,7 +64,7 @@ const OWN_COMMAND = [
   'test/check/suite.test.ts',
   'test/third-party/drivers/conformance.test.ts',
   'test/databases/mongodb/real.test.ts',
-  'test/databases/move/real.test.ts',
+  'test/databases/move/*.test.ts',
   'test/real/suite.test.ts',
   'test/tutorial/postgresql.test.ts',
   'test/wear/wear.test.ts',

@@ -144,7 +144,8 @@ install_java() {
 }
 
 install_databases() {
-  install_kubernetes && install_mongodb && install_galera
+  install_kubernetes && install_mongodb && install_galera &&
+    debian /usr/sbin/clickhouse-server:clickhouse-server clickhouse-client:clickhouse-client sqlite3:sqlite3
 }
 
 install_linters() {

@@ -94,8 +94,9 @@ const verify: Cell = async (set) => {
     expectQuietSuccess(outcome);
     return 'passes';
   }
-  // An empty PVC is no evidence against a database that may never have saved.
-  if (database.savesLate && outcome.succeeded) {
+  // An empty PVC is no evidence against a program that may never have saved.
+  if ((database.savesLate ?? database.isUnknown) && outcome.succeeded) {
+    expect(outcome.text).toContain('the copy has started empty');
     expectNotStored(set, backup);
     return 'passes, after the backup has said that the database is missing';
   }
@@ -131,6 +132,10 @@ const move: Cell = async (set) => {
     expectQuietSuccess(await run());
     expect(await set.count(mark, peer), 'the rows in the other cluster').toBe(ROWS);
     return 'moves the rows';
+  }
+  if (set.row.database.isUnknown) {
+    expect((await run()).text).toContain('is empty, so the data may be elsewhere');
+    return 'says that the PVC is empty';
   }
   const outcome = await untouched(set, mark, run);
   expect(outcome.succeeded, 'the move succeeds').toBe(false);

@@ -36,7 +36,7 @@ function selectedColumns(): [string, Cell][] {
 const COLUMNS = selectedColumns();
 
 /** The columns of the commands that protect a program which the catalog does not know. */
-const FOR_ANY_PROGRAM = ['snapshot', 'without-snapshots'];
+const FOR_ANY_PROGRAM = ['snapshot', 'without-snapshots', 'verify', 'move'];
 
 function hasColumn({ isSound, row: { database } }: StockSet, column: string): boolean {
   if (column in REDIS_CELLS) return isSound && database === STOCK_DATABASES.redis;

@@ -39,5 +39,6 @@ export async function untouched<T>(set: StockSet, mark: string, run: () => Promi
 export function expectQuestion(set: StockSet, outcome: Outcome): void {
   expect(outcome.succeeded, 'the command succeeds').toBe(false);
   expect(outcome.text).toContain(CONSENT);
+  expect(outcome.text).not.toContain('only the manifests');
   expectDirectoryNamed(set, outcome);
 }

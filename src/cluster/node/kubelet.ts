@@ -187,7 +187,12 @@ function createSharedParts(
       ...((await csi?.volumes.inUse()) ?? []),
       ...(await cloud.inUse()),
     ];
-    const own = { capacity, info: nodeInfo(version, runtime), room, volumesInUse };
+    const own = {
+      capacity,
+      info: nodeInfo(version, runtime, options.imageVolumes),
+      room,
+      volumesInUse,
+    };
     return (keeper = new NodeStatusKeeper({ ...options, ...own }));
   };
   const logs = runtime.abilities.mounts ? new NodeLogs({ ...options, ...storage }) : undefined;

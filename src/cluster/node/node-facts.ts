@@ -62,7 +62,13 @@ function architecture(): string {
 }
 
 /** `version` is the kubelet's, such as `v1.36.0`. */
-export function nodeInfo(version: string, runtime: ContainerRuntime): NodeSystemInfo {
+export function nodeInfo(
+  version: string,
+  runtime: ContainerRuntime,
+  imageVolumes?: 'ignore' | 'anonymous',
+): NodeSystemInfo {
+  // The tools read from it whether an image's volume covers a mount, as it does with containerd.
+  const build = imageVolumes === 'anonymous' ? '+image-volumes' : '';
   const machineID = firstLine('/etc/machine-id');
   return {
     machineID,
@@ -70,7 +76,7 @@ export function nodeInfo(version: string, runtime: ContainerRuntime): NodeSystem
     bootID: firstLine('/proc/sys/kernel/random/boot_id'),
     kernelVersion: os.release(),
     osImage: osImage(),
-    containerRuntimeVersion: `${runtime.name}://${version.replace(/^v/, '')}`,
+    containerRuntimeVersion: `${runtime.name}://${version.replace(/^v/, '')}${build}`,
     kubeletVersion: version,
     kubeProxyVersion: '',
     operatingSystem: os.platform(),

@@ -7,8 +7,9 @@ import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import { withRepeatedReads } from '../../core/client/repeated-reads.ts';
 import { forecast, type Forecast, type ForecastOptions } from '../explain/forecast.ts';
 import { lintApply } from '../lint/render/lint-in-cluster.ts';
+import { examineDatabases } from './examine-databases.ts';
 import { isDatabase, isWorkloadOrVolume } from './plan/workload-kinds.ts';
-import { lintRemarks, type ObjectMessage } from './plan/lint-remarks.ts';
+import type { ObjectMessage } from './plan/lint-remarks.ts';
 import { findRefused, type ForecastManifest, type RefusedManifest } from './refused-manifests.ts';
 import { uncheckedText } from '../objects/review-data.ts';
 
@@ -30,7 +31,7 @@ export function inOrderOfApply(manifests: readonly KubernetesObject[]): Kubernet
   return manifests.toSorted((left, right) => rank(left) - rank(right));
 }
 
-/** Changes nothing. Throws StatusError if an object cannot be read. */
+/** Changes no object of the user. Throws StatusError if an object cannot be read. */
 export async function reviewApply(
   given: OpenCluster,
   manifests: readonly KubernetesObject[],
@@ -40,18 +41,20 @@ export async function reviewApply(
   const { client, namespace } = cluster;
   const failures: unknown[] = [];
   const onUnfinished = (error: unknown) => void failures.push(error);
-  const forecasts = await forecast(client, manifests, { ...options, namespace, onUnfinished });
-  const all = withManifests(forecasts, manifests);
+  const foreseen = await forecast(client, manifests, { ...options, namespace, onUnfinished });
+  const all = withManifests(foreseen, manifests);
   const refused = await findRefused(client, all);
-  if (refused.length > 0) return { forecasts, refused, losses: [], unchecked: [], warnings: [] };
+  if (refused.length > 0)
+    return { forecasts: foreseen, refused, losses: [], unchecked: [], warnings: [] };
+  const linted = await lintApply(manifests, { cluster, accepted: [] }).catch(onUnfinished);
+  const { forecasts, remarks: ofLint } = await examineDatabases(given, {
+    forecasts: foreseen,
+    linted,
+  });
   const ofForecasts = (textsOf: (one: Forecast) => readonly string[]) =>
     forecasts.flatMap((one) =>
       textsOf(one).map((message) => ({ object: one.object.toLowerCase(), message })),
     );
-  const ofLint = await lintApply(manifests, { cluster, accepted: [] }).then(
-    (result) => lintRemarks(result, forecasts),
-    onUnfinished,
-  );
   const changed = all.filter(
     (one) => one.forecast.change === 'update' && isWorkloadOrVolume(one.manifest),
   );

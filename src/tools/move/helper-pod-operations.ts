@@ -29,6 +29,7 @@ import { runningUserOf } from '../../core/volume-copy/running-user.ts';
 import { checkTools } from '../../core/volume-copy/volume-archive.ts';
 import { timeoutOf, type OperationContext } from '../../core/volume-copy/operation-context.ts';
 import { runHook } from '../../core/workload/run-hook.ts';
+import { warnOfEmptyVolumes } from '../stops/find-any-file.ts';
 import { hasOwnFilesOnPvc } from '../stops/find-own-files.ts';
 import type { VolumeCopySession, CopyRequest, PodOperations } from './pod-operations.ts';
 import { COPIES_FOR_LABEL } from './plan/claim-users.ts';
@@ -146,6 +147,7 @@ async function openCopy(
   const starts = [start(order.from.site, 'send'), start(order.to.site, 'receive')] as const;
   try {
     const [sender, receiver] = await Promise.all(starts);
+    await warnOfEmptyVolumes(sender, { pod: order.from.member.pod, claims: order.claims }, work);
     const claims = order.claims.map(nameOf);
     let pass: VolumeCopySession['pass'] | undefined;
     let labelsDropped: Promise<void> | undefined;

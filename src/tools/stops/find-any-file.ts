@@ -1,10 +1,12 @@
 // Finds out whether the volumes that a helper pod has mounted have any file.
-import type { PersistentVolumeClaim } from '../../core/api/generated/types.ts';
+import type { PersistentVolumeClaim, Pod } from '../../core/api/generated/types.ts';
+import { nameOf } from '../../core/api/meta/object.ts';
 import { isBlock } from '../../core/api/storage/volume-disk.ts';
 import { shellWord } from '../../core/base/pure/shell-words.ts';
 import { mountPathOf, outputOf, type Shell } from '../../core/volume-copy/helper-job.ts';
 import type { OperationContext } from '../../core/volume-copy/operation-context.ts';
 import { STORAGE_ENTRIES } from '../../core/volume-guard/plan/storage-entries.ts';
+import { serversOfPod } from '../catalog/plan/data/servers.ts';
 
 /** Only `absent` is evidence that the files are elsewhere. */
 export type LookResult = 'found' | 'absent' | 'not-examined';
@@ -38,4 +40,17 @@ export async function lookForAnyFile(
     signal.throwIfAborted();
     return 'not-examined';
   }
+}
+
+/** For a command that stops the pod in any case. Redis may write its first file only then. */
+export async function warnOfEmptyVolumes(
+  shell: Shell,
+  { pod, claims }: { pod: Pod | undefined; claims: readonly PersistentVolumeClaim[] },
+  work: OperationContext,
+): Promise<void> {
+  if (!pod?.spec || serversOfPod(pod.spec).some(({ database }) => database.savesOnStop)) return;
+  if ((await lookForAnyFile(shell, claims, work)) !== 'absent') return;
+  work.warn(
+    `PVC ${claims.map(nameOf).join(', ')} is empty, so the data may be elsewhere, such as in the container of pod ${nameOf(pod)}, and is then lost when that pod stops`,
+  );
 }

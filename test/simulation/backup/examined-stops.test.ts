@@ -4,6 +4,7 @@ import type { Pod } from '../../../src/core/api/generated/types.ts';
 import type { AnySet } from '../../../src/core/api/ordinal/any-set.ts';
 import { restartPatch, withPatch } from '../../../src/statefulset/rollout/plan/rollout-changes.ts';
 import { reviewChange, reviewScaling } from '../../../src/tools/apply/review-change.ts';
+import { reviewApply } from '../../../src/tools/apply/review.ts';
 import { reviewDeletion } from '../../../src/tools/objects/review-deletion.ts';
 import {
   addressOf,
@@ -11,6 +12,7 @@ import {
   forbid,
   hasGnuTar,
   play,
+  setOf,
   type Faults,
   type SmallApplication,
 } from './small-application.ts';
@@ -63,6 +65,25 @@ describe.skipIf(!hasGnuTar)('a database that seems to be outside its PVC', () =>
       await app.write('17', 'PG_VERSION');
       const ofMount = expect.stringContaining('[data-not-on-pvc]');
       expect(await questions(app)).toEqual(['', '', '', '', ofMount]);
+    }));
+
+  test('is examined by apply too, also if the manifest has no namespace', () =>
+    play(async (app) => {
+      await start(app, '/data');
+      const set = setOf({ pod: { containers: containersOf('postgres:17.2') } });
+      const manifest = { ...set, metadata: { name: 'db' } };
+      const remarks = async () => {
+        const texts: string[] = [];
+        const outcome = await app.run(async ({ cluster }) => {
+          const review = await reviewApply(cluster, [manifest], { clock: app.stage.time.clock });
+          texts.push(...[...review.losses, ...review.warnings].map(({ message }) => message));
+        });
+        expect(outcome).toMatch(/^ok/);
+        return texts;
+      };
+      expect(await remarks()).toEqual([expect.stringContaining('db-0 loses its data')]);
+      await app.write('17', 'PG_VERSION');
+      expect(await remarks()).toEqual([]);
     }));
 
   test('causes a question otherwise, which says if the command could not look', () =>

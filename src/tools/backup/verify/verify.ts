@@ -32,7 +32,7 @@ import { removeExpiredBackups } from '../retention/remove-old.ts';
 import { hasRules, type RetentionPolicy } from '../retention/retention.ts';
 import { openLocation } from '../storage/open-location.ts';
 import { refuseJoiningCopy, withEmptyBrokers } from './copied-members.ts';
-import { emptyDatabaseText } from './plan/empty-databases.ts';
+import { emptyDatabaseText, emptyVolumesText } from './plan/empty-databases.ts';
 import type { ObservedPod } from './plan/server-crash.ts';
 import { verdictOf, type MemberResult, type Observation, type Verdict } from './plan/verdict.ts';
 import { newScratchName } from './scratch-namespace.ts';
@@ -200,7 +200,8 @@ async function examine(
       `no pod of the copy uses PVC ${nameOf(object)}, so only its checksums were checked`,
     );
   }
-  const doubts = emptyDatabasesOf(backup, parts.workloads, original.namespace);
+  const { doubts, emptyVolumes } = emptyDataOf(backup, parts.workloads, original.namespace);
+  report.notExamined.push(...emptyVolumes);
   const onSeen = (seen: Observation) => {
     const verdict = withEmptyBrokers(verdictOf(seen, doubts), { sets, seen }, options.run);
     const { result, reason, culprits = [] } = verdict;
@@ -225,11 +226,11 @@ async function examine(
 }
 
 /** `workloads` are those of the copy, and `namespace` is that of the original. */
-function emptyDatabasesOf(
+function emptyDataOf(
   { objects, info }: ReadBackup,
   workloads: readonly KubernetesObject[],
   namespace: string,
-): string[] {
+): { doubts: string[]; emptyVolumes: string[] } {
   const records = (info.volumes ?? []).filter(({ claim }) => claim.startsWith(`${namespace}/`));
   const stored = {
     known: knownObjectsOf(objects),
@@ -237,9 +238,16 @@ function emptyDatabasesOf(
       records.map(({ claim, measure }) => [splitKey(claim).name, measure?.files]),
     ),
   };
-  return workloads.flatMap(
-    (one) => emptyDatabaseText({ ...one, metadata: { ...one.metadata, namespace } }, stored) ?? [],
-  );
+  const doubts: string[] = [];
+  const emptyVolumes: string[] = [];
+  for (const workload of workloads) {
+    const original = { ...workload, metadata: { ...workload.metadata, namespace } };
+    const doubt = emptyDatabaseText(original, stored);
+    const remark = emptyVolumesText(original, stored);
+    if (doubt) doubts.push(doubt);
+    else if (remark) emptyVolumes.push(remark);
+  }
+  return { doubts, emptyVolumes };
 }
 
 function errorOf({ backup, result, reason }: VerifyResult): OrdinalError {

@@ -207,10 +207,6 @@ export interface MembershipRules {
    * `joinedBy`. With `byVariables`, the image's variables alone can join them.
    */
   readonly standalone?: { readonly joinedBy: RegExp; readonly byVariables?: true };
-  /** The data holds the host names of the members, so a set with another name cannot use it. */
-  readonly areNamedInData?: true;
-  /** The setting in which the data of a replica keeps the address of its primary. */
-  readonly primarySetting?: string;
   /** How a member leaves properly. */
   readonly advice: string;
 }

@@ -58,8 +58,6 @@ export const PEER_FACTS: Readonly<Record<string, PeerFacts>> = {
   Consul: { stored: { byPodIp: {} } },
   // The shard maps name the nodes.
   CouchDB: { stored: { when: /NODENAME=|-s?name\s|seedlist/ } },
-  // Dragonfly has no such setting itself, so a set with it runs Redis.
-  Dragonfly: REDIS,
   etcd: { holdsOwnName: true, stored: { isCertain: true } },
   // A static quorum is in the settings. A dynamic one is in the metadata log.
   Kafka: { stored: { when: /controller[._]quorum[._]bootstrap[._]servers/i } },

@@ -33,7 +33,6 @@ export const CASSANDRA = {
     owner: { user: 999 },
   },
   members: {
-    areNamedInData: true,
     isSharded: true,
     advice: 'Run `nodetool decommission` in one member at a time, before its pod is deleted.',
   },

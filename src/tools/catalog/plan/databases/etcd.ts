@@ -14,7 +14,6 @@ export const ETCD: Database = {
     further: [{ content: 'write-ahead log', setting: /ETCD_WAL_DIR|wal-dir/ }],
   },
   members: {
-    areNamedInData: true,
     quorum: true,
     advice: 'Remove one member at a time with `etcdctl member remove`, before its pod is deleted.',
   },

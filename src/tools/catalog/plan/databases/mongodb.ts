@@ -87,7 +87,6 @@ export const MONGODB: Database = {
     owner: { user: 999 },
   },
   members: {
-    areNamedInData: true,
     quorum: /repl(ica)?[-_]?set/i,
     advice: 'Remove each member with rs.remove() on the primary before its pod is deleted.',
   },

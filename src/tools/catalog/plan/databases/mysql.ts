@@ -60,7 +60,6 @@ export const MYSQL = {
   },
   members: {
     standalone: { joinedBy: /replica|master|slave|server[-_]id|wsrep|galera|ndb/i },
-    primarySetting: 'SOURCE_HOST or MASTER_HOST',
     advice:
       'Make sure that the primary stays, and let the members of a Galera cluster or a replication group leave one by one.',
   },

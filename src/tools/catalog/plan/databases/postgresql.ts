@@ -156,7 +156,6 @@ export const POSTGRESQL: Database = {
     standalone: {
       joinedBy: /replica|standby|primary_conninfo|basebackup|subscription|citus|patroni|repmgr/i,
     },
-    primarySetting: 'primary_conninfo',
     advice: 'Make sure that the primary is one of the members that stay.',
   },
   shutdown:

@@ -28,7 +28,6 @@ export const RABBITMQ: Database = {
     owner: { user: 999, onAlpine: 100 },
   },
   members: {
-    areNamedInData: true,
     quorum: /cluster_formation|peer_discovery/i,
     advice:
       'Remove one node at a time with `rabbitmqctl forget_cluster_node`, so that quorum queues keep their majority.',
