@@ -68,7 +68,7 @@ export function nodeInfo(
   imageVolumes?: 'ignore' | 'anonymous',
 ): NodeSystemInfo {
   // The tools read from it whether an image's volume covers a mount, as it does with containerd.
-  const build = imageVolumes === 'anonymous' ? '+image-volumes' : '';
+  const build = imageVolumes === 'anonymous' ? '.image-volumes' : '';
   const machineID = firstLine('/etc/machine-id');
   return {
     machineID,

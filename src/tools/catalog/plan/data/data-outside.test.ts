@@ -97,7 +97,7 @@ test.for<[string, string, ServerParts, string]>([
 
 test.for([
   ['containerd://1.7.2', 'certain'],
-  ['sandbox://0.2.0+image-volumes', 'certain'],
+  ['sandbox://1.36.0+ordinal.image-volumes', 'certain'],
   ['sandbox://0.2.0', 'guess'],
   ['cri-o://1.30.0', 'guess'],
   [undefined, 'guess'],

@@ -36,7 +36,7 @@ export interface DataOutside {
  * These runtimes mount a volume that the image declares on top of a volume of the pod. The sandbox
  * does so only with `--image-volumes anonymous`, which its version then shows.
  */
-const COVERS_MOUNTS = /^(containerd|docker):|^sandbox:.*\+image-volumes$/;
+const COVERS_MOUNTS = /^(containerd|docker):|^sandbox:.*\.image-volumes$/;
 /** A plain process has no file system of its own, and does not run the image. */
 const PLAIN_PROCESS = /^process:/;
 
