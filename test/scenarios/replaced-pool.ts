@@ -2,6 +2,7 @@
 // StatefulSet beside it does (OS-342), and a broken image alone does not cost it the quorum.
 import { setTimeout } from 'node:timers/promises';
 import { expect } from 'vitest';
+import { until } from '../e2e/support/until.ts';
 import { ON_POOL } from './profiles.ts';
 import type { Scenario, Stage } from './scenario.ts';
 import { ETCD_CONTAINER } from './sequences/etcd.ts';
@@ -70,10 +71,11 @@ class Etcd {
   async untilQuorum(): Promise<number> {
     const { db } = this;
     const ready = () => MEMBERS.filter((ordinal) => isRunning(db.pod(ordinal)));
-    await expect.poll(() => ready().length, { timeout: 600_000 }).toBeGreaterThanOrEqual(2);
+    await until('two members are ready', () => ready().length >= 2, { seconds: 600 });
     const atMs = Date.now();
     const read = () => db.shell(ready()[0]!, 'etcdctl get order --print-value-only');
-    await expect.poll(read, { timeout: 60_000 }).toContain('apples');
+    const hasKey = async () => (await read().catch(String)).includes('apples');
+    await until('etcd returns the key', hasKey, { seconds: 60 });
     return atMs;
   }
 }
