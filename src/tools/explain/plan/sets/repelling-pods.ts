@@ -4,47 +4,65 @@ import type { Pod } from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
 import { matchesSelector } from '../../../../core/api/meta/match-selector.ts';
-import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
+import { isTerminating, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
-import { kubectl } from '../command.ts';
-import { makeReason, type Reason } from '../reason.ts';
+import { plainKubectl } from '../command.ts';
+import { makeReason, type Reason, type Step } from '../reason.ts';
 import { mayForceRollout, updateNowSteps } from './forced-rollout.ts';
 import { hasNewTemplate } from './replacement.ts';
 
 const termsOf = ({ spec }: Pod) =>
   spec?.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
 
+const scheduling = (pod: Pod) => findCondition(pod.status?.conditions, 'PodScheduled');
+
+const isRefused = (pod: Pod, snapshot: Snapshot) =>
+  !pod.spec?.nodeName &&
+  scheduling(pod)?.message?.includes('existing pods anti-affinity') &&
+  !hasNewTemplate(pod, snapshot);
+
 /** Undefined unless the scheduler refuses the pod for a term that only outdated pods have. */
 export function explainRepelled(pod: Pod, snapshot: Snapshot): Reason | undefined {
-  const { message = '', lastTransitionTime } =
-    findCondition(pod.status?.conditions, 'PodScheduled') ?? {};
-  if (pod.spec?.nodeName || !message.includes('existing pods anti-affinity')) return undefined;
-  if (hasNewTemplate(pod, snapshot)) return undefined;
+  if (!isRefused(pod, snapshot)) return undefined;
   const repels = (other: Pod) =>
     termsOf(other).some((term) => {
       const isDropped = !termsOf(pod).some((own) => semanticEqual(own, term));
       return isDropped && matchesSelector(term.labelSelector, pod.metadata.labels);
     });
   const repelling = snapshot.pods.filter(
-    (other) =>
-      other.spec?.nodeName &&
-      !isTerminating(other) &&
-      hasNewTemplate(other, snapshot) &&
-      repels(other),
+    (other) => !isTerminating(other) && hasNewTemplate(other, snapshot) && repels(other),
   );
-  const old = repelling.find((other) => !isRunningReady(other)) ?? repelling.at(-1);
+  const placed = repelling.filter((other) => other.spec?.nodeName);
+  const old = placed.find((other) => !isRunningReady(other)) ?? placed.at(-1);
   if (!old) return undefined;
-  const price = isRunningReady(old)
-    ? 'That member is down until its new pod has a node, which may cost the quorum'
-    : 'It is not ready anyway';
+  const first = snapshot.pods.find((other) => isRefused(other, snapshot)) ?? pod;
+  const waiting = repelling.filter((other) => !other.spec?.nodeName);
   const reason = makeReason('RepelledByOldPod', {
     message: `the required anti-affinity of ${nameOf(old)}, which has an old template, keeps this pod off its node`,
-    since: lastTransitionTime,
-    opens: `add a node, or delete ${nameOf(old)}. ${price}:`,
-    commands: [kubectl('delete', old)],
+    since: scheduling(pod)?.lastTransitionTime,
+    opens: `see the steps for ${nameOf(first)}`,
   });
-  if (!mayForceRollout(snapshot.set)) return reason;
-  const introduction = `add a node, or give ${nameOf(old)} the new template. ${price}`;
-  return { ...reason, opens: updateNowSteps(snapshot.set, [old], introduction) };
+  return first === pod ? { ...reason, opens: steps(pod, { old, waiting }, snapshot) } : reason;
+}
+
+/** The old pods that wait for a node go first, or one of them would take the node and repel. */
+function steps(
+  pod: Pod,
+  { old, waiting }: { old: Pod; waiting: readonly Pod[] },
+  { set }: Snapshot,
+): Step[] {
+  const replaced = [...waiting, old];
+  const names = replaced.map(nameOf);
+  const price = isRunningReady(old)
+    ? `${nameOf(old)} is down until its new pod has a node, which may cost the quorum`
+    : `${nameOf(old)} is not ready anyway`;
+  const risk =
+    termsOf(pod).length > 0
+      ? '. The new template has a required anti-affinity too, so another member may take its node for good'
+      : '';
+  const how = `add a node, or give ${names.join(', ')} the new template. ${price}${risk}`;
+  if (mayForceRollout(set)) return updateNowSteps(set, replaced, how);
+  const deletion = plainKubectl('delete', 'pod', ...names, '-n', namespaceOf(set));
+  return [{ how: `${how}:`, commands: [deletion] }];
 }
