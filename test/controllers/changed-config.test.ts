@@ -65,6 +65,14 @@ test('each workload gets one line with its restart, also if it is not among the 
   ]);
 });
 
+test('the removal of a key that pods need gets no advice to restart them', async () => {
+  const without = object('v1 Secret', 'login', { data: { password: null } });
+  expect(await warningsOf(without)).toEqual([
+    expect.stringMatching(/deployment\/api need the key password of secret\/login, and cannot/),
+    expect.stringMatching(/statefulset\/db need the key password of secret\/login, and cannot/),
+  ]);
+});
+
 test('unchanged values, and keys that no pod uses, get no warning', async () => {
   expect(await warningsOf(settings('old'), login('old', 'hunter2'))).toEqual([]);
 });

@@ -1,6 +1,7 @@
 // Warns if a changed ConfigMap or Secret does not reach running pods, because they read it only
 // when they start and nothing restarts them.
 import type { ConfigMap, Pod, Secret } from '../../core/api/generated/types.ts';
+import { requiredObjects } from '../../core/api/core/pod/required-objects.ts';
 import {
   controllerOf,
   isTerminating,
@@ -43,7 +44,7 @@ export function changedConfigKeys(live: KubernetesObject, wanted: KubernetesObje
   const [before, after] = [valuesOf(live), valuesOf(wanted)];
   return [...new Set([...before.keys(), ...after.keys()])]
     .filter((key) => before.get(key) !== after.get(key))
-    .map((key) => ({ kind, name: nameOf(wanted), key }));
+    .map((key) => ({ kind, name: nameOf(wanted), key, isRemoved: !after.has(key) }));
 }
 
 function valuesOf(object: KubernetesObject): Map<string, string> {
@@ -84,7 +85,9 @@ export async function withRestartWarnings<T extends ObjectForecast>(
         const read = [...new Set(podsThatStay(own, planned).flatMap(configsOf))];
         const workload = read.length > 0 && !isPruned && (await readWorkload(context.client, path));
         // An operator decides itself when its pods restart.
-        if (workload && !controllerOf(workload)) warn(read.at(-1), restartWarning(workload, read));
+        if (!workload || controllerOf(workload)) continue;
+        const keys = configs.flatMap((config) => changed.get(config) ?? []);
+        warn(read.at(-1), removedKeyWarning(workload, keys) ?? restartWarning(workload, read));
       }
     } catch (error) {
       warn(configs[0], `it is not known whether pods keep the old values: ${errorMessage(error)}`);
@@ -136,6 +139,19 @@ function podsThatStay(own: readonly Pod[], planned: ObjectForecast | undefined):
   const scalesToZero = fields.some(({ field, to }) => field === 'spec.replicas' && to === 0);
   if ((changesTemplate && !resizesInPlace) || scalesToZero) return [];
   return own.filter((pod) => !stoppedPods.includes(nameOf(pod)));
+}
+
+/** A restart would stop these pods for good. */
+function removedKeyWarning(workload: KubernetesObject, keys: readonly ConfigKey[]) {
+  const required = requiredObjects((workload as AnySet).spec?.template.spec);
+  const removed = keys.find(
+    ({ kind, name, key, isRemoved }) =>
+      isRemoved &&
+      required.some((one) => one.kind === kind && one.name === name && one.keys.includes(key)),
+  );
+  if (!removed) return undefined;
+  const { kind, name, key } = removed;
+  return `the pods of ${objectArguments(workload)[0]} need the key ${key} of ${kind.toLowerCase()}/${name}, and cannot start again without it; keep the key until their template no longer uses it`;
 }
 
 function restartWarning(workload: KubernetesObject, configs: readonly ObjectForecast[]): string {

@@ -6,6 +6,7 @@ export interface ConfigKey {
   readonly kind: 'ConfigMap' | 'Secret';
   readonly name: string;
   readonly key: string;
+  readonly isRemoved?: boolean;
 }
 
 export function readsOnlyAtStart(spec: PodSpec | undefined, config: ConfigKey): boolean {
