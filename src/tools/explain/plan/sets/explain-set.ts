@@ -139,12 +139,7 @@ function explainMembers(set: AnySet, facts: ClusterFacts): ExplainedSet {
   const service = explainSetService(set, facts, isQuiet);
   const peers = explainPeerDnsWait(snapshot, members, facts);
   const move = explainMove(set);
-  const released = notesOnReleasedVolumes(
-    namespaceOf(set),
-    (name) => isClaimOfSet(set, name),
-    facts,
-  );
-  const notes = [...notesOnFailure(set, facts), ...peers.notes, ...released];
+  const notes = [...notesOnFailure(set, facts), ...peers.notes, ...notesOnReleased(set, facts)];
   notes.push(...notesOnLeaving(snapshot, decided.waits), ...notesOnBudgets(snapshot));
   const waits = [...(move ? [move] : []), ...whole, ...(service ? [service] : []), ...peers.waits];
   return {
@@ -158,6 +153,9 @@ function explainMembers(set: AnySet, facts: ClusterFacts): ExplainedSet {
     isSettled: waits.length === 0 && members.every((member) => member.waits.length === 0),
   };
 }
+
+const notesOnReleased = (set: AnySet, facts: ClusterFacts) =>
+  notesOnReleasedVolumes(namespaceOf(set), (name) => isClaimOfSet(set, name), facts);
 
 /** No member is updated or removed meanwhile, so only the state of each pod matters. */
 function explainStopped(snapshot: Snapshot, decided: Plan, facts: ClusterFacts): ExplainedSet {
@@ -181,7 +179,7 @@ function explainStopped(snapshot: Snapshot, decided: Plan, facts: ClusterFacts):
     ...explainStop(snapshot),
     ...explainHold(snapshot),
   ];
-  const notes = notesOnStop(snapshot);
+  const notes = [...notesOnStop(snapshot), ...notesOnReleased(set, facts)];
   return {
     object: `${set.kind}/${nameOf(set)}`,
     namespace: namespaceOf(set),
