@@ -228,7 +228,7 @@ async function forecastEffects(
   if (live && known.change === 'none') {
     return {
       ...known,
-      ...(await notesOnUnchangedSet(kindOfSet.read(live), { client, clock, write })),
+      ...(await notesOnUnchangedSet(kindOfSet.read(live), { client, clock, write, manifests })),
     };
   }
   // A rejected OrdinalSet has no workaround, and may even be malformed.

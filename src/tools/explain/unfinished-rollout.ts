@@ -2,7 +2,7 @@
 // does not help a rollout that has failed or is stuck.
 import { findCondition } from '../../core/api/meta/conditions.ts';
 import { isStalled } from '../../core/api/meta/kstatus.ts';
-import { nameOf, namespaceOf } from '../../core/api/meta/object.ts';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFoundOrForbidden } from '../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import type { Clock } from '../../core/base/clock.ts';
@@ -10,7 +10,7 @@ import type { Client } from '../../core/client/client.ts';
 import { readMissingClaimWarnings } from '../../core/workload/stopped-claims.ts';
 import { NO_LEADER } from '../../statefulset/controller/plan/leader/no-leader.ts';
 import { OTHER_BUDGET_CONDITION } from '../../statefulset/controller/plan/membership/other-budgets.ts';
-import { desiredOrdinals } from '../../core/api/ordinal/members.ts';
+import { desiredOrdinals, isClaimOfSet } from '../../core/api/ordinal/members.ts';
 import { whyCommand } from './plan/command.ts';
 import { needsUser } from './plan/reason.ts';
 import { why } from './why.ts';
@@ -20,6 +20,7 @@ interface Context {
   readonly client: Client;
   readonly clock: Clock;
   readonly write: WriteStep;
+  readonly manifests: readonly KubernetesObject[];
 }
 
 export async function notesOnUnchangedSet(set: AnySet, context: Context) {
@@ -42,11 +43,13 @@ async function notesOnRollout(set: AnySet, context: Context): Promise<string[]> 
   const warnings = risks.flatMap((risk) => (risk ? `warning: ${risk.message}` : []));
   if (problem === undefined) return warnings;
   const [command] = context.write({ how: '', commands: [whyCommand(set)] }).commands;
-  return [
-    problem,
-    `applying the manifest again does not fix this; see \`${command}\``,
-    ...warnings,
-  ];
+  const bringsClaim = context.manifests.some(
+    (one) => one.kind === 'PersistentVolumeClaim' && isClaimOfSet(set, nameOf(one)),
+  );
+  const outlook = bringsClaim
+    ? 'the manifests include a PVC of the set; if that does not fix this,'
+    : 'applying the manifest again does not fix this;';
+  return [problem, `${outlook} see \`${command}\``, ...warnings];
 }
 
 function failureOf(set: AnySet): string | undefined {
