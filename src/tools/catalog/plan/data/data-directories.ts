@@ -256,8 +256,14 @@ export function mayBeRedirected(server: DatabaseContainer, settings: string, usu
     if (secret || projected || configMap)
       return Boolean(secret ?? projected ?? isMissing) && SETTINGS_FOLDER.test(mountPath);
     const isElsewhere = !isBelow(usual, mountPath) && outlivesPod(locateVolume(name, workload));
-    return isElsewhere && (complete ?? settings).includes(mountPath);
+    return isElsewhere && namesPath(complete ?? settings, mountPath);
   });
+}
+
+/** `/var/lib/postgresql` does not name `/var/lib/postgres`. */
+function namesPath(text: string, path: string): boolean {
+  const rests = text.split(path).slice(1);
+  return rests.some((rest) => path.endsWith('/') || !/^\w/.test(rest));
 }
 
 /** Guesses from the names of settings and volumes, and picks the safest plausible directory. */

@@ -23,6 +23,15 @@ function answer(image: string, parts: ServerParts, runtime?: string) {
 test.for<[string, string, ServerParts, string]>([
   ['the right path', 'postgres:17', { mountPath: PGDATA }, 'sound'],
   ['a wrong path', 'postgres:17', WRONG, `certain ${PGDATA}`],
+  [
+    'a wrong path with which the right one begins',
+    'postgres:17',
+    {
+      mountPath: '/var/lib/postgres',
+      container: { command: ['postgres'], env: [{ name: 'PGDATA', value: PGDATA }] },
+    },
+    `certain ${PGDATA}`,
+  ],
   ['a directory of its own choice', 'patroni:4', WRONG, 'sound'],
   ['no mount', 'mariadb:11', {}, 'certain /var/lib/mysql'],
   ['no mount', 'redis:7', {}, 'certain /data'],
