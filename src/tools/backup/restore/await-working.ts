@@ -18,6 +18,7 @@ import {
   nextStabilityState,
   type StabilityState,
 } from '../../../core/workload/plan/working-pods.ts';
+import { serversOfPod } from '../../catalog/plan/data/servers.ts';
 import { listPods } from '../objects/list-pods.ts';
 import type { SetName } from '../objects/set-name.ts';
 import { unreadyClauses } from './operators/await-operators.ts';
@@ -84,7 +85,8 @@ export async function awaitWorkingPods(
 export function missingProbeCaveat(pods: readonly Pod[]): string | undefined {
   const names = pods
     .filter((pod) => {
-      const container = dataContainerOf({ name: nameOf(pod), template: pod });
+      const [server] = serversOfPod(pod.spec ?? {});
+      const container = server?.container ?? dataContainerOf({ name: nameOf(pod), template: pod });
       return !container?.readinessProbe && !container?.startupProbe;
     })
     .map(nameOf);
