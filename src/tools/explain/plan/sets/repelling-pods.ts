@@ -50,10 +50,11 @@ export function explainRepelled(pod: Pod, snapshot: Snapshot): Reason | undefine
 function steps(
   pod: Pod,
   { old, waiting }: { old: Pod; waiting: readonly Pod[] },
-  { set }: Snapshot,
+  snapshot: Snapshot,
 ): Step[] {
+  const { set } = snapshot;
   const replaced = [...waiting, old];
-  const names = replaced.map(nameOf);
+  const names = replaced.map(nameOf).join(', ');
   const price = isRunningReady(old)
     ? `${nameOf(old)} is down until its new pod has a node, which may cost the quorum`
     : `${nameOf(old)} is not ready anyway`;
@@ -61,8 +62,14 @@ function steps(
     termsOf(pod).length > 0
       ? '. The new template has a required anti-affinity too, so another member may take its node for good'
       : '';
-  const how = `add a node, or give ${names.join(', ')} the new template. ${price}${risk}`;
-  if (mayForceRollout(set)) return updateNowSteps(set, replaced, how);
-  const deletion = plainKubectl('delete', 'pod', ...names, '-n', namespaceOf(set));
-  return [{ how: `${how}:`, commands: [deletion] }];
+  const how = `add a node, or give ${names} the new template. ${price}${risk}`;
+  const deletion = (pods: readonly Pod[]) =>
+    plainKubectl('delete', 'pod', ...pods.map(nameOf), '-n', namespaceOf(set));
+  if (!mayForceRollout(set)) return [{ how: `${how}:`, commands: [deletion(replaced)] }];
+  const refused = snapshot.pods.filter((other) => isRefused(other, snapshot));
+  const retry = {
+    how: 'then delete the pods that it has repelled, because the scheduler may not try them again for five minutes:',
+    commands: [deletion([...waiting, ...refused])],
+  };
+  return updateNowSteps(set, replaced, how).toSpliced(-1, 0, retry);
 }
