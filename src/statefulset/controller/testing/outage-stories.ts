@@ -41,7 +41,7 @@ function templateOf({ init }: Story, edit: Edit = {}): PodTemplateSpec {
   };
 }
 
-export const isEdited = ({ spec }: Pod) => spec?.containers[0]?.image === 'new';
+const isEdited = ({ spec }: Pod) => spec?.containers[0]?.image === 'new';
 
 /** Tells the story up to its last disturbance, and returns the model that continues it. */
 export async function beginStory(kit: TestController, story: Story): Promise<KubeletModel> {

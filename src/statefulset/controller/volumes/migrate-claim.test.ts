@@ -1,27 +1,18 @@
 // Proofs that no data are lost on the way to another storage class, whatever write fails: on a fake
 // API, with volumes that remember what was written.
 import { describe, expect, it } from 'vitest';
-import type {
-  PersistentVolume,
-  PersistentVolumeClaim,
-  Pod,
-} from '../../../core/api/generated/types.ts';
-import {
-  isTerminating,
-  type KubernetesObject,
-  nameOf,
-  uidOf,
-} from '../../../core/api/meta/object.ts';
+import { type KubernetesObject, nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import type { AnySetSpec } from '../../../core/api/ordinal/any-set.ts';
 import { dataOriginOf } from '../../../core/api/ordinal/data-origin.ts';
 import { conflict, statusError } from '../../../core/api/meta/status-error.ts';
 import { persistentVolumeClaims, persistentVolumes, pods } from '../../../core/api/resources.ts';
 import type { TransportRequest } from '../../../core/client/transport.ts';
 import { MIN_READY_MS } from '../../../core/workload/plan/working-pods.ts';
-import { namespace, type TestController, useController } from '../testing/controller-test-kit.ts';
+import { namespace, useController } from '../testing/controller-test-kit.ts';
 import { OLD_VOLUME_ANNOTATION } from '../plan/claims.ts';
 import { ABANDONED_ANNOTATION } from '../plan/volumes/abandoned-migration.ts';
 import { COPIED_ANNOTATION, MIGRATION_SET_ANNOTATION } from '../plan/volumes/migration.ts';
+import { Cluster, OURS } from './migration-cluster.fixture.ts';
 import { DEFAULT_OPTIONS } from '../plan/testing/set-builder.ts';
 import { claimTemplate } from '../plan/testing/rules-test-kit.ts';
 import { ordinalSetKind } from '../set-kind.ts';
@@ -31,116 +22,7 @@ const readContext = () =>
   Promise.resolve({ exitCode: 0, output: 'system_u:system_r:container_t:s0:c1,c2\0' });
 const kit = useController(DEFAULT_OPTIONS, ordinalSetKind(gates, readContext));
 
-/** Distinguishes the test's own writes from those of the controller. */
-const OURS = { fieldManager: 'cluster' };
-
 const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
-
-const mountOf = (pod: Pod, volume: string) =>
-  pod.spec?.volumes?.find(({ name }) => name === volume)?.persistentVolumeClaim?.claimName ?? '';
-
-/** Binds claims, deletes volumes that nobody needs, and runs pods. */
-class Cluster {
-  /** By volume. */
-  readonly contents = new Map<string, string>();
-  /** What the member has written in its life: a letter each time that it starts. */
-  written = '';
-  /** What the next volumes have before anything is written. */
-  oldFiles = '';
-  /** The helper pod's step that never gets a node. */
-  stuckStep = '';
-  /** The PVC that the volume controller does not get to. */
-  unboundClaim = '';
-  readonly #kit: TestController;
-
-  constructor(controller: TestController) {
-    this.#kit = controller;
-  }
-
-  async turn(): Promise<void> {
-    const { api, client } = this.#kit;
-    for (const claim of api.list(persistentVolumeClaims, namespace)) {
-      if (claim.status?.phase !== 'Bound' && nameOf(claim) !== this.unboundClaim)
-        await this.#bind(claim);
-    }
-    for (const volume of api.list(persistentVolumes)) await this.#reclaim(volume);
-    for (const pod of api.list(pods, namespace)) {
-      if (isTerminating(pod)) {
-        const place = { namespace, name: nameOf(pod) };
-        await client.resource(pods).delete(place, { gracePeriodSeconds: 0 });
-      } else if (pod.status?.phase === 'Pending') await this.#start(pod);
-    }
-    await this.#kit.pass(1100);
-  }
-
-  volumeOf(claim: string): string {
-    const found = this.#kit.api.get(persistentVolumeClaims, { namespace, name: claim });
-    return found?.status?.phase === 'Bound' ? (found.spec?.volumeName ?? '') : '';
-  }
-
-  async #bind(claim: PersistentVolumeClaim): Promise<void> {
-    const { client, api } = this.#kit;
-    const name = claim.spec?.volumeName ?? `volume-${this.contents.size}`;
-    const claimRef = { namespace, name: nameOf(claim), uid: uidOf(claim) };
-    const there = api.get(persistentVolumes, { name });
-    if (there) {
-      // As the volume controller: only what is kept for this claim.
-      expect(there.spec?.claimRef).toMatchObject({ name: nameOf(claim) });
-      expect(there.spec?.claimRef?.uid ?? uidOf(claim)).toBe(uidOf(claim));
-      const spec = { ...there.spec, claimRef };
-      await client.resource(persistentVolumes).update({ ...there, spec }, OURS);
-    } else {
-      this.contents.set(name, this.oldFiles);
-      const spec = { persistentVolumeReclaimPolicy: 'Delete', claimRef };
-      const volume = { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name }, spec };
-      await client.resource(persistentVolumes).create(volume, OURS);
-    }
-    const claims = client.resource(persistentVolumeClaims);
-    const spec = { ...claim.spec, volumeName: name };
-    const named = await claims.update({ ...claim, spec }, OURS);
-    await claims.updateStatus({ ...named, status: { phase: 'Bound' } }, OURS);
-  }
-
-  async #reclaim(volume: PersistentVolume): Promise<void> {
-    const { claimRef, persistentVolumeReclaimPolicy: policy } = volume.spec ?? {};
-    const { api, client } = this.#kit;
-    const name = claimRef?.name ?? '';
-    const claim = api.get(persistentVolumeClaims, { namespace, name });
-    const isReleased = claimRef?.uid !== undefined && (!claim || uidOf(claim) !== claimRef.uid);
-    if (!isReleased || policy !== 'Delete') return;
-    this.contents.delete(nameOf(volume));
-    const place = { name: nameOf(volume) };
-    await client.resource(persistentVolumes).delete(place, { gracePeriodSeconds: 0 });
-  }
-
-  async #look(pod: Pod, volume: string): Promise<void> {
-    const files = this.contents.get(volume);
-    const terminated = { exitCode: files ? 1 : 0, message: files ? `ordinal-found:${files}` : '' };
-    const own = { name: 'look', image: '', imageID: '', ready: false, restartCount: 0 };
-    const status = { phase: 'Running', containerStatuses: [{ ...own, state: { terminated } }] };
-    await this.#kit.client.resource(pods).updateStatus({ ...pod, status }, OURS);
-  }
-
-  async #start(pod: Pod): Promise<void> {
-    if (nameOf(pod) !== 'web-0') {
-      const [from, to] = ['old', 'new'].map((name) => this.volumeOf(mountOf(pod, name)));
-      const [{ name, image } = { name: '' }] = pod.spec?.containers ?? [];
-      if (name === this.stuckStep) return;
-      if (name === 'look' && to && image !== 'absent') return await this.#look(pod, to);
-      if (!from || image === 'absent' || (name !== 'check' && !to)) return;
-      if (to) this.contents.set(to, this.contents.get(from) ?? '');
-      const status = { phase: 'Succeeded' };
-      await this.#kit.client.resource(pods).updateStatus({ ...pod, status }, OURS);
-      return;
-    }
-    const volume = this.volumeOf(mountOf(pod, 'data'));
-    if (!volume) return;
-    expect(this.contents.get(volume), 'what the member finds').toBe(this.written);
-    this.written += 'x';
-    this.contents.set(volume, this.written);
-    await this.#kit.ready('web-0');
-  }
-}
 
 const isOfEngine = ({ method, path, query, body }: TransportRequest) =>
   method !== 'GET' &&
