@@ -119,13 +119,13 @@ export function revertScenario(seed: number): Scenario {
   };
 }
 
-/** One OrdinalSet whose members are ready only with a quorum. A fifth of the stories are outages. */
+/** One OrdinalSet whose members are ready only with a quorum. Each fifth story is an outage. */
 export function quorumScenario(seed: number): Scenario {
   if (seed % 5 !== 4) return editsAndAccidents(seed);
   return outageScenario(seed, randomQuorumSet);
 }
 
-/** The holds that the user asks for are exceptions, so this set is not paused, and nobody is offline. */
+/** The holds that a user asks for are exceptions, so nothing is paused or offline here. */
 function outageScenario(seed: number, drawSet: (random: Random) => AnySet): Scenario {
   const random = seededRandom(seed);
   const outage = randomOutage(random);

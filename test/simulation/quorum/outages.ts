@@ -22,7 +22,8 @@ const BEGINNINGS = ['lost', 'lost', 'start', 'start', 'waiting', 'first-start'] 
 export interface Outage {
   /**
    * `lost`: the rollout has begun, and then the old pods are lost. `start`: the set is stopped,
-   * edited and started. `waiting`: all pods are lost before the edit. `first-start`: they never ran.
+   * edited and started. `waiting`: all pods are lost before the edit. `first-start`: they never
+   * ran.
    */
   readonly begins: (typeof BEGINNINGS)[number];
   /** What keeps the old template from working. */
