@@ -32,7 +32,8 @@ test('the command line accepts every example', () => {
       const call = example
         .split(/ \| | >|\$\(|\)/)
         .find((part) => part.startsWith(`ordinal ${path}`));
-      const [, ...words] = call?.split(' ') ?? [];
+      const [, ...words] =
+        call?.match(/'[^']*'|\S+/g)?.map((word) => word.replaceAll("'", '')) ?? [];
       expect(words, example).not.toEqual([]);
       expect(() => program().parse(words, { from: 'user' }), example).not.toThrow();
     }
