@@ -107,7 +107,8 @@ it('OS-341: forecasts that one member tries the successor of a pruned ConfigMap 
   expect(notesOfWhy()).not.toContain('warning');
   const pruned = neededObjectKey({ kind: 'ConfigMap', namespace, name: 'a' });
   const forecast = forecastStart(new Map([[pruned, false]]));
-  expect(stepsOf(forecast)).toEqual([...STARTS, 'restart web-2', 'restart web-0', 'restart web-1']);
+  // OS-342: in an ordered set, that is the lowest pod that is held back.
+  expect(stepsOf(forecast)).toEqual([...STARTS, 'restart web-0', 'restart web-1', 'restart web-2']);
   expect(forecast.rollout.steps[3]?.atMs).toBeGreaterThanOrEqual(29_000);
   expect(forecast.rollout.reachesEnd).toBe(true);
 });
