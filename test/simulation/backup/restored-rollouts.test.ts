@@ -102,6 +102,7 @@ describe.skipIf(!hasGnuTar)('a rollout', () => {
         await app.site.create({ ...addressOf('PodDisruptionBudget', 'db', 'policy/v1'), spec });
         await app.edit({ template: BROKEN });
         await app.stage.time.pass(130_000);
+        await app.write('rows');
         const options = {
           to: app.location,
           set: `${kind}/db`.toLowerCase(),
