@@ -8,6 +8,7 @@ import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { claimsOf } from '../claim-changes.ts';
 import { ordinalOf, parsePodName } from '../identity.ts';
 import { hasLeft, hasYetToLeave, isLeaving } from '../membership/hooks.ts';
+import { pendingLeaves } from '../membership/restart-to-leave.ts';
 import { claimNames, desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import {
   blocksCreation,
@@ -82,6 +83,9 @@ export function releaseOf(snapshot: Snapshot, member: RemovedMember): MemberTask
   const ordinal = ordinalIn(member);
   // OS-308: the member is wanted again, and has not handed its data over.
   if (!member.left && desiredOrdinals(set).isMember(ordinal)) return undefined;
+  // OS-307: a `leave` hook was added after its pod was deleted, so it starts again to run that.
+  if (!member.left && pendingLeaves(snapshot).some((owed) => owed.ordinal === ordinal))
+    return undefined;
   const owner = { name, uid, ordinal, goesForGood: true };
   const update = claimsOf(snapshot, ordinal)
     .filter((claim) => !isTerminating(claim) && !claimMatchesPolicy(set, claim, owner))
