@@ -288,7 +288,10 @@ class NodeAgent {
     }
     if (uidOf(current) !== uidOf(pod)) return;
     const now = formatTime(this.#parts.process.clock.now());
-    const conditions = withReady(current.status?.conditions ?? [], ready, now);
+    const before = current.status?.conditions ?? [];
+    const hasSandbox = phase === 'Pending' || phase === 'Running';
+    const sandbox = withCondition(before, 'PodReadyToStartContainers', hasSandbox, now);
+    const conditions = withCondition(sandbox, 'Ready', ready, now);
     const { generation: observedGeneration } = current.metadata;
     const container = this.#options.application?.statusOf(pod);
     const init = this.#options.application?.initStatusOf(pod);
@@ -360,14 +363,15 @@ function isReady({ status }: Pod | Node): boolean {
   return isConditionTrue(status?.conditions, 'Ready');
 }
 
-function withReady(
+function withCondition(
   conditions: readonly PodCondition[],
-  ready: boolean,
+  type: string,
+  isTrue: boolean,
   now: string,
 ): PodCondition[] {
-  const status = ready ? 'True' : 'False';
-  const before = conditions.find(({ type }) => type === 'Ready');
+  const status = isTrue ? 'True' : 'False';
+  const before = conditions.find((condition) => condition.type === type);
   const lastTransitionTime = before?.status === status ? (before.lastTransitionTime ?? now) : now;
-  const others = conditions.filter(({ type }) => type !== 'Ready');
-  return [...others, { type: 'Ready', status, lastTransitionTime }];
+  const others = conditions.filter((condition) => condition !== before);
+  return [...others, { type, status, lastTransitionTime }];
 }

@@ -29,6 +29,16 @@ const statusesOf = ({ status }: Pod) => [
   ...(status?.containerStatuses ?? []),
 ];
 
+/** A status forgets early starts, but a simulated pod reports its sandbox with its first one. */
+const startTimesOf = (pod: Pod) =>
+  statusesOf(pod).flatMap(({ state, lastState, restartCount }) => [
+    (state?.running ?? state?.terminated)?.startedAt,
+    lastState?.terminated?.startedAt,
+    restartCount > 1
+      ? findCondition(pod.status?.conditions, 'PodReadyToStartContainers')?.lastTransitionTime
+      : undefined,
+  ]);
+
 /** The case of the rule that gives this pod the update revision now, if there is one. */
 export function heldBackCase(snapshot: Snapshot, pod: Pod): HeldBackCase | undefined {
   const { set, pods, revisions, nowMs } = snapshot;
@@ -62,10 +72,7 @@ export function heldBackCase(snapshot: Snapshot, pod: Pod): HeldBackCase | undef
   const isStuck = pod.status?.phase === 'Pending' && isAgo(pod.metadata.creationTimestamp, 30);
   if (!pod.spec?.nodeName)
     return isStuck && placementOf(pod.spec) !== placementOf(wanted) ? 'placement' : undefined;
-  const hasMounted = updated
-    .flatMap(statusesOf)
-    .flatMap(({ state, lastState }) => [state?.running, state?.terminated, lastState?.terminated])
-    .some((run) => isAgo(run?.startedAt, 40));
+  const hasMounted = updated.flatMap(startTimesOf).some((time) => isAgo(time, 40));
   const lacksVolume =
     statusesOf(pod).length === 0 && mountedObject(pod.spec) !== mountedObject(wanted);
   if (isStuck && lacksVolume && hasMounted) return 'volume';
