@@ -160,6 +160,8 @@ test.each([
   ['a second broken edit follows one that a surge member has', 71280250],
   ['an edit arrives while the other pods are still stopping', 95],
   ['a member that runs needs one below the partition for its quorum', 165],
+  ['a member that runs needs a sound peer, because an earlier edit broke the third', 2027010503],
+  ['the members that run need a removed one, which has yet to leave', 2027010518],
 ])('OS-341: while no node accepts pods, %s', async (_title, seed) => {
   expect((await run(quorumScenario(seed))).violation).toBeUndefined();
 });

@@ -200,6 +200,12 @@ describe.each(['a start', 'the loss of all pods'])('an edit that meets %s', (sto
     expect([images(), ready()]).toEqual([['v1', 'v1', 'hangs'], 2]);
   });
 
+  it('OS-341: is not tried by a member that runs while its peers have no node', async () => {
+    await begin(BROKEN);
+    await runUntil(300, { hasNode: (pod) => ordinalOf(pod) === 0 });
+    expect(images()).toEqual(['v1', 'v1', 'v1']);
+  });
+
   if (story !== 'a start') return;
 
   it('OS-341: does not take pods that are being deleted for a quorum', async () => {

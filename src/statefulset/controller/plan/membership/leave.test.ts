@@ -18,7 +18,9 @@ import {
   actionTexts,
   buildMember,
   buildSnapshot,
+  NEW_REVISION,
   NOW_MS,
+  OLD_REVISION,
   type PodCondition,
 } from '../testing/set-builder.ts';
 
@@ -194,6 +196,19 @@ describe('OS-307: a removed member that has not left', () => {
     expect(actionTexts(planOf(set, pod))).toEqual(['hook leave in web-2']);
     const failed = { ...pod, metadata: { ...pod.metadata, annotations: BEGUN } };
     expect(actionTexts(planOf(set, failed))).toContain('delete web-2 (condemned)');
+  });
+
+  it.each([
+    ['keeps its revision while it lacks only a node', undefined, []],
+    ['gets the update revision if it is stuck on its node', 'node', ['delete web-2 (condemned)']],
+  ])('%s', (_title, nodeName, actions) => {
+    const pending = buildMember(set, 2, { state: 'pending', revision: 'web-old' });
+    const pod = { ...pending, spec: { ...pending.spec!, nodeName } };
+    const pods = [buildMember(set, 0), buildMember(set, 1), pod];
+    const current = { ...OLD_REVISION, data: NEW_REVISION.data };
+    const revisions = { current, update: NEW_REVISION, collisionCount: 0 };
+    const decided = planForPods(set, pods, { claim: claimsIn(CLAIMS), revisions });
+    expect(actionTexts(decided)).toEqual(actions);
   });
 
   it('is simply deleted if it has never started', () => {

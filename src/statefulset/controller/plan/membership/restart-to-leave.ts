@@ -19,6 +19,8 @@ import {
 } from '../../../../core/api/ordinal/members.ts';
 import { failsToStart, hasPassedStartup } from '../rollout/failed-revision.ts';
 import { historyOf, revisionNamed } from '../rollout/history.ts';
+import { waitsForNode } from '../rollout/pending-pods.ts';
+import { mayFitOtherNodes } from '../rollout/placement.ts';
 import {
   isBroken,
   isFlapping,
@@ -186,9 +188,15 @@ function restartOf(snapshot: Snapshot, pod: Pod, members: readonly Member[]): Ac
   const { set, nowMs } = snapshot;
   const working = workingRevision(snapshot, members);
   const mayBeLeaving = isLeaving(set, pod) && !isPending(pod) && leaveFailure(pod) === undefined;
-  const isOutdated =
-    (working && revisionOf(pod) !== nameOf(working) && !keepsRevision(snapshot, pod, members)) ||
-    !matchesOverridesAndVolumes(set, pod, ordinalOf(pod));
+  // An edit that cannot give the pod a node would not help, and may cost the quorum its vote.
+  const needsOnlyNode =
+    working === snapshot.revisions.update && waitsForNode(pod) && !mayFitOtherNodes(snapshot, pod);
+  const needsWorkingRevision =
+    working &&
+    revisionOf(pod) !== nameOf(working) &&
+    !needsOnlyNode &&
+    !keepsRevision(snapshot, pod, members);
+  const isOutdated = needsWorkingRevision || !matchesOverridesAndVolumes(set, pod, ordinalOf(pod));
   const needsRestart = isTerminal(pod) || (isOutdated && failsToStart(pod, nowMs) && !mayBeLeaving);
   if (!needsRestart || isTerminating(pod)) return undefined;
   return { type: 'delete-pod', name: nameOf(pod), uid: uidOf(pod), why: 'condemned' };

@@ -3,9 +3,10 @@
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { memoized } from '../../../../core/base/pure/memoize.ts';
-import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
+import { isPending, isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { revisionOf } from '../identity.ts';
 import type { Member } from '../member.ts';
+import { pendingLeaves } from '../membership/restart-to-leave.ts';
 import { mayBeNeeded } from './first-to-try.ts';
 import { isGroupAwaitingUpdate } from './group.ts';
 import type { HoldEnd } from './held-back.ts';
@@ -47,6 +48,7 @@ const REASONS: readonly Reason[] = [
 
   { name: 'FirstIsDeparting', after: ['untried'], applies: awaitsDeparting, verdict: 'keep' },
   { name: 'EditGivesNoNode', after: ['untried'], applies: needsOnlyNode, verdict: 'keep' },
+  { name: 'PeersAreLate', after: ['untried'], applies: awaitsLatePeers, verdict: 'keep' },
   { name: 'NobodyHasTried', after: ['untried'], applies: always, verdict: 'try' },
 
   { name: 'FirstLostItsVolume', after: ['stranded'], applies: replacesFirst, verdict: 'try' },
@@ -102,6 +104,13 @@ function needsOnlyNode(down: DownMember): boolean {
   return revisionOf(pod) === nameOf(snapshot.revisions.current) || !members.some(mayBeHelped);
 }
 
+/** Its program runs, and could not be ready with any revision until the others have started. */
+function awaitsLatePeers({ trial, member: { pod } }: DownMember): boolean {
+  if (!pod || isPending(pod) || cannotRun(pod)) return false;
+  const { isNoneReady, awaitsOldPods } = outageOf(trial);
+  return isNoneReady && awaitsOldPods;
+}
+
 /** A lost volume keeps the updated member from showing anything, however long the others wait. */
 function replacesFirst({ trial: { snapshot, unproven }, member }: DownMember): boolean {
   const pod = pendingPodOf(member);
@@ -133,12 +142,19 @@ function hasWorkedLately({ trial: { snapshot }, member: { pod, ordinal } }: Down
 /** The same for all members, and a set may have thousands of them. */
 const outageOf = memoized(({ snapshot, members }: Trial) => {
   const isNoneReady = !members.some(({ pod }) => pod && isRunningReady(pod));
-  // Members below the partition vote too.
+  // Members below the partition vote too, and so do removed ones until they have left.
   const down = members.filter((member) => isDownAndOutdated(snapshot, member));
-  const pods = down.flatMap(({ pod }) => (pod && !hasLostVolume(snapshot, pod) ? pod : []));
+  const leaving = pendingLeaves(snapshot);
+  const outdatedLeaving = leaving.filter(
+    ({ pod }) => pod && revisionOf(pod) !== nameOf(snapshot.revisions.update),
+  );
+  const pods = [...down, ...outdatedLeaving].flatMap(({ pod }) =>
+    pod && !hasLostVolume(snapshot, pod) ? pod : [],
+  );
   const isComing = (pod: Pod) => isOnlyPending(pod) || !isBroken(pod, snapshot.nowMs);
   const running = pods.filter((pod) => !isComing(pod) && !cannotRun(pod));
-  const awaitsOldPods = pods.some(isComing) && running.length < quorumSizeOf(snapshot);
+  const required = quorumSizeOf(snapshot, leaving.length);
+  const awaitsOldPods = pods.some(isComing) && running.length < required;
   return { isNoneReady, awaitsOldPods };
 });
 

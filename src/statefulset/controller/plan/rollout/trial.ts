@@ -79,10 +79,10 @@ function departingPods(snapshot: Snapshot): Pod[] {
   );
 }
 
-/** `minAvailable`, or else a majority. */
-export function quorumSizeOf({ set }: Pick<Snapshot, 'set'>): number {
+/** `minAvailable`, or else a majority. `leaving` counts the removed members that still vote. */
+export function quorumSizeOf({ set }: Pick<Snapshot, 'set'>, leaving = 0): number {
   const { minAvailable = 'Majority', replicas = 1 } = set.spec ?? {};
-  return quorumSize(minAvailable, replicas);
+  return quorumSize(minAvailable, replicas + leaving);
 }
 
 /** A pod that is ready only between its crashes does not count. */
