@@ -19,7 +19,7 @@ import {
 import { replicaSetIdIn } from './member-report.ts';
 import { ACCEPTED_VERSION, claimName, FCV, HEALTHY_READINESS_GATE, namespaceOf } from './names.ts';
 import { ROLE_LABEL, SUPPORTED_FCVS } from './names.ts';
-import { buildService, buildSet } from './objects.ts';
+import { buildService, buildMongodbSet } from './objects.ts';
 import type { MongoDBContext, MemberSessions } from './observe.ts';
 import { isDownForPeers, isMemberReady, ordinalsToKeep } from './plan.ts';
 import type { PodStage } from './pod-stage.ts';
@@ -94,7 +94,7 @@ export async function applyObjects(
   const offline = blockedOrdinals(facts, ordinals);
   const snapshot = wasInitiated(facts) ? undefined : mongodb.spec.restoreFrom;
   const fcvs = fcvsOfSpec(mongodb, facts.set?.metadata.annotations?.[ACCEPTED_VERSION]);
-  const desired = buildSet(mongodb, { ordinals, offline, variant, stage, snapshot, fcvs });
+  const desired = buildMongodbSet(mongodb, { ordinals, offline, variant, stage, snapshot, fcvs });
   if (isRefused && facts.set) {
     return {
       set: await context.own(ordinalSets, withPodsOf(facts.set, desired)),
@@ -108,7 +108,7 @@ export async function applyObjects(
  * Returns the desired OrdinalSet with the pod template of the live one. No member restarts, while
  * scaling and volume expansion still proceed.
  */
-function withPodsOf({ metadata, spec }: OrdinalSet, desired: ReturnType<typeof buildSet>) {
+function withPodsOf({ metadata, spec }: OrdinalSet, desired: ReturnType<typeof buildMongodbSet>) {
   const annotations = Object.entries(metadata.annotations ?? {}).filter(
     ([key]) => key in desired.metadata.annotations,
   );

@@ -9,7 +9,7 @@ import {
 import { membersByLastWrite, primaryOf, type ObservedReplicaSet } from './observed-replica-set.ts';
 import { opTimeSeconds } from './member-report.ts';
 import type { MongoDB } from './mongodb-kind.ts';
-import { claimName, labelsOf, memberType, ordinalInName } from './names.ts';
+import { claimName, labelsOf, memberType, trailingOrdinalOf } from './names.ts';
 import type { MongoDBContext, MemberSessions } from './observe.ts';
 
 const MAX_LAG_SECONDS = 30;
@@ -65,7 +65,8 @@ export async function backUpStopped(
 ): Promise<{ backup?: Waiting | string; snapshot?: JobTimes | undefined }> {
   if (!mongodb.spec.backup || !set?.status?.stop?.members) return {};
   const { leader } = set.status;
-  const source = () => Promise.resolve(claimName(mongodb, leader ? ordinalInName(leader.name) : 0));
+  const source = () =>
+    Promise.resolve(claimName(mongodb, leader ? trailingOrdinalOf(leader.name) : 0));
   let snapshot: JobTimes | undefined;
   const onTimes = (times: JobTimes) => (snapshot = times);
   const options = { ...mongodb.spec.backup, labels: labelsOf(mongodb), source, onTimes };

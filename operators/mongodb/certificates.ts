@@ -15,7 +15,7 @@ import {
   nameOf,
   namespaceOf,
 } from './names.ts';
-import { ordinalInName, podName, PORT, TLS_DIR } from './names.ts';
+import { trailingOrdinalOf, podName, PORT, TLS_DIR } from './names.ts';
 import type { MongoDBContext, MemberSessions } from './observe.ts';
 import { stageOf } from './pod-stage.ts';
 
@@ -41,7 +41,7 @@ export async function syncCertificates(
     container: 'mongod',
     directory: TLS_DIR,
     async reload(pod: Pod) {
-      const run = sessions.get(ordinalInName(pod.metadata.name));
+      const run = sessions.get(trailingOrdinalOf(pod.metadata.name));
       if (!run) throw new Error('it does not respond');
       await run({ rotateCertificates: 1 });
     },

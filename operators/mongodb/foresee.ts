@@ -2,7 +2,7 @@
 import { FIRST_VARIANT, variantToKeep } from 'ordinalset';
 import type { MongoDB } from './mongodb-kind.ts';
 import { desiredOrdinals, podName } from './names.ts';
-import { buildSet } from './objects.ts';
+import { buildMongodbSet } from './objects.ts';
 import { finalStage } from './pod-stage.ts';
 import { latestEquivalentVariant, LATEST_VARIANT, podTemplatesOf } from './pod-template.ts';
 import { fcvsOfSpec, versionRefusal } from './versions.ts';
@@ -32,7 +32,7 @@ export function forecastObjects(wanted: MongoDB, live: MongoDB | undefined) {
   const variant = variantAfter(wanted, live);
   const stage = stageAfter(wanted, live);
   const fcvs = fcvsOfSpec(wanted, wanted.spec.version);
-  const set = buildSet(wanted, { ordinals, variant, snapshot, stage, fcvs });
+  const set = buildMongodbSet(wanted, { ordinals, variant, snapshot, stage, fcvs });
   if (!wanted.spec.stopped && !live?.spec.stopped) return { sets: [set], notes };
   // The operator patches this field, so an apply without it would leave the set stopped.
   const sets = [{ ...set, spec: { ...set.spec, stopped: wanted.spec.stopped === true } }];
@@ -56,7 +56,7 @@ function tlsNotes(wanted: MongoDB, live: MongoDB | undefined): string[] {
 function variantAfter(wanted: MongoDB, live: MongoDB | undefined): string {
   if (!live) return LATEST_VARIANT;
   const variant = live.status?.podTemplateVariant ?? FIRST_VARIANT;
-  const liveSet = buildSet(live, { ordinals: [], variant });
+  const liveSet = buildMongodbSet(live, { ordinals: [], variant });
   const kept = variantToKeep(liveSet, () =>
     podTemplatesOf(wanted, variant, stageAfter(wanted, live)),
   );

@@ -48,7 +48,7 @@ export const userSecretName = (mongodb: MongoDB, user: string) =>
 export const memberTlsSecretName = (mongodb: MongoDB) => `${nameOf(mongodb)}-member-tls`;
 
 /** The ordinal at the end of the name of a pod or PVC. */
-export const ordinalInName = (name = '') => Number(name.split('-').at(-1));
+export const trailingOrdinalOf = (name = '') => Number(name.split('-').at(-1));
 
 /** Members are configured by DNS name, because the IP address changes with the pod. */
 export function hostOf(mongodb: MongoDB, ordinal: number): string {

@@ -58,7 +58,7 @@ export interface SetOptions {
   readonly fcvs?: readonly string[];
 }
 
-export function buildSet(mongodb: MongoDB, options: SetOptions) {
+export function buildMongodbSet(mongodb: MongoDB, options: SetOptions) {
   const { ordinals, offline = [], variant } = options;
   const { members, hidden, arbiters, storage, storageLimit, storageClassName } = mongodb.spec;
   const labels = labelsOf(mongodb);

@@ -15,7 +15,7 @@ import {
 import { hasOplogEntry, hasOplogMovedPast, readReport } from './member-report.ts';
 import type { MemberReport, OpTime } from './member-report.ts';
 import type { MongoDB } from './mongodb-kind.ts';
-import { claimName, desiredOrdinals, nameOf, namespaceOf, ordinalInName } from './names.ts';
+import { claimName, desiredOrdinals, nameOf, namespaceOf, trailingOrdinalOf } from './names.ts';
 import { OWNER_LABEL, podName, PORT } from './names.ts';
 import { stageOf, usesTls } from './pod-stage.ts';
 import { errorCode, logIn, wrapInTls, type RunCommand } from './session.ts';
@@ -39,7 +39,7 @@ export type MemberSessions = ReadonlyMap<number, RunCommand>;
 export function podsOfSet(set: OrdinalSet | undefined, context: MongoDBContext): Map<number, Pod> {
   const all = set ? context.cached(pods).list(set.metadata.namespace) : [];
   const own = all.filter((pod) => set && isControlledBy(pod, set));
-  const entries = own.map((pod) => [ordinalInName(pod.metadata.name), pod] as const);
+  const entries = own.map((pod) => [trailingOrdinalOf(pod.metadata.name), pod] as const);
   return new Map(entries.sort(([a], [b]) => a - b));
 }
 
@@ -154,7 +154,7 @@ async function readClaims(
   const claims = new Map<number, PersistentVolumeClaim>();
   for (const claim of [...labelled, ...unlabelled]) {
     if (!claim || isBeingDeleted(claim)) continue;
-    const ordinal = ordinalInName(claim.metadata.name);
+    const ordinal = trailingOrdinalOf(claim.metadata.name);
     if (claim.metadata.name === claimName(mongodb, ordinal)) claims.set(ordinal, claim);
   }
   return claims;

@@ -4,7 +4,7 @@ import type { LimitRange, ResourceQuota } from 'ordinalset';
 import { expect, test } from 'vitest';
 import { forecastObjects } from './foresee.ts';
 import { mongodbs, type MongoDB } from './mongodb-kind.ts';
-import { buildSet } from './objects.ts';
+import { buildMongodbSet } from './objects.ts';
 import { latestVariantFor, LATEST_VARIANT, podTemplatesOf } from './pod-template.ts';
 
 const shop = (spec: Partial<MongoDB['spec']> = {}) => mongodbs.object({ name: 'shop' }, spec);
@@ -64,7 +64,7 @@ test('forecastObjects() starts the set of a stopped MongoDB', () => {
 
 test('the order of keys in spec.template does not change the generated set', () => {
   const textOf = (template: object) =>
-    JSON.stringify(buildSet(shop({ template }), { ordinals: [0], variant: LATEST_VARIANT }));
+    JSON.stringify(buildMongodbSet(shop({ template }), { ordinals: [0], variant: LATEST_VARIANT }));
   expect(textOf({ spec: {}, metadata: {} })).toBe(textOf({ metadata: {}, spec: {} }));
 });
 

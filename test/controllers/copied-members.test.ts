@@ -7,7 +7,7 @@ import { linkSecret } from '../../src/core/api/multicluster/link-secret.ts';
 import { configMaps, secrets, statefulSets } from '../../src/core/api/resources.ts';
 import { backup, openCluster, restore } from '../../src/index.ts';
 import {
-  applicationOf,
+  buildApplication,
   etcdWith,
   LONG_NODE,
   rabbitWith,
@@ -29,7 +29,7 @@ const LONG = etcdWith('$(POD).db.$(NS).svc');
 
 async function backedUp(layout: Layout) {
   const namespace = await cluster.namespace('shop');
-  const [set, files] = applicationOf({ ...layout, namespace });
+  const [set, files] = buildApplication({ ...layout, namespace });
   await cluster.create(configMaps, files!);
   await cluster.create(statefulSets, set as never);
   const source = { from: join(root, namespace), set: 'sts/db' };

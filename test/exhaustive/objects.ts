@@ -9,7 +9,7 @@ import type {
 import { ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
 import { groupVersion } from '../../src/core/api/resource-definition.ts';
 import { ownerReferenceToSet } from '../../src/statefulset/controller/plan/identity.ts';
-import { buildPod } from '../../src/statefulset/controller/plan/new-pod.ts';
+import { buildMemberPod } from '../../src/statefulset/controller/plan/new-pod.ts';
 import { buildRevision } from '../../src/statefulset/controller/plan/revisions.ts';
 import { isExtra, ordinalCount, type Configuration, type Wish } from './configuration.ts';
 import {
@@ -76,7 +76,7 @@ export function createObjects(configuration: Configuration): Objects {
       const key = ordinal * 256 + code;
       let pod = pods.get(key);
       if (!pod) {
-        pod = buildPod(base, ordinal, revisions[revisionOfPod(code) as 0 | 1]);
+        pod = buildMemberPod(base, ordinal, revisions[revisionOfPod(code) as 0 | 1]);
         const [wish] = configuration.wishes;
         if (wish && isExtra(configuration, wish, ordinal)) pod.metadata.annotations = EXTRA;
         pods.set(key, withState(pod, ordinal, code));

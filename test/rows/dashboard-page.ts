@@ -2,7 +2,11 @@
 import { once } from 'node:events';
 import WebSocket from 'ws';
 import { startPage } from '../../bench/support/open-page.mjs';
-import type { Action, ProcessMessage, Topics } from '../../src/tools/dashboard/protocol.ts';
+import type {
+  DashboardAction,
+  ProcessMessage,
+  Topics,
+} from '../../src/tools/dashboard/protocol.ts';
 import type { TestNamespace } from '../scenarios/test-namespace.ts';
 import type { Outcome } from './stock-set.ts';
 
@@ -36,14 +40,14 @@ export class DashboardPage {
   }
 
   /** The text that the editor starts with. */
-  async yamlOf(target: Action['target']): Promise<string> {
+  async yamlOf(target: DashboardAction['target']): Promise<string> {
     const { data, error } = await this.#ask('yaml', { ...target, asManifest: false });
     if (error !== undefined) throw new Error(error);
     return data.join('');
   }
 
   /** Opens the action's dialog, and runs it. `losses` are those that the dialog asks about. */
-  async press(action: Action): Promise<Outcome & { readonly losses: readonly string[] }> {
+  async press(action: DashboardAction): Promise<Outcome & { readonly losses: readonly string[] }> {
     const isManifest = action.type === 'apply' || action.type === 'edit';
     const plans = isManifest ? (await this.#ask('check', action)).data.flat() : [];
     const previews = (await this.#ask('preview', action)).data;

@@ -2,7 +2,7 @@
 import { expect } from 'vitest';
 import { parse, stringify } from 'yaml';
 import type { AnySetSpec } from '../../src/core/api/ordinal/any-set.ts';
-import type { Action } from '../../src/tools/dashboard/protocol.ts';
+import type { DashboardAction } from '../../src/tools/dashboard/protocol.ts';
 import { DashboardPage } from './dashboard-page.ts';
 import { MEMBER, ROWS } from './stock-databases.ts';
 import { newWord, type Outcome, type StockSet } from './stock-set.ts';
@@ -95,7 +95,7 @@ const consent: Cell = async (set) => {
   return set.isSound ? 'keeps the rows' : 'loses the rows, as asked';
 };
 
-type Button = (set: StockSet, page: DashboardPage) => Promise<Action> | Action;
+type Button = (set: StockSet, page: DashboardPage) => Promise<DashboardAction> | DashboardAction;
 
 function buttonCell(button: Button, start?: object): Cell {
   return async (set) => {
@@ -129,7 +129,7 @@ const targetOf = ({ kind, namespace }: StockSet) => ({
 });
 
 const onSet =
-  (type: Action['type'], value: (set: StockSet) => string): Button =>
+  (type: DashboardAction['type'], value: (set: StockSet) => string): Button =>
   (set) => ({ type, target: targetOf(set), value: value(set) });
 
 const editSpec =

@@ -11,7 +11,7 @@ import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import type { AppliedObject } from '../../tools/apply/apply-objects.ts';
 import { awaitRollouts, type RolloutOutcome } from '../../tools/apply/await-rollouts.ts';
 import { hasRollout, isDatabase, mayRunPods } from '../../tools/apply/plan/workload-kinds.ts';
-import { readMembers, type Member } from '../../tools/apply/read-members.ts';
+import { readMembers, type AppliedMember } from '../../tools/apply/read-members.ts';
 import { durationText, explanationText, noteLine } from '../../tools/explain/explanation-text.ts';
 import type { ClusterEvent } from '../../tools/explain/plan/events/cluster-event.ts';
 import { watch } from '../../tools/explain/watch.ts';
@@ -119,7 +119,7 @@ const WITHOUT_RESOLVER =
   '`getent hosts POD.SERVICE` can, in a pod or under `ordinal run`. To change that, install a ' +
   'C compiler such as gcc, and restart the cluster and the pods.\n';
 
-function membersText(members: readonly Member[]): string {
+function membersText(members: readonly AppliedMember[]): string {
   if (members.length === 0) return '';
   const arePlain = members.some(({ loopbackAddress }) => loopbackAddress !== undefined);
   // Only their own machine reaches such pods, so its library counts.

@@ -1,7 +1,7 @@
 // `ordinal backup files` and `extract`, which need no cluster.
 import { countWithNoun } from '../../core/base/pure/text.ts';
 import { openFiles, visitSelected } from '../../tools/backup/files/backup-files.ts';
-import type { StoredEntry } from '../../tools/backup/files/visit-archive.ts';
+import type { BackupArchiveEntry } from '../../tools/backup/files/visit-archive.ts';
 import { extractFiles } from '../../tools/backup/files/extract-files.ts';
 import { displayPath } from '../../tools/backup/files/file-paths.ts';
 import { operationContextOf } from '../../core/volume-copy/operation-context.ts';
@@ -57,15 +57,15 @@ export async function printFiles(from: string, set: string | undefined, options:
   if (isJson) print('\n]}\n');
 }
 
-function modifiedOf({ attributes }: StoredEntry): string {
+function modifiedOf({ attributes }: BackupArchiveEntry): string {
   const modified = new Date(Number.parseFloat(attributes.mtime) * 1000);
   return Number.isNaN(modified.getTime()) ? '' : modified.toISOString().replace(/\.\d+/, '');
 }
 
-const targetOf = ({ type, root, linkName }: StoredEntry) =>
+const targetOf = ({ type, root, linkName }: BackupArchiveEntry) =>
   type === 'link' ? linkName.replace(/^\./, () => root) : linkName;
 
-function jsonOf(entry: StoredEntry): string {
+function jsonOf(entry: BackupArchiveEntry): string {
   const { path, type, bytes } = entry;
   const target = displayPath(targetOf(entry)) || undefined;
   return JSON.stringify({
@@ -77,7 +77,7 @@ function jsonOf(entry: StoredEntry): string {
   });
 }
 
-function lineOf(entry: StoredEntry): string {
+function lineOf(entry: BackupArchiveEntry): string {
   const { path, type, bytes } = entry;
   const endings: Partial<Record<typeof type, string>> = {
     directory: '/',

@@ -1,13 +1,13 @@
 // `ordinal backup list`: prints the backups of a source, and checks their age.
 import { formatBytes } from '../../core/api/meta/byte-size.ts';
 import {
-  failureOf,
+  failedVerificationOf,
   isPartial,
   type DescribedBackup,
   isVerified,
 } from '../../tools/backup/format/backup-description.ts';
 import {
-  scopeOf,
+  backupScopeOf,
   namespaceIn,
   namespaceScope,
   type ClusterIdentity,
@@ -23,12 +23,12 @@ import {
 } from '../../tools/backup/retention/backup-age.ts';
 import {
   heldBackups,
-  lossText,
+  volumeLossText,
   releaseCommand,
   restoreAdvice,
   SMALLER_HOLD_TEXT,
 } from '../../tools/backup/retention/holds.ts';
-import { failureText } from '../../tools/backup/retention/last-backup.ts';
+import { failedVerificationText } from '../../tools/backup/retention/last-backup.ts';
 import { overdueBackups } from '../../tools/backup/retention/overdue-backups.ts';
 import { hasRules, type RetentionPolicy } from '../../tools/backup/retention/retention.ts';
 import {
@@ -46,9 +46,9 @@ import { warn } from '../until-interrupted.ts';
 import {
   groupByCluster,
   clusterLabels,
-  identityOf,
+  readClusterIdentity,
   legacyClusterIdOf,
-  originOf,
+  clusterOriginOf,
 } from '../../tools/backup/format/cluster-id.ts';
 import { futureWarnings, inOrderOfTime } from '../../tools/backup/format/future-backups.ts';
 import { isOnlySmaller } from '../../tools/backup/retention/volume-loss.ts';
@@ -107,7 +107,7 @@ export async function printBackups(
   const isAsked = (namespace: string) =>
     (set ?? options.namespace) === undefined || scopes.includes(namespaceScope(namespace));
   const here = options.thisCluster ? await identityOfCluster(options) : undefined;
-  const own = named.filter(({ info }) => !here || originOf(info, here) === 'own');
+  const own = named.filter(({ info }) => !here || clusterOriginOf(info, here) === 'own');
   const namespaces = namespacesIn(own)
     .filter(isAsked)
     .map((one) => namespaceSummary(one, own));
@@ -143,14 +143,14 @@ function printSummaries(
   for (const one of backups) {
     for (const { what, reason } of one.info?.leftOut ?? [])
       print(`${one.name} lacks ${what}: ${reason}\n`);
-    if (failureOf(one)) print(`${failureText(one)}\n`);
+    if (failedVerificationOf(one)) print(`${failedVerificationText(one)}\n`);
   }
 }
 
 async function identityOfCluster(options: ClusterOptions): Promise<ClusterIdentity> {
   const { openCluster } = await import('../../cluster/host/connection/open-cluster.ts');
   const { client, namespace } = openCluster(options);
-  const here = await identityOf(client, namespace);
+  const here = await readClusterIdentity(client, namespace);
   if (legacyClusterIdOf(here) !== undefined) return here;
   const action = `allow this account to get the namespace kube-system or ${namespace}`;
   throw new OrdinalError('ORD_BACKUP_WHAT', 'this cluster cannot be identified', { action });
@@ -187,12 +187,12 @@ async function checkAge(
 
 function namespaceSummary(namespace: string, backups: readonly DescribedBackup[]) {
   const views = backupViewsWithScope(backups, namespaceScope(namespace));
-  const newest = backups.findLast(({ name }) => scopeOf(name) === 'all')!;
+  const newest = backups.findLast(({ name }) => backupScopeOf(name) === 'all')!;
   const view = views.find(({ name }) => name === newest.name);
   const absence = newest.info?.excluded?.includes(namespace) ? 'excluded' : 'absent';
   return {
     namespace,
-    state: view ? (failureOf(view) ? 'failed' : stateOf(view)) : absence,
+    state: view ? (failedVerificationOf(view) ? 'failed' : stateOf(view)) : absence,
     lastComplete: views.findLast(({ info }) => info && !info.previous && !isPartial(info))?.name,
     lastVerified: views.findLast(isVerified)?.name,
   };
@@ -230,7 +230,7 @@ function printHolds(
       if (!names.has(name) && !names.has(hold.after)) continue;
       if (isOnlySmaller(hold)) {
         print(
-          `${name} is held, because ${lossText(hold)} after it. ${SMALLER_HOLD_TEXT}. To end that now, run ${releaseCommand(name, hold)}\n`,
+          `${name} is held, because ${volumeLossText(hold)} after it. ${SMALLER_HOLD_TEXT}. To end that now, run ${releaseCommand(name, hold)}\n`,
         );
         continue;
       }
@@ -240,7 +240,7 @@ function printHolds(
           ? 'The data has been restored or has returned since. If you no longer need this backup, run'
           : `${restoreAdvice(hold, { all, info })}. If that data is no longer needed, run`;
       print(
-        `${name} is held, because there is a break before ${hold.after}: ${lossText(hold)}. ${advice} ${releaseCommand(name, hold)}\n`,
+        `${name} is held, because there is a break before ${hold.after}: ${volumeLossText(hold)}. ${advice} ${releaseCommand(name, hold)}\n`,
       );
     }
   }
@@ -266,7 +266,7 @@ function summaryOf(backup: ListedBackup, held: Holds, cluster: string | undefine
       (one) => one.state !== 'settled' && !isOnlySmaller(one) && held.has(one.before),
     ),
     leftOut: info?.leftOut ?? [],
-    verification: failureOf(backup) ? 'failed' : verified,
+    verification: failedVerificationOf(backup) ? 'failed' : verified,
     verifications,
   };
 }

@@ -4,7 +4,10 @@ import { countWithNoun } from '../../core/base/pure/text.ts';
 import { abbreviatedList } from '../../core/volume-copy/plan/tar-messages.ts';
 import { operationContextOf } from '../../core/volume-copy/operation-context.ts';
 import { repairAdvice } from '../../tools/backup/restic/damage-marks.ts';
-import { type PruneOptions, pruneBackups } from '../../tools/backup/retention/prune-backups.ts';
+import {
+  type PruneBackupsOptions,
+  pruneBackups,
+} from '../../tools/backup/retention/prune-backups.ts';
 import {
   releaseHold,
   releaseNamespaces,
@@ -18,7 +21,7 @@ import { isPattern } from '../../tools/backup/plan/namespace-patterns.ts';
 export async function prune(
   from: string,
   set: string | undefined,
-  options: PruneOptions & OutputOption,
+  options: PruneBackupsOptions & OutputOption,
 ) {
   const work = operationContextOf({ signal: untilInterrupted(), warn });
   const result = await pruneBackups(
@@ -60,7 +63,7 @@ export async function prune(
 export async function releaseHeldBackup(
   from: string,
   _set: unknown,
-  { output, namespace }: OutputOption & Pick<PruneOptions, 'namespace'>,
+  { output, namespace }: OutputOption & Pick<PruneBackupsOptions, 'namespace'>,
 ) {
   const location = await openLocation(from, process.env);
   if (namespace && (location.backup === undefined || isPattern(namespace))) {

@@ -2,7 +2,10 @@
 import { keyOf } from '../../core/api/meta/object.ts';
 import { countWithNoun } from '../../core/base/pure/text.ts';
 import { abbreviatedList } from '../../core/volume-copy/plan/tar-messages.ts';
-import { previewRestore, type PlannedObject } from '../../tools/backup/restore/restore-preview.ts';
+import {
+  previewRestore,
+  type PreviewedObject,
+} from '../../tools/backup/restore/restore-preview.ts';
 import { decideAndRestore } from '../../tools/backup/restore/restore.ts';
 import { refuseRemoteTarget } from '../../tools/backup/storage/mistaken-target.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
@@ -166,7 +169,7 @@ async function printPlan(
     }));
     return printJson({ backup, objects: named });
   }
-  const row = ({ object, action, isClusterScoped, remark }: PlannedObject) => {
+  const row = ({ object, action, isClusterScoped, remark }: PreviewedObject) => {
     const scope = isClusterScoped ? 'cluster-scoped' : 'namespaced';
     return [action, object.kind, keyOf(object), scope, remark];
   };

@@ -24,7 +24,7 @@ export function planCommand(): Command {
       '\nExits with 2 if the manifests would change anything, and with 1 if they are not valid.',
     )
     .action(async () => {
-      const { plan } = await import('../explain/plan.ts');
-      process.exit(await plan(command));
+      const { runPlan } = await import('../explain/plan.ts');
+      process.exit(await runPlan(command));
     });
 }

@@ -39,7 +39,7 @@ interface PlanCommandOptions extends ClusterOptions, Omit<ApplicationFlags, 'nam
  * Resolves with the exit code: 0 if nothing would change, 2 if something would, and 1 if the
  * manifests are invalid.
  */
-export async function plan(command: Command): Promise<number> {
+export async function runPlan(command: Command): Promise<number> {
   const file = applyOptionsFile(command);
   if (file) warn(`using the options in ${file.file}`);
   const flags = command.opts<PlanCommandOptions>();

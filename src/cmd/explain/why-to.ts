@@ -14,7 +14,7 @@ const PORT_MAX = 65_535;
  * Parses a destination such as `svc/db:5432`, `svc/db`, `pod/db-0:53/udp` or `198.51.100.7:443`.
  * Throws OrdinalError.
  */
-export function destinationOf(text: string): ConnectionDestination {
+export function parseDestination(text: string): ConnectionDestination {
   const [, type, name = '', word, protocol] = FORM.exec(text.toLowerCase()) ?? [];
   const kind = kindOf(type, name);
   const port = word !== undefined && /^\d+$/.test(word) ? Number(word) : word;

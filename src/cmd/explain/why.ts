@@ -14,7 +14,7 @@ import { explanationText } from '../../tools/explain/explanation-text.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
 import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
 import { customResourceOf, objectExists, findObject, parseObjectArgument } from './named-object.ts';
-import { connectionText, destinationOf } from './why-to.ts';
+import { connectionText, parseDestination } from './why-to.ts';
 import { stepWriter } from '../../tools/explain/write-step.ts';
 import { quotedCommand } from '../../core/base/pure/command.ts';
 import { forChosenCluster } from '../chosen-cluster.ts';
@@ -114,7 +114,7 @@ async function whyTo(
       },
     );
   }
-  const destination = destinationOf(options.to);
+  const destination = parseDestination(options.to);
   const { client, namespace } = openCluster(options);
   const to = { ...destination, namespace: options.toNamespace ?? namespace };
   const show = printer(options, {

@@ -2,14 +2,14 @@
 import { namespaceOf } from '../api/meta/object.ts';
 import { execInPod } from '../client/exec.ts';
 import type { OpenCluster } from '../client/open-cluster.ts';
-import { dataContainerOf, type Member, type UserIds } from './plan/member.ts';
+import { dataContainerOf, type MemberBlueprint, type UserIds } from './plan/member.ts';
 
 const ANSWER_MS_MAX = 5000;
 
 /** Undefined if the member does not run, or its image has no `id`. */
 export async function runningUserOf(
   { connection }: OpenCluster,
-  member: Member,
+  member: MemberBlueprint,
 ): Promise<UserIds | undefined> {
   const container = dataContainerOf(member)?.name;
   if (!member.pod || container === undefined) return undefined;

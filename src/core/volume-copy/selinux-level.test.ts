@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import type { Member } from './plan/member.ts';
+import type { MemberBlueprint } from './plan/member.ts';
 import { runningLevelOf } from './selinux-level.ts';
 
 const spec = { containers: [{ name: 'db' }] };
-const member: Member = {
+const member: MemberBlueprint = {
   name: 'db-0',
   template: { spec },
   pod: { apiVersion: 'v1', kind: 'Pod', metadata: {}, spec, status: { phase: 'Running' } },

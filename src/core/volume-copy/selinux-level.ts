@@ -4,7 +4,7 @@ import type { Pod } from '../api/generated/types.ts';
 import { nameOf, namespaceOf } from '../api/meta/object.ts';
 import { execInPod } from '../client/exec.ts';
 import type { OpenCluster } from '../client/open-cluster.ts';
-import { dataContainerOf, type Member } from './plan/member.ts';
+import { dataContainerOf, type MemberBlueprint } from './plan/member.ts';
 
 const ANSWER_MS_MAX = 5000;
 
@@ -18,7 +18,10 @@ type Run = (
 ) => Promise<{ readonly output: string }>;
 
 /** Undefined without SELinux, if the member does not run, or if its image has no `cat`. */
-export async function runningLevelOf(run: Run, member: Member): Promise<string | undefined> {
+export async function runningLevelOf(
+  run: Run,
+  member: MemberBlueprint,
+): Promise<string | undefined> {
   const { pod } = member;
   const container = dataContainerOf(member)?.name;
   if (pod?.status?.phase !== 'Running' || container === undefined) return undefined;

@@ -75,7 +75,7 @@ export async function checkTools(
   return { compression, lacksGzip: !tools.has('gzip'), isRoot: tools.has('root'), canSelect };
 }
 
-export interface VolumeReader extends MountedVolume {
+export interface VolumeReadRequest extends MountedVolume {
   readonly onData: (piece: Buffer) => Promise<void> | void;
   /** Receives how many bytes of files tar has read so far. */
   readonly onRead?: (bytes: number) => void;
@@ -83,7 +83,7 @@ export interface VolumeReader extends MountedVolume {
 
 export async function readArchive(
   shell: Shell,
-  volume: VolumeReader,
+  volume: VolumeReadRequest,
   work: OperationContext,
 ): Promise<void> {
   await readOutput(
@@ -96,7 +96,7 @@ export async function readArchive(
 /** Passes the records of `listScript` to `onData`. */
 export async function listFiles(
   shell: Shell,
-  volume: VolumeReader,
+  volume: VolumeReadRequest,
   work: OperationContext,
 ): Promise<void> {
   await readOutput(
@@ -120,7 +120,7 @@ export interface PreparedSelection {
  */
 export function prepareSelection(
   shell: Shell,
-  volume: VolumeReader & FileSelection & SelectionOutput,
+  volume: VolumeReadRequest & FileSelection & SelectionOutput,
   work: OperationContext,
 ): PreparedSelection {
   const { script, input } = packSelection(volume.path, volume, volume);
@@ -156,7 +156,7 @@ const ignore = () => {};
 const watchReading = ({ claim }: MountedVolume, work: OperationContext) =>
   watchTransfer(`reading PVC ${claim}`, work);
 
-interface ScriptReader extends VolumeReader {
+interface ScriptReader extends VolumeReadRequest {
   readonly script: string;
   readonly input?: Buffer;
   /** The script gets its input when this resolves. */

@@ -17,7 +17,7 @@ import { recordedFailure } from '../controller/plan/rollout/revision-failure.ts'
 import { verifiedRolloutState } from './checked-state.ts';
 import {
   hasTemplateOf,
-  historyOf,
+  revisionHistoryOf,
   isPaused,
   pausePatch,
   previousRevision,
@@ -72,7 +72,7 @@ export async function readHistory(
   // changes.
   const selection = { namespace: namespaceOf(set) };
   const { items } = await client.resource(controllerRevisions).list(selection, { signal });
-  return historyOf(set, items);
+  return revisionHistoryOf(set, items);
 }
 
 /** Throws OrdinalError `ORD_ROLLOUT` if the history has no such revision. */

@@ -17,7 +17,7 @@ export interface ReviewedChange {
 }
 
 /** A look that fails leaves its question in place. */
-export async function examineDatabases(cluster: OpenCluster, change: ReviewedChange) {
+export async function examineChangedDatabases(cluster: OpenCluster, change: ReviewedChange) {
   let linted = change.linted || undefined;
   const forecasts: Forecast[] = [];
   for (const given of change.forecasts) {

@@ -18,7 +18,7 @@ import { readServerFacts } from '../explain/read-facts.ts';
 import { isDatabase, isSet } from './plan/workload-kinds.ts';
 import { runsAsPlainProcesses } from '../explain/plan/pods/plain-processes.ts';
 
-export interface Member {
+export interface AppliedMember {
   readonly name: string;
   /** Undefined if the set has no headless Service. */
   readonly dnsName: string | undefined;
@@ -28,7 +28,10 @@ export interface Member {
 }
 
 /** The members of a set, or of the sets of a database. Empty for other objects. */
-export async function readMembers(client: Client, owner: KubernetesObject): Promise<Member[]> {
+export async function readMembers(
+  client: Client,
+  owner: KubernetesObject,
+): Promise<AppliedMember[]> {
   if (!isSet(owner) && !isDatabase(owner)) return [];
   const namespace = namespaceOf(owner);
   const sets = isSet(owner)

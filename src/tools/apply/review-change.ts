@@ -10,7 +10,7 @@ import { lintLiveChange } from '../lint/render/lint-in-cluster.ts';
 import { fatesAfterScaling, type ScaleChange } from '../objects/plan/claim-fates.ts';
 import { mayHoldData, reviewData, uncheckedText, type DataReview } from '../objects/review-data.ts';
 import { DATA_NOT_ON_PVC_TAG } from '../stops/plan/stop-losses.ts';
-import { examineDatabases } from './examine-databases.ts';
+import { examineChangedDatabases } from './examine-databases.ts';
 import { otherWarningsOf } from './review.ts';
 import { isBuiltIn } from '../../core/api/meta/built-in.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
@@ -117,7 +117,7 @@ async function examine(given: OpenCluster, change: ObjectChange, options: Change
   const linted = foreseen?.refusal
     ? undefined
     : await lintLiveChange(client, change).catch(onFailure);
-  const { forecasts, remarks } = await examineDatabases(given, {
+  const { forecasts, remarks } = await examineChangedDatabases(given, {
     forecasts: foreseen ? [foreseen] : [],
     linted,
   });

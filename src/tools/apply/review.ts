@@ -7,7 +7,7 @@ import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import { withRepeatedReads } from '../../core/client/repeated-reads.ts';
 import { forecast, type Forecast, type ForecastOptions } from '../explain/forecast.ts';
 import { lintApply } from '../lint/render/lint-in-cluster.ts';
-import { examineDatabases } from './examine-databases.ts';
+import { examineChangedDatabases } from './examine-databases.ts';
 import { isDatabase, isWorkloadOrVolume } from './plan/workload-kinds.ts';
 import type { ObjectMessage } from './plan/lint-remarks.ts';
 import { findRefused, type ForecastManifest, type RefusedManifest } from './refused-manifests.ts';
@@ -47,7 +47,7 @@ export async function reviewApply(
   if (refused.length > 0)
     return { forecasts: foreseen, refused, losses: [], unchecked: [], warnings: [] };
   const linted = await lintApply(manifests, { cluster, accepted: [] }).catch(onUnfinished);
-  const { forecasts, remarks: ofLint } = await examineDatabases(given, {
+  const { forecasts, remarks: ofLint } = await examineChangedDatabases(given, {
     forecasts: foreseen,
     linted,
   });

@@ -311,7 +311,7 @@ export interface PlannedObject {
 }
 
 /** What a button does. `value` is what the user has typed or chosen. */
-export interface Action {
+export interface DashboardAction {
   readonly type: ActionType;
   readonly target: Ref;
   readonly value?: string;
@@ -438,11 +438,11 @@ export interface Topics {
   /** The output is in base64. */
   readonly shell: Topic<Ref & { readonly container: string }, string, ShellInput>;
   readonly yaml: Topic<Ref & { readonly asManifest: boolean }, string>;
-  readonly check: Topic<Action, readonly PlannedObject[]>;
-  readonly refusal: Topic<Action, string | null>;
-  readonly preview: Topic<Action, ActionPreview>;
+  readonly check: Topic<DashboardAction, readonly PlannedObject[]>;
+  readonly refusal: Topic<DashboardAction, string | null>;
+  readonly preview: Topic<DashboardAction, ActionPreview>;
   /** What the commands print. */
-  readonly run: Topic<Action, string>;
+  readonly run: Topic<DashboardAction, string>;
   readonly lesson: Topic<Nothing, LessonView>;
   readonly prepare: Topic<{ readonly id: string }, never>;
   readonly experiment: Topic<

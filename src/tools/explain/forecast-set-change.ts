@@ -28,7 +28,7 @@ import type { SetChange } from './plan/forecast/stored-change.ts';
 import { objectsNeededBy } from './plan/forecast/missing-config.ts';
 import { notesOnDividedSet, notesOnElection } from './plan/kinds/divided-notes.ts';
 import { setWithRunningSpec } from '../../core/api/ordinal/running-spec.ts';
-import { membersOf } from '../../statefulset/controller/plan/observed-set.ts';
+import { memberPodsOf } from '../../statefulset/controller/plan/observed-set.ts';
 import { readRoles } from './read-facts.ts';
 import { readExistence } from './read-needed-objects.ts';
 import { writeForecast, type WriteStep } from './written.ts';
@@ -134,7 +134,7 @@ async function stallOf(
   if (!live || before?.kind !== 'OrdinalSet') return undefined;
   const { client, facts } = context;
   const set = { ...wanted, status: live.status };
-  const edited = { set, pods: membersOf(before, facts.pods), options: facts.options };
+  const edited = { set, pods: memberPodsOf(before, facts.pods), options: facts.options };
   // OS-607: the dry run with which the controller checks the new pods.
   const stall = await refusalOf(before, edited, { placeOf: () => ({ name: '', client }) });
   if (stall?.reason === 'UpdateRefused') return stall;

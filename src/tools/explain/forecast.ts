@@ -20,7 +20,7 @@ import { immutableChanges } from './plan/forecast/workarounds.ts';
 import type { ClusterFacts } from './plan/facts.ts';
 import { KindFinder, type ServedKind } from '../../core/client/kind-finder.ts';
 import { unservedKindMessage } from '../../core/api/unserved-kind.ts';
-import { readFacts, readMemberFacts } from './read-facts.ts';
+import { readClusterFacts, readMemberFacts } from './read-facts.ts';
 import {
   asRecreated,
   locateManifest,
@@ -240,7 +240,7 @@ async function forecastEffects(
     const note = `do not delete the set, because the new one would be rejected too: ${obstacle}`;
     if (obstacle !== undefined) return obstacle === refusal ? known : { ...known, notes: [note] };
   }
-  const { facts } = await readFacts({ client, namespace, nowMs, forPodsToCome: true });
+  const { facts } = await readClusterFacts({ client, namespace, nowMs, forPodsToCome: true });
   const change = {
     live,
     wanted: refusal === undefined ? wanted : asRecreated(placed, nowMs),

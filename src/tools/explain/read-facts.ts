@@ -44,7 +44,7 @@ export interface ReadContext {
 }
 
 /** Returns the facts and the forbidden resources. Throws StatusError if pods are forbidden. */
-export async function readFacts(
+export async function readClusterFacts(
   context: ReadContext,
 ): Promise<{ facts: ClusterFacts; unread: readonly string[] }> {
   const { client, namespace, nowMs, forPodsToCome } = context;

@@ -29,7 +29,7 @@ import type { ExplainedKind } from './plan/explain-any.ts';
 import { objectsNeededForUndo } from './plan/sets/undo-step.ts';
 import { isFull } from './plan/volumes/explain-full-volume.ts';
 import type { ClusterFacts } from './plan/facts.ts';
-import { readFacts, readRoles, readServerFacts, unlessForbidden } from './read-facts.ts';
+import { readClusterFacts, readRoles, readServerFacts, unlessForbidden } from './read-facts.ts';
 import { readClaimUsage } from './read-claim-usage.ts';
 import { readDataOutside } from '../stops/read-databases.ts';
 import { readExistence } from './read-needed-objects.ts';
@@ -73,7 +73,7 @@ export async function readFactsForKind(question: FactsRequest): Promise<FactsRes
   };
   const isWanted = (pod: Pod) => name !== undefined && nameOf(pod).startsWith(name);
   const [base, plain, ordinal, lists] = await Promise.all([
-    readFacts({ client, namespace, nowMs, isWanted }),
+    readClusterFacts({ client, namespace, nowMs, isWanted }),
     read(
       statefulSets,
       'OrdinalSet',

@@ -15,10 +15,10 @@ import { namespaces } from '../../core/api/resources.ts';
 import { fieldOwners, withFieldOwners } from '../backup/format/field-owners.ts';
 import { withoutClusterFields } from '../backup/objects/stored-objects.ts';
 import { objectCreator } from '../backup/restore/objects/create-objects.ts';
-import { readObjects } from '../backup/objects/read-objects.ts';
+import { readSetObjects } from '../backup/objects/read-objects.ts';
 import { withoutNodePorts } from '../backup/objects/renamed-objects.ts';
 import { restoreSteps } from '../backup/restore/objects/restore-order.ts';
-import { lastRevisionOf, updateHelmHistory } from './helm-history.ts';
+import { lastHelmRevisionOf, updateHelmHistory } from './helm-history.ts';
 import type { PreMoveState } from './plan/pre-move-state.ts';
 import type { MoveEndpoints } from './survey.ts';
 
@@ -38,7 +38,7 @@ export async function createTargetObjects(
     .create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: name.namespace } })
     // A user who may not create namespaces may still use this one.
     .catch(ignoring((error) => isAlreadyExists(error) || isForbidden(error)));
-  const present = await readObjects(to.client, name);
+  const present = await readSetObjects(to.client, name);
   const maker = objectCreator(to.client);
   const isRelease = isReleaseRecordOf(survey.source.set);
   // If the user has installed the chart at the target, the two histories must not be mixed.
@@ -47,7 +47,7 @@ export async function createTargetObjects(
   const records = survey.objects.filter(isRelease);
   const recordsThere = present.filter(isRelease);
   const isInstalled = !isOurSet && survey.target.set !== undefined && recordsThere.length > 0;
-  const isAhead = lastRevisionOf(recordsThere) > lastRevisionOf(records);
+  const isAhead = lastHelmRevisionOf(recordsThere) > lastHelmRevisionOf(records);
   const hasOwnRelease = isInstalled || isAhead;
   if (isAhead && records.length > 0)
     warn(`the Helm release has later revisions in ${to.name}, so its history there is kept`);

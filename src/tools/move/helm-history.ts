@@ -7,7 +7,7 @@ import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
 import { configApiOf } from './compare-configs.ts';
 import type { MoveCluster } from './site.ts';
 
-export const lastRevisionOf = (records: readonly KubernetesObject[]) =>
+export const lastHelmRevisionOf = (records: readonly KubernetesObject[]) =>
   Math.max(0, ...records.map(({ metadata }) => Number(metadata.labels?.['version']) || 0));
 
 /** `records` are those of the source cluster, and `present` those that the target had already. */

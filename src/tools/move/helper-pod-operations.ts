@@ -9,7 +9,7 @@ import { pods } from '../../core/api/resources.ts';
 import { assert } from '../../core/base/pure/assert.ts';
 import { examineVolumeAt } from '../../core/volume-copy/examine-volume.ts';
 import { type WritablePath, writable } from '../../core/volume-guard/plan/reason.ts';
-import { mountsOf } from '../backup/objects/claim-users.ts';
+import { mountRequestsOf } from '../backup/objects/claim-users.ts';
 import type { SetName } from '../backup/objects/set-name.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
@@ -114,7 +114,7 @@ function helperRequests({ clusterOf, set }: HelperPodOptions) {
     };
     const common = (role: Role) => ({
       namespace: set.namespace,
-      volumes: mountAll(mountsOf(claims), { readOnly: role === 'send' }),
+      volumes: mountAll(mountRequestsOf(claims), { readOnly: role === 'send' }),
       labels: { [COPIES_FOR_LABEL]: markOf(set), [ROLE]: role },
       memoryLimit: MEMORY_LIMIT,
       findUser,

@@ -22,7 +22,7 @@ const RENEWAL_MS = 500;
 const DURATION_SECONDS = 3;
 const POLL_MS = 250;
 
-export interface LockOptions {
+export interface MoveLockOptions {
   readonly mover: string;
   readonly clock: Clock;
   readonly signal: AbortSignal;
@@ -34,7 +34,7 @@ export const moveBusyError = ({ name }: SetName) =>
   });
 
 /** Returns a function that releases the lock. Throws OrdinalError `ORD_MOVE_BUSY`. */
-export async function lock(site: MoveCluster, set: SetName, options: LockOptions) {
+export async function lock(site: MoveCluster, set: SetName, options: MoveLockOptions) {
   const { mover, clock, signal } = options;
   const api = site.client.resource(leases);
   const name = { namespace: set.namespace, name: `${set.name}-ordinal-move` };

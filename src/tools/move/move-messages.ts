@@ -15,7 +15,7 @@ export const reversedMove = (set: AnySet) =>
   });
 
 /** The commands in the advice select the cluster that it is about. */
-export function refusalOf(
+export function moveRefusalError(
   { message, action, side }: Extract<MoveStep, { type: 'refuse' }>,
   sites: Readonly<Record<MoveSide, MoveCluster>>,
 ): OrdinalError {

@@ -15,7 +15,7 @@ import { seededRandom } from '../../core/base/random.ts';
 import { createClient } from '../../core/client/create-client.ts';
 import { createFakeApi } from '../../core/client/testing/fake-api.ts';
 import { move } from './move.ts';
-import { placeholderFor } from './plan/placeholders.ts';
+import { placeholderPodFor } from './plan/placeholders.ts';
 import { specForRunning } from './plan/shape.ts';
 import { setWith } from './plan/views.fixture.ts';
 import type { PodOperations } from './pod-operations.ts';
@@ -80,7 +80,7 @@ test.each<[string, Partial<MoveRecord>]>([
       await changeSet(site, home, {
         annotations: { [MOVE_ANNOTATION]: record, [MOVE_OWNER_ANNOTATION]: 'successor' },
       });
-      await site.client.resource(pods).create(placeholderFor(home, 0));
+      await site.client.resource(pods).create(placeholderPodFor(home, 0));
     });
     expect(outcome).toMatchObject({ error: { code: 'ORD_MOVE_BUSY' }, pods: ['web-0'] });
   },

@@ -22,7 +22,7 @@ import { finishMove, finishMoveAtSource, releaseBudgetAndClaims } from './finish
 import { protectClaims } from './keep-claims.ts';
 import { moveBusyError, lock } from './lock.ts';
 import { drainBlockingBudget } from './plan/new-objects.ts';
-import { nextStep } from './plan/next-step.ts';
+import { nextMoveStep } from './plan/next-step.ts';
 import type { Transfer, MoveStep, MoveView } from './plan/view.ts';
 import {
   annotationOf,
@@ -34,7 +34,7 @@ import {
   membersOnSide,
 } from '../../core/api/ordinal/move-record.ts';
 import { runningOrdinalsOf, podNameOf } from '../../core/api/ordinal/members.ts';
-import { placeholderFor } from './plan/placeholders.ts';
+import { placeholderPodFor } from './plan/placeholders.ts';
 import { patchOfFields, overriddenFieldsPatch } from './plan/shape.ts';
 import {
   changeSet,
@@ -50,7 +50,7 @@ import {
   type MoveState,
   type MoveInProgress,
 } from './move-state.ts';
-import { refusalOf, reversedMove, warnOfConfigs } from './move-messages.ts';
+import { moveRefusalError, reversedMove, warnOfConfigs } from './move-messages.ts';
 import { surveyClusters } from './survey.ts';
 import { MovePoller } from './waiter.ts';
 
@@ -273,9 +273,9 @@ class Mover {
       refusedPlaceholders: this.#refusedPlaceholders,
       cannotKeepClaims: this.#cannotKeepClaims,
     };
-    const step = nextStep(view, mayMove ? goal : undefined, progress);
+    const step = nextMoveStep(view, mayMove ? goal : undefined, progress);
     if (step.type === 'rest') return true;
-    if (step.type === 'refuse') throw refusalOf(step, sites);
+    if (step.type === 'refuse') throw moveRefusalError(step, sites);
     if (UNCONDITIONAL_STEPS.has(step.type)) await assertSetUnchanged(sites.home, sets.home);
     if (step.type === 'wait') await this.#waiter.pause(step.what, { isUrgent: !!record.stopped });
     else if (step.type === 'hand-over') await this.#handOver(situation, step);
@@ -322,7 +322,7 @@ class Mover {
     view: MoveView,
     { side, ordinal }: { side: MoveSide; ordinal: number },
   ): Promise<void> {
-    const pod = placeholderFor(view[side].set, ordinal);
+    const pod = placeholderPodFor(view[side].set, ordinal);
     this.carrier.doubt();
     try {
       await sites[side].client.resource(pods).create(pod);

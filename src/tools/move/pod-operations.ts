@@ -1,7 +1,7 @@
 // The operations that a move performs inside pods. The simulation replaces them.
 import type { PersistentVolumeClaim } from '../../core/api/generated/types.ts';
 import type { PassResult } from '../../core/volume-copy/agent/frames.ts';
-import type { Member } from '../../core/volume-copy/plan/member.ts';
+import type { MemberBlueprint } from '../../core/volume-copy/plan/member.ts';
 import type { EmptinessResult } from '../../core/volume-guard/plan/judge-emptiness.ts';
 import type { LossReason } from '../../core/volume-guard/plan/reason.ts';
 import type { HookRun } from '../../core/workload/run-hook.ts';
@@ -11,7 +11,7 @@ import type { MoveCluster } from './site.ts';
 export interface CopyEndpoint {
   readonly site: MoveCluster;
   /** The member as that side's set defines it. */
-  readonly member: Member;
+  readonly member: MemberBlueprint;
   /** False for a member that is offline. */
   readonly isActive: boolean;
 }

@@ -11,7 +11,7 @@ import { annotationOf, hasMovedGate, MOVED_FROM } from '../../core/api/ordinal/m
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { storageClasses } from '../../core/api/resources.ts';
 import { membershipOf } from '../backup/members/membership.ts';
-import { readObjects } from '../backup/objects/read-objects.ts';
+import { readSetObjects } from '../backup/objects/read-objects.ts';
 import type { SetName } from '../backup/objects/set-name.ts';
 import { isSet, setObjects, overrideVariantsOf } from '../backup/objects/set-objects.ts';
 import { listAll } from '../../core/client/list-all.ts';
@@ -57,7 +57,7 @@ export async function surveyClusters(route: MoveEndpoints, set: AnySet): Promise
   const otherKind = { kind: name.kind === 'OrdinalSet' ? 'StatefulSet' : 'OrdinalSet' };
   const [source, all, scalers, exported] = await Promise.all([
     readSideView(from, set),
-    readObjects(from.client, name),
+    readSetObjects(from.client, name),
     visible(from, autoscalers, namespace),
     Promise.all([from, to].map((site) => visible(site, serviceExports, namespace))),
   ]);

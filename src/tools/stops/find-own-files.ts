@@ -9,7 +9,7 @@ import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import { mountAll, outputOf, withHelper } from '../../core/volume-copy/helper-job.ts';
 import type { HelperPodRequirements, Shell } from '../../core/volume-copy/helper-job.ts';
 import type { OperationContext } from '../../core/volume-copy/operation-context.ts';
-import type { Member } from '../../core/volume-copy/plan/member.ts';
+import type { MemberBlueprint } from '../../core/volume-copy/plan/member.ts';
 import { runningUserOf } from '../../core/volume-copy/running-user.ts';
 import { trySecondMount } from '../../core/volume-copy/second-mount.ts';
 import type { DataOutside } from '../catalog/plan/data/data-outside.ts';
@@ -20,7 +20,7 @@ import type { PodWithDataOutside } from './plan/stop-losses.ts';
 
 interface PodSearch {
   readonly pod: Pod;
-  readonly member: Member;
+  readonly member: MemberBlueprint;
   readonly claims: readonly PersistentVolumeClaim[];
   readonly helper?: HelperPodRequirements;
 }

@@ -28,7 +28,7 @@ import type { Client } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
 import { poll } from '../../core/client/poll.ts';
 import type { OperationContext } from '../../core/volume-copy/operation-context.ts';
-import type { Member } from '../../core/volume-copy/plan/member.ts';
+import type { MemberBlueprint } from '../../core/volume-copy/plan/member.ts';
 import { volumeOfClaim } from '../../core/volume-guard/guard.ts';
 import { nextPodOf } from '../../statefulset/controller/plan/next-pod.ts';
 import { nodeObstacle } from './plan/next-pod.ts';
@@ -37,7 +37,7 @@ import type { StopFacts } from './plan/stop-facts.ts';
 export interface RunningMember {
   /** Absent for the pod of any other workload. */
   readonly set?: AnySet | undefined;
-  readonly member: Member & { readonly pod: Pod };
+  readonly member: MemberBlueprint & { readonly pod: Pod };
   /** The PVCs that the next pod gets with their present volumes. */
   readonly claims: readonly PersistentVolumeClaim[];
 }

@@ -9,7 +9,7 @@ import {
 } from '../../../operators/mongodb/member-report.ts';
 import { mongodbs } from '../../../operators/mongodb/mongodb-kind.ts';
 import { hostOf } from '../../../operators/mongodb/names.ts';
-import { buildService, buildSet } from '../../../operators/mongodb/objects.ts';
+import { buildService, buildMongodbSet } from '../../../operators/mongodb/objects.ts';
 import { LATEST_VARIANT } from '../../../operators/mongodb/pod-template.ts';
 import { commandRunnerFor, type RunCommand } from '../../../operators/mongodb/session.ts';
 import { atMember, newNamespace, type World } from './world.ts';
@@ -32,7 +32,7 @@ async function bareMembers(world: World) {
   await client.resource(services).create({ apiVersion: 'v1', kind: 'Service', ...service });
   await client
     .resource(ordinalSets)
-    .create(buildSet(mongodb, { ordinals: [0, 1, 2], variant: LATEST_VARIANT }));
+    .create(buildMongodbSet(mongodb, { ordinals: [0, 1, 2], variant: LATEST_VARIANT }));
   const at = <T>(ordinal: number, act: (run: RunCommand) => Promise<T>, key = KEY) =>
     atMember(world, { namespace, pod: `bare-${ordinal}`, login: [key] }, act);
   const becomes = (ordinal: number, state: string) =>

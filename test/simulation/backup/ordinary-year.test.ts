@@ -12,7 +12,7 @@ import {
   type State,
 } from '../../../src/tools/backup/testing/nightly-location.ts';
 import { smallerVolumeWarnings } from '../../../src/tools/backup/retention/backup-age.ts';
-import { planRelease } from '../../../src/tools/backup/retention/many-holds.ts';
+import { planHoldRelease } from '../../../src/tools/backup/retention/many-holds.ts';
 import { overdueBackups } from '../../../src/tools/backup/retention/overdue-backups.ts';
 import type { RetentionPolicy } from '../../../src/tools/backup/retention/retention.ts';
 import { selectForAgeCheck } from '../../../src/tools/backup/retention/select-listed.ts';
@@ -149,7 +149,7 @@ test('a pattern releases no namespace that is still backed up, and the advice ta
   location.contents.set('shop-live', ofSize(0));
   for (const number of [1, 2, 3, 4, 5]) await night('shop-live', `shop-pr-${number}`);
   expect(location.remarks.at(-1)).toMatch(/5 backups are held.*-n 'shop-pr-\*'$/s);
-  expect(planRelease(location.backups, 'shop-*').spared).toEqual(['shop-live']);
+  expect(planHoldRelease(location.backups, 'shop-*').spared).toEqual(['shop-live']);
   expect(location.release('shop-live')).toEqual(['shop-live']);
 });
 

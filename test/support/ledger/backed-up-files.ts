@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { OrdinalError } from '../../../src/core/base/errors.ts';
 import { operationContextOf } from '../../../src/core/volume-copy/operation-context.ts';
-import { openFiles, type FileSource } from '../../../src/tools/backup/files/backup-files.ts';
+import { openFiles, type OpenFilesOptions } from '../../../src/tools/backup/files/backup-files.ts';
 import { extractFiles } from '../../../src/tools/backup/files/extract-files.ts';
 import { openLocation } from '../../../src/tools/backup/storage/open-location.ts';
 import { countedFile, filesIn, type CountedFiles } from './data-ledger.ts';
@@ -27,7 +27,7 @@ function unlessRefused(error: unknown): undefined {
   return undefined;
 }
 
-async function filesOf(source: FileSource): Promise<CountedFiles> {
+async function filesOf(source: OpenFilesOptions): Promise<CountedFiles> {
   const links: string[] = [];
   // `PVC`, or `NAMESPACE/PVC` in a backup of several namespaces.
   const roots = new Set<string>();

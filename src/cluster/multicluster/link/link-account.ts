@@ -9,7 +9,7 @@ import {
   isProtectedNamespace,
   SCOPE_ANNOTATION,
   scopeOf,
-  scopeText,
+  linkScopeText,
 } from '../../../core/api/multicluster/link-scope.ts';
 import { setsRoleName, type LinkScope } from '../../../core/api/multicluster/link-scope.ts';
 import {
@@ -104,7 +104,7 @@ export async function createLinkAccount(
   const engine = await readBinding(client, ENGINE);
   // The local controller needs the same permissions, for sets that span both clusters.
   const subjects = [{ kind: 'ServiceAccount', namespace, name: own }, ...(engine?.subjects ?? [])];
-  const scoped = { annotations: { [SCOPE_ANNOTATION]: scopeText(scope) } };
+  const scoped = { annotations: { [SCOPE_ANNOTATION]: linkScopeText(scope) } };
   const link = await apply(
     clusterRoleBindings,
     { roleRef: roleRef('ClusterRole'), subjects },

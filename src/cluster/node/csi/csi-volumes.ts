@@ -31,7 +31,7 @@ import {
   type SecretAndTokenSources,
 } from './driver-calls.ts';
 import type { CsiDriver } from './plugin-registry.ts';
-import { VolumeRecords, type VolumeRecord } from './volume-records.ts';
+import { VolumeRecords, type CsiVolumeRecord } from './volume-records.ts';
 
 export interface CsiVolumesOptions extends SecretAndTokenSources {
   readonly nodeName: string;
@@ -54,7 +54,7 @@ export interface PublishedVolume {
   readonly isDevice: boolean;
 }
 
-type PlacedVolume = Pick<VolumeRecord, 'name' | 'lifecycle' | 'isBlock'> & CsiIdentity;
+type PlacedVolume = Pick<CsiVolumeRecord, 'name' | 'lifecycle' | 'isBlock'> & CsiIdentity;
 
 const DEVICES = `${PLUGINS}/kubernetes.io/csi/volumeDevices`;
 
@@ -154,7 +154,7 @@ export class CsiVolumes {
     if (wasAttached) await this.#options.reportInUse();
   }
 
-  async #release(record: VolumeRecord): Promise<void> {
+  async #release(record: CsiVolumeRecord): Promise<void> {
     const { volumeHandle: volumeId, podUid } = record;
     const driver = this.#driver(record.driver);
     const { stagingTargetPath, targetPath } = this.#places(podUid, record, driver);

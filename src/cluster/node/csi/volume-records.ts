@@ -18,7 +18,7 @@ interface VolumeData {
   readonly isBlock?: boolean;
 }
 
-export interface VolumeRecord extends CsiIdentity {
+export interface CsiVolumeRecord extends CsiIdentity {
   readonly podUid: string;
   readonly name: string;
   readonly attachmentID: string;
@@ -31,23 +31,23 @@ const DATA_FILE = 'vol_data.json';
 
 export class VolumeRecords {
   readonly #podsDirectory: string;
-  #recalled: Promise<VolumeRecord[]> | undefined;
+  #recalled: Promise<CsiVolumeRecord[]> | undefined;
 
   constructor(podsDirectory: string) {
     this.#podsDirectory = podsDirectory;
   }
 
   /** Includes the records from before a restart. */
-  all(): Promise<VolumeRecord[]> {
+  all(): Promise<CsiVolumeRecord[]> {
     return (this.#recalled ??= this.#recall());
   }
 
-  async ofPod(podUid: string): Promise<VolumeRecord[]> {
+  async ofPod(podUid: string): Promise<CsiVolumeRecord[]> {
     return (await this.all()).filter((record) => record.podUid === podUid);
   }
 
   /** The directory at which the driver mounts the volume. */
-  mountPath({ podUid, name }: Pick<VolumeRecord, 'podUid' | 'name'>): string {
+  mountPath({ podUid, name }: Pick<CsiVolumeRecord, 'podUid' | 'name'>): string {
     return join(this.#directory(podUid, name), 'mount');
   }
 
@@ -75,7 +75,7 @@ export class VolumeRecords {
   }
 
   /** Deletes the record. Call this after the driver has unpublished the volume. */
-  async remove(record: VolumeRecord): Promise<void> {
+  async remove(record: CsiVolumeRecord): Promise<void> {
     // Never delete recursively, because the volume may still be mounted.
     await rmdir(this.mountPath(record)).catch(() => {});
     const directory = this.#directory(record.podUid, record.name);
@@ -89,8 +89,8 @@ export class VolumeRecords {
     return join(this.#podsDirectory, podUid, 'volumes', CSI_VOLUMES, name);
   }
 
-  async #recall(): Promise<VolumeRecord[]> {
-    const records: VolumeRecord[] = [];
+  async #recall(): Promise<CsiVolumeRecord[]> {
+    const records: CsiVolumeRecord[] = [];
     for (const podUid of await readdir(this.#podsDirectory).catch(() => [])) {
       const directory = join(this.#podsDirectory, podUid, 'volumes', CSI_VOLUMES);
       for (const name of await readdir(directory).catch(() => [])) {

@@ -7,7 +7,7 @@ import type {
 } from '../../../core/api/generated/types.ts';
 import { TERMINATION_BY_KUBELET } from '../../../core/api/core/node/node-shutdown.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
-import { hasStarted } from './pod-phase.ts';
+import { hasRegularContainerStarted } from './pod-phase.ts';
 import type { PodPhase } from './pod-phase.ts';
 import { isSidecar } from './pod-snapshot.ts';
 import type { PodFailure } from './pod-snapshot.ts';
@@ -62,7 +62,7 @@ function unreadyVerdict(reason: string, what: string, names: readonly string[]):
 function initialized({ spec, phase, initStatuses, statuses }: ConditionsInput): Verdict {
   const containers = spec.initContainers ?? [];
   if (phase === 'Succeeded') return { status: 'True', reason: 'PodCompleted' };
-  if (hasStarted(statuses)) return TRUE;
+  if (hasRegularContainerStarted(statuses)) return TRUE;
   const incomplete = containers.filter((container) => {
     const status = initStatuses.find(({ name }) => name === container.name);
     return isSidecar(container) ? status?.started !== true : status?.ready !== true;

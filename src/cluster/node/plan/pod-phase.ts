@@ -34,7 +34,7 @@ function count(statuses: readonly ContainerStatus[]): Counts {
 }
 
 /** True if any regular container has ever run. */
-export function hasStarted(statuses: readonly ContainerStatus[]): boolean {
+export function hasRegularContainerStarted(statuses: readonly ContainerStatus[]): boolean {
   return statuses.some(
     ({ state, lastState }) =>
       state?.running !== undefined ||
@@ -74,10 +74,10 @@ function initialization({ spec, initStatuses, statuses, ended }: PhaseInput): {
     const status = initStatuses.find(({ name }) => name === container.name);
     if (isSidecar(container)) {
       const down = status?.started !== true && status?.state?.terminated === undefined;
-      if (down && !hasStarted(statuses)) pending = true;
+      if (down && !hasRegularContainerStarted(statuses)) pending = true;
     } else {
       const state = status === undefined ? 'pending' : initState(status);
-      if (state === 'pending' && !hasStarted(statuses)) pending = true;
+      if (state === 'pending' && !hasRegularContainerStarted(statuses)) pending = true;
       if (state === 'failed' && status && (ended || isOver(spec, status))) failed = true;
     }
   }

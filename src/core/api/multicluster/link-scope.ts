@@ -11,7 +11,7 @@ export type LinkScope = 'all' | readonly string[];
  */
 export const SCOPE_ANNOTATION = 'ordinal.dev/link-namespaces';
 
-export const scopeText = (scope: LinkScope) => (scope === 'all' ? '*' : scope.join(','));
+export const linkScopeText = (scope: LinkScope) => (scope === 'all' ? '*' : scope.join(','));
 
 export function scopeOf(binding: ClusterRoleBinding | undefined): LinkScope | undefined {
   const text = binding?.metadata.annotations?.[SCOPE_ANNOTATION];

@@ -10,7 +10,7 @@ import type {
 } from '../generated/types.ts';
 import type { Causes } from '../core/field-rules.ts';
 import { isBlank, oneOf, portNumber, portNumberOrName } from '../core/field-rules.ts';
-import { isWithin, parsesAsCidr, validateCidr } from '../core/service/ip-validation.ts';
+import { isStrictSubnet, parsesAsCidr, validateCidr } from '../core/service/ip-validation.ts';
 import { cidrWarnings } from '../core/service/ip-warnings.ts';
 import {
   subdomainName,
@@ -181,7 +181,7 @@ function validateIpBlock(
   for (const [index, exception] of except.entries()) {
     const at = path.child('except').index(index);
     addAll(causes, validateCidr(exception, at, known));
-    if (parsesAsCidr(exception) && !isWithin(exception, cidr)) {
+    if (parsesAsCidr(exception) && !isStrictSubnet(exception, cidr)) {
       causes.push(invalidValue(at, exception, 'must be a strict subset of `cidr`'));
     }
   }

@@ -7,7 +7,7 @@ import {
   all,
   each,
   entryOf,
-  isSet,
+  isNotNull,
   linesOf,
   listOf,
   mapOf,
@@ -27,7 +27,7 @@ const namesOf = (templates: string) => `${templates}.map(t, ${textOf('t', 'metad
 const annotationOf = (object: string, key: string) =>
   entryOf(mapOf(`dyn(${object})`, 'metadata.annotations'), `'${key}'`);
 const hasSource = (claim: string) =>
-  `${isSet(claim, 'spec.dataSource')} || ${isSet(claim, 'spec.dataSourceRef')}`;
+  `${isNotNull(claim, 'spec.dataSource')} || ${isNotNull(claim, 'spec.dataSourceRef')}`;
 
 /** Each mount as a list of its volume's name and its folder, such as `['data', '/var/db/']`. */
 function mountsOf({ pod }: Parts): string {
@@ -48,8 +48,8 @@ function mountsOf({ pod }: Parts): string {
  * Without the list in the status, the templates that the members run with are assumed to have PVCs.
  */
 const WITH_CLAIMS =
-  `${isSet(STATUS, 'claimTemplatesWithPVCs')} ? ${listOf(STATUS, 'claimTemplatesWithPVCs')} : ` +
-  `${isSet(STATUS, 'accepted')} ? ${namesOf(templatesOf(mapOf(STATUS, 'accepted.spec')))} : variables.oldNames`;
+  `${isNotNull(STATUS, 'claimTemplatesWithPVCs')} ? ${listOf(STATUS, 'claimTemplatesWithPVCs')} : ` +
+  `${isNotNull(STATUS, 'accepted')} ? ${namesOf(templatesOf(mapOf(STATUS, 'accepted.spec')))} : variables.oldNames`;
 
 /** The volumes that are mounted in the place of the dropped template `d`. */
 const IN_PLACE =

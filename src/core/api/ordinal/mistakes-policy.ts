@@ -10,7 +10,7 @@ import {
   all,
   each,
   entryOf,
-  isSet,
+  isNotNull,
   listOf,
   mapOf,
   NEW,
@@ -98,7 +98,7 @@ function missingVolumes(parts: Parts): string {
         return each(
           listOf('c', list),
           'm',
-          when(`${isSet('m', 'name')} && !(${isDeclared})`, text(message)),
+          when(`${isNotNull('m', 'name')} && !(${isDeclared})`, text(message)),
         );
       }),
     ),
@@ -178,7 +178,7 @@ function valuesBesideSources(path: string): string {
   return each(
     listOf('c', 'env'),
     'e',
-    when(`${isSet('e', 'valueFrom')} && ${textOf('e', 'value')} != ''`, text(message)),
+    when(`${isNotNull('e', 'valueFrom')} && ${textOf('e', 'value')} != ''`, text(message)),
   );
 }
 
@@ -186,7 +186,7 @@ function unusedRollingUpdate({ spec }: Parts): string {
   const strategy = mapOf(spec, 'updateStrategy');
   const message = `spec.updateStrategy.rollingUpdate: Forbidden: not allowed with the type <<${strategy}.type>>; set it to null to remove it`;
   return when(
-    `${isSet(strategy, 'rollingUpdate')} && ${textOf(strategy, 'type')} in ['OnDelete', 'Recreate']`,
+    `${isNotNull(strategy, 'rollingUpdate')} && ${textOf(strategy, 'type')} in ['OnDelete', 'Recreate']`,
     text(message),
   );
 }

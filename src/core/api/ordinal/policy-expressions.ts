@@ -23,7 +23,7 @@ const valueOf = (parent: string, path: string) =>
       parent,
     );
 
-export const isSet = (parent: string, path: string) => `(${valueOf(parent, path)} != null)`;
+export const isNotNull = (parent: string, path: string) => `(${valueOf(parent, path)} != null)`;
 export const listOf = (parent: string, path: string) => orElse(valueOf(parent, path), '[]');
 export const mapOf = (parent: string, path: string) => orElse(valueOf(parent, path), '{}');
 export const textOf = (parent: string, path: string) => orElse(valueOf(parent, path), "''");

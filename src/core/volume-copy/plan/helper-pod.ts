@@ -10,7 +10,7 @@ import type {
   SELinuxOptions,
 } from '../../api/generated/types.ts';
 import { helperResources, type NamespaceLimits } from './helper-resources.ts';
-import { seLinuxOptionsOf, type Member, type UserIds } from './member.ts';
+import { seLinuxOptionsOf, type MemberBlueprint, type UserIds } from './member.ts';
 import { PLACED_AS_MEMBER_LABEL, placementOf, schedulingLabelsOf } from './placement.ts';
 import { termAgainstReplacementPod, type Placement } from './placement.ts';
 import {
@@ -36,7 +36,7 @@ export const isReadWriteOncePod = ({ spec }: PersistentVolumeClaim) =>
   spec?.accessModes?.includes('ReadWriteOncePod') === true;
 
 export interface HelperPodRequest {
-  readonly member: Member;
+  readonly member: MemberBlueprint;
   readonly placement: Placement;
   readonly volumes: readonly HelperVolume[];
   readonly container: Required<Pick<Container, 'name' | 'image' | 'command'>>;
@@ -106,7 +106,10 @@ export function helperPod(request: HelperPodRequest, settings: HelperSettings): 
  * once for each pod, and Linux refuses to mount one device both read-only and read-write. So the
  * helper requests the same mode as the member, and relies on a read-only volumeMount instead.
  */
-function isReadOnlyForDriver({ claim, readOnly, isRaw }: HelperVolume, member: Member): boolean {
+function isReadOnlyForDriver(
+  { claim, readOnly, isRaw }: HelperVolume,
+  member: MemberBlueprint,
+): boolean {
   const { volumes = [] } = member.pod?.spec ?? member.template.spec ?? {};
   const own = volumes.find((one) => one.persistentVolumeClaim?.claimName === claim);
   return !!readOnly && !!(isRaw || own?.persistentVolumeClaim?.readOnly);

@@ -7,7 +7,7 @@ import { podNameOf } from '../../api/ordinal/members.ts';
 export const POD_NAME_LABEL = 'statefulset.kubernetes.io/pod-name';
 export const POD_INDEX_LABEL = 'apps.kubernetes.io/pod-index';
 
-export interface Member {
+export interface MemberBlueprint {
   /** The name of the member's pod, or of the object that has its template. */
   readonly name: string;
   readonly template: PodTemplateSpec;
@@ -21,7 +21,7 @@ export interface UserIds {
 }
 
 /** The member of an ordinal, with its overrides and identity labels. */
-export function memberOf(set: AnySet, ordinal: number, pod?: Pod): Member {
+export function memberOf(set: AnySet, ordinal: number, pod?: Pod): MemberBlueprint {
   const name = podNameOf(set, ordinal);
   const { metadata, spec } = memberTemplate(set, ordinal, set.spec?.template ?? {});
   const labels = { ...metadata?.labels, [POD_NAME_LABEL]: name, [POD_INDEX_LABEL]: `${ordinal}` };
@@ -29,7 +29,7 @@ export function memberOf(set: AnySet, ordinal: number, pod?: Pod): Member {
 }
 
 /** The first container that mounts a PVC. Injected sidecars are not in the template. */
-export function dataContainerOf({ template: { spec } }: Member): Container | undefined {
+export function dataContainerOf({ template: { spec } }: MemberBlueprint): Container | undefined {
   const others = (spec?.volumes ?? []).filter((volume) => !volume.persistentVolumeClaim);
   // The pod template does not list the volumes of `volumeClaimTemplates`, so a mount counts as a
   // PVC unless it names another type of volume.
@@ -43,7 +43,7 @@ export function dataContainerOf({ template: { spec } }: Member): Container | und
  * Returns the UID and GID that the member runs as. Each is undefined if the API does not show it,
  * because it comes from the image.
  */
-export function userOf(member: Member): UserIds {
+export function userOf(member: MemberBlueprint): UserIds {
   const name = dataContainerOf(member)?.name;
   const spec = member.pod?.spec ?? member.template.spec;
   const own = spec?.containers.find((container) => container.name === name)?.securityContext;
@@ -55,7 +55,7 @@ export function userOf(member: Member): UserIds {
 }
 
 /** The options that apply to the member's data container. Its own replace those of the pod. */
-export function seLinuxOptionsOf(member: Member): SELinuxOptions | undefined {
+export function seLinuxOptionsOf(member: MemberBlueprint): SELinuxOptions | undefined {
   const name = dataContainerOf(member)?.name;
   const spec = member.pod?.spec ?? member.template.spec;
   const own = spec?.containers.find((container) => container.name === name)?.securityContext;

@@ -1,7 +1,7 @@
 // Where a helper pod runs. With `WaitForFirstConsumer` the first pod of a volume decides its node
 // or zone, so a helper that fills new volumes must be scheduled exactly as the member will be.
 import type { LabelSelector, PodAffinityTerm, PodSpec } from '../../api/generated/types.ts';
-import type { Member } from './member.ts';
+import type { MemberBlueprint } from './member.ts';
 
 /**
  * - `as-member`: the member does not run, and the helper takes its place.
@@ -22,7 +22,7 @@ export const OUTGOING_LABEL = 'ordinal.dev/outgoing';
 
 const SPREAD_KEYS = ['topology.kubernetes.io/zone', 'kubernetes.io/hostname'];
 
-export function placementOf(member: Member, placement: Placement): Partial<PodSpec> {
+export function placementOf(member: MemberBlueprint, placement: Placement): Partial<PodSpec> {
   const spec: Partial<PodSpec> = member.template.spec ?? {};
   const { tolerations = [], priorityClassName, schedulerName, runtimeClassName } = spec;
   const node = member.pod?.spec?.nodeName;
@@ -87,7 +87,7 @@ interface Constraint {
  * these labels to be spread like the members. Services may select the same labels, so the labels
  * are removed once all helpers have a node.
  */
-export function schedulingLabelsOf({ template }: Member): Labels {
+export function schedulingLabelsOf({ template }: MemberBlueprint): Labels {
   const { affinity, topologySpreadConstraints = [] } = template.spec ?? {};
   const terms = [affinity?.podAffinity, affinity?.podAntiAffinity].flatMap((rules) => [
     ...(rules?.requiredDuringSchedulingIgnoredDuringExecution ?? []),
@@ -126,7 +126,7 @@ export function termAgainstReplacementPod(selector: LabelSelector): PodAffinityT
  * Returns the member without its scheduling constraints and resource requests, for a cluster that
  * cannot meet them.
  */
-export function withoutPlacement(member: Member): Member {
+export function withoutPlacement(member: MemberBlueprint): MemberBlueprint {
   const { containers = [], tolerations, securityContext, volumes } = member.template.spec ?? {};
   const { imagePullSecrets, serviceAccountName, hostUsers } = member.template.spec ?? {};
   const spec = {

@@ -8,7 +8,7 @@ import { errorMessage } from '../../../core/base/errors.ts';
 import { createController } from '../../../core/client/controller.ts';
 import {
   contextsOf,
-  type ObservedObjects,
+  type ObjectsInCluster,
   type ClusterObservation,
   type UnreachableCluster,
 } from '../plan/divided/observation.ts';
@@ -137,7 +137,7 @@ async function look(
   const set = kind.read(own.set);
   const asked = new Set([self, ...others]);
   if (!contextsOf(set, set.status?.division).every((one) => asked.has(one))) return undefined;
-  const seen = new Map<string, ObservedObjects>([[self, own]]);
+  const seen = new Map<string, ObjectsInCluster>([[self, own]]);
   const silent = new Map<string, UnreachableCluster>();
   for (const [at, answer] of answers.entries()) {
     if ('cause' in answer) silent.set(others[at] as string, answer);

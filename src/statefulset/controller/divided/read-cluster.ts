@@ -6,14 +6,14 @@ import { type AnySet, ordinalSets } from '../../../core/api/ordinal/any-set.ts';
 import { persistentVolumeClaims, podDisruptionBudgets, pods } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { listAll } from '../../../core/client/list-all.ts';
-import type { ObservedObjects } from '../plan/divided/observation.ts';
+import type { ObjectsInCluster } from '../plan/divided/observation.ts';
 import { parsePodName, POD_NAME_LABEL } from '../plan/identity.ts';
 
 /**
  * Reads the PDBs first and the set last, so that the set that drives decisions is never older than
  * the pods.
  */
-export async function readCluster(client: Client, key: string): Promise<ObservedObjects> {
+export async function readCluster(client: Client, key: string): Promise<ObjectsInCluster> {
   const place = splitKey(key);
   const { namespace, name } = place;
   const budgets = await readBudgets(client, place);
@@ -45,7 +45,7 @@ async function readBudgets(client: Client, place: { namespace: string; name: str
 }
 
 /** A combined version that changes when any observed object changes. */
-export function combinedVersionOf(seen: ReadonlyMap<string, ObservedObjects>): string {
+export function combinedVersionOf(seen: ReadonlyMap<string, ObjectsInCluster>): string {
   const objects = [...seen.values()].flatMap((one) => [one.set, one.budgets, one.pods, one.claims]);
   return objects
     .flat()

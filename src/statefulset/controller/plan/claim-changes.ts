@@ -15,7 +15,10 @@ import type { ClaimChanges, Snapshot } from './snapshot.ts';
 import { withGrownSize } from './volumes/grown-size.ts';
 
 /** The existing claims of an ordinal, in template order. */
-export function claimsOf({ set, claim }: Snapshot, ordinal: number): PersistentVolumeClaim[] {
+export function claimsOfOrdinal(
+  { set, claim }: Snapshot,
+  ordinal: number,
+): PersistentVolumeClaim[] {
   return claimNames(set, ordinal)
     .map(claim)
     .filter((found) => found !== undefined);
@@ -30,7 +33,9 @@ export function staleClaim(
   { podName, ordinal }: Member,
 ): PersistentVolumeClaim | undefined {
   const owner = { name: podName, uid: '', ordinal };
-  return claimsOf(snapshot, ordinal).find((found) => blocksCreation(snapshot.set, found, owner));
+  return claimsOfOrdinal(snapshot, ordinal).find((found) =>
+    blocksCreation(snapshot.set, found, owner),
+  );
 }
 
 /**

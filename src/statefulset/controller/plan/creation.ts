@@ -1,6 +1,6 @@
 // Collects the decisions of step 1 (create-missing.ts) into its tasks and waits.
 import { isPending } from '../../../core/workload/plan/pod-state.ts';
-import { claimsOf } from './claim-changes.ts';
+import { claimsOfOrdinal } from './claim-changes.ts';
 import { firstIndexFromOrdinal, type FoundMembers } from './find-members.ts';
 import type { Member, MemberDecision } from './member.ts';
 import { isOrdered, executionOrderOf } from './ordinals.ts';
@@ -102,5 +102,5 @@ function waitsAbove(
 }
 
 function unboundClaimWaits(snapshot: Snapshot, { pod, ordinal }: Member): readonly Wait[] {
-  return pod && isPending(pod) ? waitsForUnboundClaims(claimsOf(snapshot, ordinal)) : [];
+  return pod && isPending(pod) ? waitsForUnboundClaims(claimsOfOrdinal(snapshot, ordinal)) : [];
 }

@@ -26,7 +26,7 @@ export interface Member {
   readonly isSettled: boolean;
 }
 
-export function memberOf(
+export function memberFromPod(
   snapshot: Snapshot,
   facts: PodSummary,
   { specKey, isAvailable, revision }: { specKey: string; isAvailable: boolean; revision: string },

@@ -49,7 +49,7 @@ export function revisionForNewPod(
  * The pod to create: template, identity, claim volumes and owner (SS-101 … SS-112, SS-205). It
  * shares the frozen parts of the template.
  */
-export function buildPod(set: AnySet, ordinal: number, revision: ControllerRevision): Pod {
+export function buildMemberPod(set: AnySet, ordinal: number, revision: ControllerRevision): Pod {
   const name = podNameOf(set, ordinal);
   const template = memberTemplate(set, ordinal, templateAtRevision(set, revision));
   const { labels, finalizers } = template.metadata ?? {};

@@ -6,7 +6,7 @@ import { reportedStall } from '../../../core/api/ordinal/accepted-spec.ts';
 import { isStoppedOrStarting, type AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { findMembers } from './find-members.ts';
 import { revisionOf } from './identity.ts';
-import { membersOf, plannedSet, revisionsOf, withSetDefaults } from './observed-set.ts';
+import { memberPodsOf, plannedSet, snapshotRevisionsOf, withSetDefaults } from './observed-set.ts';
 import type { ObservedObjects } from './observed-set.ts';
 import { newPodOf } from './ordinalset-members.ts';
 import type { Snapshot } from './snapshot.ts';
@@ -26,8 +26,8 @@ export function nextPodOf(
   if (!set || isStoppedOrStarting(set)) return pod;
   const snapshot: Snapshot = {
     set,
-    revisions: revisionsOf(set, observed),
-    pods: membersOf(set, observed.pods).filter((other) => nameOf(other) !== nameOf(pod)),
+    revisions: snapshotRevisionsOf(set, observed),
+    pods: memberPodsOf(set, observed.pods).filter((other) => nameOf(other) !== nameOf(pod)),
     claim: (name) => observed.claims?.find((claim) => nameOf(claim) === name),
     nowMs: observed.nowMs,
     options: OPTIONS,

@@ -54,7 +54,7 @@ export function plannedSet(
   if (!stall) return set;
   const accepted = lastAcceptedSpec(set, {
     revisions: sortRevisions((facts.revisions ?? []).filter((one) => isControlledBy(one, set))),
-    pods: membersOf(set, facts.pods),
+    pods: memberPodsOf(set, facts.pods),
     claim: (name) => facts.claims?.find((claim) => nameOf(claim) === name),
     read: withSetDefaults,
     faultsOf,
@@ -63,7 +63,7 @@ export function plannedSet(
 }
 
 /** The set's pods, and the orphans that it is about to adopt. */
-export function membersOf(set: AnySet, pods: readonly Pod[]): Pod[] {
+export function memberPodsOf(set: AnySet, pods: readonly Pod[]): Pod[] {
   const selector = parsedSelector(set.spec?.selector);
   return pods.filter((pod) => {
     const owner = controllerOf(pod);
@@ -73,7 +73,10 @@ export function membersOf(set: AnySet, pods: readonly Pod[]): Pod[] {
 }
 
 /** Without the list of revisions, each has the name from the status and the set's template. */
-export function revisionsOf(set: AnySet, { revisions }: ObservedObjects): Snapshot['revisions'] {
+export function snapshotRevisionsOf(
+  set: AnySet,
+  { revisions }: ObservedObjects,
+): Snapshot['revisions'] {
   const collisionCount = set.status?.collisionCount ?? 0;
   if (!revisions) {
     const named = (name = '') => ({ ...nameless(set), metadata: { name } });

@@ -9,7 +9,7 @@ import { isLeaving } from './membership/hooks.ts';
 import { joinCall, planJoining } from './membership/join.ts';
 import { leaveFailure, withLeavingMark } from './membership/leave.ts';
 import { planLeaving } from './membership/wanted-again.ts';
-import { buildPod, revisionForNewPod } from './new-pod.ts';
+import { buildMemberPod, revisionForNewPod } from './new-pod.ts';
 import { mayPassBlocker } from './rollout/down-members.ts';
 import { withHeldBackMark } from './rollout/held-back.ts';
 import { cannotRun } from './rollout/pod-health.ts';
@@ -71,7 +71,7 @@ export function newPodOf(
 ): Pod {
   const { set, revisions } = snapshot;
   const revision = downMembers?.kept.get(ordinal) ?? revisionForNewPod(set, ordinal, revisions);
-  const pod = withHeldBackMark(snapshot, buildPod(set, ordinal, revision), revision);
+  const pod = withHeldBackMark(snapshot, buildMemberPod(set, ordinal, revision), revision);
   return withGuard(snapshot, withLeavingMark(snapshot, pod));
 }
 

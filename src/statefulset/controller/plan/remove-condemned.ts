@@ -24,7 +24,7 @@ import {
   podWaitKey,
   podWait,
   setWaitKey,
-  targetOf,
+  waitTargetOf,
   type Blocker,
 } from './waits/waits.ts';
 import { failsToStart } from './rollout/failed-revision.ts';
@@ -72,7 +72,7 @@ function planHighest(snapshot: Snapshot, found: FoundMembers): ScaleDown {
   const [highest, ...others] = condemned;
   if (!highest) return { tasks: [], waits: [], blocker: undefined };
   const wait = scaleDownWait(snapshot, highest, found) ?? removalWait(snapshot, members, highest);
-  const gone = targetOf('HigherCondemned', podWaitKey(nameOf(highest)));
+  const gone = waitTargetOf('HigherCondemned', podWaitKey(nameOf(highest)));
   const blocker: Blocker = { waitsFor: gone, sinceMs: wait?.sinceMs };
   const behind = condemnedWaits(others, 'HigherCondemned', blocker);
   if (wait) return { tasks: [], waits: [wait, ...behind], blocker };
@@ -86,7 +86,7 @@ function planTogether(snapshot: Snapshot, { condemned, members }: FoundMembers):
   const takeOvers = now.map((pod) => removalWait(snapshot, members, pod));
   const tasks = now.filter((_, at) => !takeOvers[at]).map((pod) => deletion(snapshot, pod));
   const going = condemned.filter(isTerminating).map((pod) => podWait(snapshot, pod));
-  const gone = first && targetOf('HigherCondemned', podWaitKey(nameOf(first)));
+  const gone = first && waitTargetOf('HigherCondemned', podWaitKey(nameOf(first)));
   const behind = gone ? { waitsFor: gone, sinceMs: undefined } : undefined;
   const waits = [
     ...[...going, ...takeOvers].filter((wait) => wait !== undefined),

@@ -7,7 +7,7 @@ import type {
   PodDisruptionBudget,
 } from '../../../core/api/generated/types.ts';
 import type { AnySet, AnySetStatus, SetHook } from '../../../core/api/ordinal/any-set.ts';
-import type { Member } from '../../../core/volume-copy/plan/member.ts';
+import type { MemberBlueprint } from '../../../core/volume-copy/plan/member.ts';
 import type { GateName } from './waits/gates.ts';
 
 /** Feature gates and version that change decisions. */
@@ -118,7 +118,7 @@ export interface ClaimMigration {
   readonly step: 'reserve' | 'check' | 'copy' | 'hand-over' | 'finish' | 'abandon';
   /** The desired PVC after the migration. */
   readonly claim: PersistentVolumeClaim;
-  readonly member: Member;
+  readonly member: MemberBlueprint;
   /**
    * The member's other PVCs. The new volume must be reachable from the same nodes as their volumes.
    */

@@ -5,7 +5,11 @@ import { isForbidden, isNotFound } from '../../../core/api/meta/status-error.ts'
 import { statefulSets } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { Lister } from '../../../core/client/informer.ts';
-import { nameCollisionsOf, sharedClaims, type NameCollision } from '../plan/volumes/same-claims.ts';
+import {
+  nameCollisionsOf,
+  claimCollisionMessage,
+  type NameCollision,
+} from '../plan/volumes/same-claims.ts';
 
 export interface ClaimNamesOptions {
   readonly client: Client;
@@ -32,7 +36,7 @@ export class ClaimNameConflicts {
     if (this.#alone.get(keyOf(set)) === version) return undefined;
     for (const collision of collisions) {
       for (const other of await this.#named(namespaceOf(set), collision)) {
-        const fault = sharedClaims(set, collision, other);
+        const fault = claimCollisionMessage(set, collision, other);
         if (fault !== undefined) return fault;
       }
     }

@@ -17,7 +17,7 @@ import type { RunInPod } from '../../../core/workload/run-hook.ts';
 import { assert } from '../../../core/base/pure/assert.ts';
 import { DeadlineError, withinDeadline } from '../../../core/client/abort.ts';
 import { mountedClaim } from '../plan/claims.ts';
-import { withRequestedSize, sizeOf } from '../plan/volumes/claim-size.ts';
+import { withRequestedSize, requestedSizeOf } from '../plan/volumes/claim-size.ts';
 import {
   fullerLevelOf,
   usedPercentOf,
@@ -224,7 +224,7 @@ export class VolumeWatcher {
     if (!claim || !growth) return;
     const size = expandedSizeFor(claim, level, growth);
     if (size === undefined) return;
-    const before = sizeOf(claim);
+    const before = requestedSizeOf(claim);
     const fill = level.isOfInodes
       ? `uses ${usedPercentOf(level)} % of its inodes`
       : `is ${usedPercentOf(level)} % full`;

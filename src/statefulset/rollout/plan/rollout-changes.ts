@@ -60,7 +60,10 @@ export function undoPatch(set: AnySet, revision: ControllerRevision): SetPatch {
 }
 
 /** The revisions of the set, oldest first. */
-export function historyOf(set: AnySet, all: readonly ControllerRevision[]): ControllerRevision[] {
+export function revisionHistoryOf(
+  set: AnySet,
+  all: readonly ControllerRevision[],
+): ControllerRevision[] {
   return sortRevisions(all.filter((revision) => isControlledBy(revision, set)));
 }
 

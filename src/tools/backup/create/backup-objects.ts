@@ -19,7 +19,7 @@ import {
   readSetNeighbours,
   readEverything,
   readNamespace,
-  readRelease,
+  readReleaseObjects,
   type ReadObjects,
 } from '../objects/read-objects.ts';
 import { readRollouts } from '../objects/rollouts.ts';
@@ -153,7 +153,7 @@ function oversizedLeftOut(sets: readonly AnySet[], named: SetName | undefined): 
 async function readFor(cluster: OpenCluster, named: SetName | undefined): Promise<ReadObjects> {
   const { client } = cluster;
   if (!named) return await readEverything(cluster);
-  if (named.kind === 'Helm release') return await readRelease(client, named);
+  if (named.kind === 'Helm release') return await readReleaseObjects(client, named);
   const isNamespace = named.kind === 'Namespace' && !named.custom;
   return await (isNamespace ? readNamespace(client, named.name) : readSetNeighbours(client, named));
 }

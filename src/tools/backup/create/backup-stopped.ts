@@ -20,10 +20,10 @@ import {
 import { obstacleToStop, CannotRestart, wouldLoseDatabase } from './ask-to-stop.ts';
 import { followLeadership, LeaderChanged, type Leadership } from './leadership.ts';
 import {
-  applicationsOf,
+  groupByApplication,
   inCopyOrder,
   warningsOf,
-  type Application,
+  type BackedUpApplication,
   type SetMember,
 } from './plan-copies.ts';
 import { refuseUnstoppable } from './plan-stop.ts';
@@ -54,8 +54,8 @@ export async function backUpWithoutSnapshots(
 ): Promise<void> {
   const { claims, objects, output, onFailure, hooks, databases, outages } = backup;
   const users = await currentUsers(cluster, backup, claims);
-  const claimsOf = ({ members }: Application) => members.flatMap((member) => member.claims);
-  const stoppable = applicationsOf(users).filter((application) => {
+  const claimsOf = ({ members }: BackedUpApplication) => members.flatMap((member) => member.claims);
+  const stoppable = groupByApplication(users).filter((application) => {
     try {
       for (const { set, member } of application.members) refuseUnstoppable(set, member);
       return true;
@@ -93,7 +93,7 @@ async function currentUsers(
 }
 
 interface ApplicationBackup {
-  readonly application: Application;
+  readonly application: BackedUpApplication;
   readonly backup: NamespaceBackup;
 }
 

@@ -12,7 +12,7 @@ import { runningUserOf } from '../../../core/volume-copy/running-user.ts';
 import { HelperLost } from '../../../core/volume-copy/start-again.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { lookForAnyFile } from '../../stops/find-any-file.ts';
-import { mountsOf, podsUsing, type ClaimUser } from '../objects/claim-users.ts';
+import { mountRequestsOf, podsUsing, type ClaimUser } from '../objects/claim-users.ts';
 import { listPods } from '../objects/list-pods.ts';
 import { isTemporaryObject } from '../objects/stored-objects.ts';
 import { withHooks } from './backup-hooks.ts';
@@ -43,7 +43,7 @@ function readerOf(cluster: OpenCluster, { member, claims, output }: DirectCopy):
     namespace: namespaceOf(claims[0] ?? {}),
     member,
     placement: 'beside-member',
-    volumes: mountAll(mountsOf(claims), { readOnly: true }),
+    volumes: mountAll(mountRequestsOf(claims), { readOnly: true }),
     findUser: () => (user ??= runningUserOf(cluster, member)),
   };
 }

@@ -50,15 +50,16 @@ export function workloadOfUser(
   };
 }
 
-export const serversOf = ({ pod, known }: PodWithClaims) => serversIn(podWorkloadOf(pod), known);
+export const databaseServersOf = ({ pod, known }: PodWithClaims) =>
+  serversIn(podWorkloadOf(pod), known);
 
 /** A server that always writes files has them elsewhere if the PVCs are empty. */
 const hasWritingServer = (user: PodWithClaims) =>
-  serversOf(user).some(({ database }) => database.files?.alwaysWrites);
+  databaseServersOf(user).some(({ database }) => database.files?.alwaysWrites);
 
 function hasLateWriter(user: PodWithClaims): boolean {
   const names = user.claims.map(nameOf);
-  return serversOf(user).some(
+  return databaseServersOf(user).some(
     (server) => savesOnStop(server) && mountedClaimsOf(server).some((name) => names.includes(name)),
   );
 }
@@ -98,7 +99,7 @@ export function emptyVolumeWarnings(
 }
 
 const hasServerOutside = (user: PodWithClaims) =>
-  hasWritingServer(user) || serversOf(user).some((server) => dataOutsidePvc(server));
+  hasWritingServer(user) || databaseServersOf(user).some((server) => dataOutsidePvc(server));
 
 function warningOf(title: string, users: readonly CopiedUser[]): string {
   const names = users.flatMap(({ claims }) => claims.map(nameOf)).toSorted();

@@ -7,7 +7,7 @@ import type { WatchHandler } from '../../../core/client/transport.ts';
 import { POD_NAME_LABEL } from '../../../core/volume-copy/plan/member.ts';
 import { findLeaders } from './find-leaders.ts';
 import { followLeadership, LeaderChanged } from './leadership.ts';
-import { applicationsOf, inCopyOrder, warningsOf } from './plan-copies.ts';
+import { groupByApplication, inCopyOrder, warningsOf } from './plan-copies.ts';
 
 type Labels = Record<string, string>;
 
@@ -72,7 +72,7 @@ it('copies the leader last, and warns if there is none', () => {
   const users = podsOf({}, {}, {}).map((pod) => {
     return { set, member: { name: nameOf(pod), template: {}, pod }, claims: [], isActive: true };
   });
-  const [application] = applicationsOf(users);
+  const [application] = groupByApplication(users);
   const order = inCopyOrder(application!.members, ['db-1']).map(({ member }) => member.name);
   expect(order).toEqual(['db-2', 'db-0', 'db-1']);
   expect(warningsOf(application!, ['db-1'])).toHaveLength(1);

@@ -10,7 +10,7 @@ import { containerStatusOf, correctionOf, whereText } from '../../stops/plan/los
 import type { LeftOutItem } from '../format/backup-format.ts';
 import type { VolumeMeasure } from '../format/volume-record.ts';
 import { isExcluded } from '../plan/excluded-claims.ts';
-import { isSeenEmpty, serversOf, type CopiedUser } from './empty-volumes.ts';
+import { isSeenEmpty, databaseServersOf, type CopiedUser } from './empty-volumes.ts';
 
 export function absenceText(outside: DataOutside): string {
   const what = outside.directory.content === 'files' ? 'the database' : 'a part of the database';
@@ -39,7 +39,7 @@ export function absentByMeasure(
   measures: ReadonlyMap<string, VolumeMeasure>,
 ): LeftOutItem[] {
   if (copy.isAccepted) return [];
-  return serversOf(copy).flatMap((server) => {
+  return databaseServersOf(copy).flatMap((server) => {
     const own = ownClaimsOf(server, copy.claims);
     if (!containerStatusOf(copy.pod, server.container)?.ready || !mustHaveFiles(server)) return [];
     if (!own.every((claim) => isSeenEmpty(claim, copy, measures))) return [];

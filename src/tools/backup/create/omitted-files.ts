@@ -3,7 +3,7 @@
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { isBlock, LOCAL_PROVISIONER } from '../../../core/api/storage/volume-disk.ts';
-import { driverOf } from './snapshot-classes.ts';
+import { claimProvisionerOf } from './snapshot-classes.ts';
 import { hasSegments, type PreviousBackup } from '../format/volume-index.ts';
 import { reliableCtimeBefore } from './volume-segments.ts';
 
@@ -21,7 +21,7 @@ export async function omissionCutoff(
   if (!earlier || !(earlier.createdMs > 0)) return undefined;
   for (const claim of claims.filter((one) => !isBlock(one))) {
     const volume = { namespace: namespaceOf(claim), claim: nameOf(claim) };
-    if (driverOf(claim) !== LOCAL_PROVISIONER) return undefined;
+    if (claimProvisionerOf(claim) !== LOCAL_PROVISIONER) return undefined;
     if (!(await hasSegments(earlier, volume))) return undefined;
   }
   return reliableCtimeBefore(earlier.createdMs);

@@ -7,7 +7,7 @@ import {
   sha256,
   type VolumeName,
 } from '../format/backup-format.ts';
-import type { BackupDraft, StoredFile } from '../storage/backup-location.ts';
+import type { BackupDraft, BackupFileReference } from '../storage/backup-location.ts';
 import type { Encryption } from '../format/encryption.ts';
 import { PartCutter } from '../format/part-cutter.ts';
 import type { PreviousBackup, EarlierSegment, Fingerprint } from '../format/volume-index.ts';
@@ -54,7 +54,7 @@ export class PartWriter {
   readonly damaged = new Set<string>();
   readonly #source: PartSource;
   readonly #output: PartWriterOptions;
-  readonly #earlierParts: ReadonlyMap<string, StoredFile>;
+  readonly #earlierParts: ReadonlyMap<string, BackupFileReference>;
   readonly #cutter = new PartCutter();
   readonly #running = new Set<Promise<void>>();
   /** The digest of each part, once it is stored. */
@@ -147,7 +147,7 @@ export class PartWriter {
     });
   }
 
-  async #reuse(index: number, from: StoredFile): Promise<boolean> {
+  async #reuse(index: number, from: BackupFileReference): Promise<boolean> {
     if (this.damaged.has(from.file)) return false;
     const isReused = await this.#output.draft.reuse(this.#fileOf(index), from);
     if (isReused) this.#digests[index] = from.digest;

@@ -7,13 +7,13 @@ import type { ClaimUser } from '../objects/claim-users.ts';
 export type SetMember = ClaimUser & { readonly set: AnySet };
 
 /** A set, or all sets of an operator's object: some operators create a set for each member. */
-export interface Application {
+export interface BackedUpApplication {
   readonly title: string;
   readonly sets: readonly AnySet[];
   readonly members: readonly SetMember[];
 }
 
-export function applicationsOf(users: readonly ClaimUser[]): Application[] {
+export function groupByApplication(users: readonly ClaimUser[]): BackedUpApplication[] {
   const members = users.filter((user): user is SetMember => user.set !== undefined);
   return [...new Set(members.map(titleOf))].map((title) => {
     const own = members.filter((member) => titleOf(member) === title);
@@ -37,7 +37,7 @@ export function claimsOfSameApplications(
   users: readonly ClaimUser[],
 ): PersistentVolumeClaim[] {
   const groups = [
-    ...applicationsOf(users).map(({ members }) => members.flatMap(({ claims }) => claims)),
+    ...groupByApplication(users).map(({ members }) => members.flatMap(({ claims }) => claims)),
     ...users.filter(({ set }) => !set).map(({ claims }) => claims),
   ];
   return groups.filter((claims) => claims.some((claim) => some.includes(claim))).flat();
@@ -55,7 +55,10 @@ export function inCopyOrder(
   return members.toReversed().toSorted((one, other) => rankOf(one) - rankOf(other));
 }
 
-export function warningsOf({ title, members }: Application, leaders: readonly string[]): string[] {
+export function warningsOf(
+  { title, members }: BackedUpApplication,
+  leaders: readonly string[],
+): string[] {
   if (members.length < 2) return [];
   const warnings = [
     `warning: the volumes of ${title} are not from one moment: its members are copied one after the other`,

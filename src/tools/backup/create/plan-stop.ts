@@ -9,14 +9,14 @@ import { matches } from '../../../core/api/meta/labels.ts';
 import { isControlledBy, keyOf, nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
-import type { Member } from '../../../core/volume-copy/plan/member.ts';
+import type { MemberBlueprint } from '../../../core/volume-copy/plan/member.ts';
 import { parsedSelector } from '../../../core/workload/plan/selector.ts';
 import { isUp, MIN_READY_MS } from '../../../core/workload/plan/working-pods.ts';
 import { othersOf, selectsPod, staysUnready } from '../../stops/plan/other-members.ts';
 import { reasonsAgainstStop } from '../../stops/plan/stop-reasons.ts';
 
 /** Without a readiness probe, a pod in a crash loop is ready for a moment after each restart. */
-export const isSteadilyReady = (pod: Pod, nowMs: number) =>
+export const isReadyWithoutCrashLoop = (pod: Pod, nowMs: number) =>
   isUp(pod) &&
   !pod.status?.containerStatuses?.some(
     ({ restartCount, state }) =>
@@ -52,7 +52,7 @@ export function isLeaderPod({ spec }: AnySet, { metadata }: Pod): boolean {
 }
 
 /** Throws OrdinalError `ORD_BACKUP_STOP` if no wait would make it safe to stop the member. */
-export function refuseUnstoppable(set: AnySet, { name, template, pod }: Member): void {
+export function refuseUnstoppable(set: AnySet, { name, template, pod }: MemberBlueprint): void {
   const refuse = (reason: string, action: string) => {
     const message = `cannot stop ${name} of ${set.kind} ${keyOf(set)} for the backup: ${reason}`;
     throw new OrdinalError('ORD_BACKUP_STOP', message, { action });

@@ -77,7 +77,7 @@ export function snapshotClasses(client: Client): SnapshotClasses {
 }
 
 /** Undefined for a PVC whose volume was not provisioned dynamically. */
-export const driverOf = ({ metadata }: PersistentVolumeClaim): string | undefined =>
+export const claimProvisionerOf = ({ metadata }: PersistentVolumeClaim): string | undefined =>
   metadata.annotations?.[STORAGE_PROVISIONER];
 
 const NO_DRIVER = '';
@@ -87,7 +87,7 @@ const NO_DRIVER = '';
  * driver that it was migrated to, which takes no snapshot of it.
  */
 async function snapshotDriverOf(client: Client, claim: PersistentVolumeClaim) {
-  const named = driverOf(claim);
+  const named = claimProvisionerOf(claim);
   if (named === LOCAL_PROVISIONER || (named && !claim.spec?.volumeName)) return named;
   return (await driverOfVolume(client, claim)) ?? named;
 }

@@ -10,7 +10,7 @@ import type {
 import type { LeasedJob } from '../../../core/volume-copy/leased-job.ts';
 import { runningUserOf } from '../../../core/volume-copy/running-user.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
-import { mountsOf, type ClaimUser } from '../objects/claim-users.ts';
+import { mountRequestsOf, type ClaimUser } from '../objects/claim-users.ts';
 
 /** The name of a PVC that the helper of this Job mounts. */
 export const snapshotClaimName = (job: string, at: number) => `${job}-${at}`;
@@ -71,7 +71,7 @@ export class SnapshotReaderPods {
   #create(user: ClaimUser): Promise<Helper> {
     const { owner } = this.#job;
     const name = `${owner.name}-${this.#count++}`;
-    const copies = mountsOf(user.claims).map((mount, at) => ({
+    const copies = mountRequestsOf(user.claims).map((mount, at) => ({
       ...mount,
       claim: snapshotClaimName(name, at),
     }));

@@ -35,7 +35,7 @@ import type { Client } from '../../../core/client/client.ts';
 import { pollUntilDefined } from '../../../core/client/poll.ts';
 import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { setContentPolicyDelete } from './retained-copies.ts';
-import { driverOf, snapshotClasses, type SnapshotClass } from './snapshot-classes.ts';
+import { claimProvisionerOf, snapshotClasses, type SnapshotClass } from './snapshot-classes.ts';
 
 /** Snapshots of large volumes take their time. */
 const SNAPSHOT_MS_MAX = 24 * 3600 * 1000;
@@ -280,7 +280,7 @@ async function untilReady<T extends AnySnapshot>(
     if (message === undefined || nowMs - (failedMs ?? nowMs) < FINAL_ERROR_MS) return undefined;
     // The error of a third-party CSI driver is not final: the request is retried, and the error is
     // cleared if a retry succeeds.
-    const isFinal = driverOf(claim) === LOCAL_PROVISIONER || MISCONFIGURED.test(message);
+    const isFinal = claimProvisionerOf(claim) === LOCAL_PROVISIONER || MISCONFIGURED.test(message);
     if (isFinal || nowMs - (failedMs ?? nowMs) > timeoutOf(work)) throw failure(source, message);
     if (!isReported) work.warn(`the snapshot of ${source} is being retried: ${message}`);
     isReported = true;
@@ -315,7 +315,8 @@ export function claimFromSnapshot(
     compareQuantities(parseQuantity(left), parseQuantity(right)) >= 0 ? left : right,
   );
   // Ordinal's own driver mounts a snapshot without copying it. Cloud disks refuse that mode.
-  const accessMode = driverOf(claim) === LOCAL_PROVISIONER ? 'ReadOnlyMany' : 'ReadWriteOnce';
+  const accessMode =
+    claimProvisionerOf(claim) === LOCAL_PROVISIONER ? 'ReadOnlyMany' : 'ReadWriteOnce';
   return {
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',

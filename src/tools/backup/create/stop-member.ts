@@ -18,14 +18,14 @@ import { formatTime } from '../../../core/base/pure/time.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { OUTAGE_MS_MAX } from '../../../core/client/outage.ts';
 import { pollUntilDefined, poll } from '../../../core/client/poll.ts';
-import { POD_NAME_LABEL, type Member } from '../../../core/volume-copy/plan/member.ts';
+import { POD_NAME_LABEL, type MemberBlueprint } from '../../../core/volume-copy/plan/member.ts';
 import { OUTGOING_LABEL } from '../../../core/volume-copy/plan/placement.ts';
 import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { runningOrdinalsOf } from '../../../core/api/ordinal/members.ts';
 import { listPods } from '../objects/list-pods.ts';
 import { LeaderChanged, type Leadership } from './leadership.ts';
-import { isRefusalFinal, unreadyObstacles, isSteadilyReady } from './plan-stop.ts';
+import { isRefusalFinal, unreadyObstacles, isReadyWithoutCrashLoop } from './plan-stop.ts';
 import { othersOf, UNREADY_MS_MAX } from '../../stops/plan/other-members.ts';
 import { reasonsAgainstStop } from '../../stops/plan/stop-reasons.ts';
 
@@ -43,7 +43,7 @@ const WAKE_EVERY_MS = 20_000;
 
 interface Stopping {
   readonly set: AnySet;
-  readonly member: Member;
+  readonly member: MemberBlueprint;
   readonly leadership: Leadership;
 }
 
@@ -131,7 +131,7 @@ export function stoppableMember(
     checkStillStopped,
     wake,
     async awaitReturn(signal = work.signal) {
-      if (!member.pod || !isSteadilyReady(member.pod, startMs)) return;
+      if (!member.pod || !isReadyWithoutCrashLoop(member.pod, startMs)) return;
       let wokenMs = monotonicMs(systemClock);
       const isBack = async () => {
         const pod = await read();

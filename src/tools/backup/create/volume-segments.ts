@@ -22,7 +22,7 @@ const SETTLED_SECONDS = 2;
 export const reliableCtimeBefore = (frozenMs: number) =>
   Math.floor(frozenMs / 1000) - SETTLED_SECONDS;
 
-export interface Segment extends FileSelection {
+export interface VolumeSegment extends FileSelection {
   /** The size of its files. */
   readonly bytes: number;
   /** A digest of names, sizes and modification times. If it differs, the segment has changed. */
@@ -57,7 +57,7 @@ export class SegmentPlanner {
   oldestSeconds = Infinity;
   readonly contents = new ContentsCounter();
   #rest = '';
-  readonly #large: Segment[] = [];
+  readonly #large: VolumeSegment[] = [];
   readonly #small = new SegmentFiller();
   /**
    * The hard-linked files by inode. They are kept together, because tar recognizes hard links only
@@ -72,7 +72,7 @@ export class SegmentPlanner {
   }
 
   /** Directories are in the last segments, so that tar sets their modes and times at the end. */
-  end(): Segment[] {
+  end(): VolumeSegment[] {
     const linked = new SegmentFiller();
     for (const entries of this.#linked.values()) linked.add(entries);
     const all = [...this.#large, ...linked.end(), ...this.#small.end()];
@@ -106,7 +106,7 @@ export class SegmentPlanner {
 
 /** Names decide where a segment ends, so a new or deleted file changes only its own segment. */
 class SegmentFiller {
-  readonly #segments: Segment[] = [];
+  readonly #segments: VolumeSegment[] = [];
   #entries: Entry[] = [];
   #bytes = 0;
 
@@ -118,7 +118,7 @@ class SegmentFiller {
     if (isCut || this.#bytes > 4 * SEGMENT_BYTES) this.end();
   }
 
-  end(): Segment[] {
+  end(): VolumeSegment[] {
     if (this.#entries.length > 0) this.#segments.push(segmentOf(this.#entries));
     this.#entries = [];
     this.#bytes = 0;
@@ -126,7 +126,7 @@ class SegmentFiller {
   }
 }
 
-function segmentOf(entries: readonly Entry[]): Segment {
+function segmentOf(entries: readonly Entry[]): VolumeSegment {
   const joined = (format: (entry: Entry) => string) =>
     Buffer.from(entries.map(format).join(''), 'latin1');
   const digest = (bytes: Buffer) => createHash('sha256').update(bytes).digest('hex');

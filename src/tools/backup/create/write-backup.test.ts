@@ -19,7 +19,7 @@ import type { BackupLocation } from '../storage/backup-location.ts';
 import { openLocation } from '../storage/open-location.ts';
 import { releaseHold } from '../retention/release-hold.ts';
 import { OmittedFileNeeded } from './omitted-files.ts';
-import { listBackups, readBackup, type ReadOptions } from '../format/read-backup.ts';
+import { listBackups, readBackup, type ReadBackupOptions } from '../format/read-backup.ts';
 import { writeBackup, type NewBackup } from './write-backup.ts';
 import { writeVolumes } from './write-volumes.ts';
 import { pruneBackups } from '../retention/prune-backups.ts';
@@ -102,7 +102,7 @@ async function backUp({
   return await writeBackup(rest.to ?? place(), wanted, work);
 }
 
-const read = (options: ReadOptions = {}, scope = 'shop.web') =>
+const read = (options: ReadBackupOptions = {}, scope = 'shop.web') =>
   readBackup({ place: place() }, scope, { client: clusterOf('here').client, ...work, ...options });
 
 const listing = (folder: string) =>
@@ -110,7 +110,7 @@ const listing = (folder: string) =>
     `cd ${folder}; find . -printf '%p %y %m %n %T@ %l\\n' | sort; find . -type f -exec cksum {} + | sort`,
   );
 
-async function expectRestorable(options?: ReadOptions) {
+async function expectRestorable(options?: ReadBackupOptions) {
   sh('rm -rf restored; mkdir restored');
   const backup = await read(options);
   const [volume] = backup.volumes;

@@ -31,11 +31,11 @@ import {
   OBJECTS_FILE,
   OWNERS_FILE,
 } from '../format/backup-format.ts';
-import { RAW_FORMAT, scopeOf, SUMS_FILE, ignoreDamaged } from '../format/backup-format.ts';
+import { RAW_FORMAT, backupScopeOf, SUMS_FILE, ignoreDamaged } from '../format/backup-format.ts';
 import { EXTENDED_FORMAT, isEncrypted } from '../format/backup-format.ts';
 import type { BackupInfo, ClusterIdentity, LeftOutItem } from '../format/backup-format.ts';
 import type { BackupLocation } from '../storage/backup-location.ts';
-import { identityOf, legacyClusterIdOf, originOf } from '../format/cluster-id.ts';
+import { readClusterIdentity, legacyClusterIdOf, clusterOriginOf } from '../format/cluster-id.ts';
 import { openEncryption, type Encryption, type EncryptionOptions } from '../format/encryption.ts';
 import { fieldOwners } from '../format/field-owners.ts';
 import { groupKindOf, isClaim } from '../objects/stored-objects.ts';
@@ -87,14 +87,14 @@ export async function writeBackup(
   const encryption = await encryptionFor(place, wanted);
   const created = new Date(systemClock.now()).toISOString();
   const [here, names] = await Promise.all([
-    identityOf(cluster.client, set?.split('/')[0]),
+    readClusterIdentity(cluster.client, set?.split('/')[0]),
     place.list(),
   ]);
   const name = nextBackupName(created, set, names);
   for (const warning of futureWarnings(names, Date.parse(created))) work.warn(warning);
   const earlier = await findEarlier(
     place,
-    names.filter((one) => one < name && scopeOf(one) === scopeOf(name)),
+    names.filter((one) => one < name && backupScopeOf(one) === backupScopeOf(name)),
     here,
   );
   if (earlier && isEncrypted(earlier.info) && !encryption) {
@@ -104,7 +104,9 @@ export async function writeBackup(
   const draft = await place.create(name, work.warn);
   const written = { bytes: 0, newBytes: 0 };
   const idleWork = new DeferredTasks();
-  const describeEarlier = idleWork.add(() => describeRelatedBackups(place, scopeOf(name), names));
+  const describeEarlier = idleWork.add(() =>
+    describeRelatedBackups(place, backupScopeOf(name), names),
+  );
   idleWork.add(loadYamlWriter);
   const stopChecking = checkWhileWaiting(earlier, idleWork);
   const output = {
@@ -245,7 +247,7 @@ async function findEarlier(
   let found;
   for (const backup of names.toReversed()) {
     const description = await readDescription(place, backup).catch(ignoreDamaged);
-    const isOwn = originOf(description?.info, here) === 'own';
+    const isOwn = clusterOriginOf(description?.info, here) === 'own';
     if (description && (isOwn || !found)) found = { ...description, place, backup };
     if (isOwn) break;
   }

@@ -4,14 +4,14 @@ import { listFiles, prepareSelection } from '../../../core/volume-copy/volume-ar
 import type {
   MountedVolume,
   PreparedSelection,
-  VolumeReader,
+  VolumeReadRequest,
 } from '../../../core/volume-copy/volume-archive.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { OmittedFileNeeded } from './omitted-files.ts';
 import type { PartWriter } from './part-writer.ts';
 import type { EarlierSegment, Fingerprint, IndexedSegment } from '../format/volume-index.ts';
 import type { VolumeContents } from './volume-contents.ts';
-import { SegmentPlanner, reliableCtimeBefore, type Segment } from './volume-segments.ts';
+import { SegmentPlanner, reliableCtimeBefore, type VolumeSegment } from './volume-segments.ts';
 import { repeatIfBroken } from '../../../core/volume-copy/broken-script.ts';
 
 /** The script of the next segment is started when this much of a segment is left to read. */
@@ -34,7 +34,7 @@ export interface VolumeSource {
   readonly omitsUnchangedSince: number | undefined;
 }
 
-interface PlannedSegment extends Omit<Segment, 'stamps'> {
+interface PlannedSegment extends Omit<VolumeSegment, 'stamps'> {
   readonly stamps: string | undefined;
   /** The segment of the last backup that has the same names, sizes and modification times. */
   readonly earlier: EarlierSegment | undefined;
@@ -150,7 +150,7 @@ async function planSegments(source: VolumeSource, work: OperationContext) {
  */
 async function reuseSegment(
   { shell, writer, fingerprint }: VolumeSource,
-  reader: PlannedSegment & VolumeReader,
+  reader: PlannedSegment & VolumeReadRequest,
   work: OperationContext,
 ): Promise<Pick<IndexedSegment, 'content' | 'parts'> | undefined> {
   const { earlier } = reader;

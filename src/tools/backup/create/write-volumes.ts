@@ -8,8 +8,8 @@ import type { OperationContext } from '../../../core/volume-copy/operation-conte
 import { archiveFormatOf } from '../objects/claim-users.ts';
 import { OmittedFileNeeded } from './omitted-files.ts';
 import { PartWriter, type BackupOutput, type PartWriterOptions } from './part-writer.ts';
-import { driverOf } from './snapshot-classes.ts';
-import { indexFile, volumesOf } from '../format/backup-format.ts';
+import { claimProvisionerOf } from './snapshot-classes.ts';
+import { indexFile, volumeFilesOf } from '../format/backup-format.ts';
 import { fingerprinter, readIndex } from '../format/volume-index.ts';
 import {
   listVolume,
@@ -64,7 +64,7 @@ export async function writeVolumes(
     const mounted = { ...packing, ...places[index]! };
     // Only Ordinal's own driver is known to freeze the file system. A third-party snapshot may have
     // a file's new data without its new change time, or the reverse.
-    const frozenMs = driverOf(claim) === LOCAL_PROVISIONER ? snapshotMs : undefined;
+    const frozenMs = claimProvisionerOf(claim) === LOCAL_PROVISIONER ? snapshotMs : undefined;
     const source = {
       shell,
       mounted,
@@ -114,7 +114,7 @@ async function discardArchives(
   claims: readonly PersistentVolumeClaim[],
 ): Promise<void> {
   const keys = new Set(claims.map(keyOf));
-  for (const volume of volumesOf(sums)) {
+  for (const volume of volumeFilesOf(sums)) {
     const key = `${volume.namespace}/${volume.claim}`;
     if (!keys.has(key)) continue;
     for (const file of [...volume.files, indexFile(volume)]) {

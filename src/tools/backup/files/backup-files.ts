@@ -5,7 +5,7 @@ import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts'
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { volumeRecords } from '../create/volume-records.ts';
 import { describeBackups } from '../format/backup-description.ts';
-import { scopeName, scopeOf, type VolumeFiles } from '../format/backup-format.ts';
+import { scopeName, backupScopeOf, type StoredVolumeFiles } from '../format/backup-format.ts';
 import type { DecryptionOptions } from '../format/encryption.ts';
 import { leftOutFor } from '../format/left-out.ts';
 import { readBackup, type ReadBackup } from '../format/read-backup.ts';
@@ -14,7 +14,7 @@ import { openLocation, type OpenedLocation } from '../storage/open-location.ts';
 import { toByteString, isWithin, displayPath, tidyPath } from './file-paths.ts';
 import type { Visitor } from './visit-archive.ts';
 
-export interface FileSource extends DecryptionOptions {
+export interface OpenFilesOptions extends DecryptionOptions {
   readonly from: string;
   /** `sts/web`. Default: all volumes of the backup. */
   readonly set?: string | undefined;
@@ -33,7 +33,10 @@ export interface BackupFiles {
   visit(paths: readonly string[], visitor: Visitor): Promise<string[]>;
 }
 
-export async function openFiles(source: FileSource, work: OperationContext): Promise<BackupFiles> {
+export async function openFiles(
+  source: OpenFilesOptions,
+  work: OperationContext,
+): Promise<BackupFiles> {
   const subject = parseNonSetSubject(source.set ?? '', '');
   if (subject?.kind === CLAIM_SUBJECT) {
     const action = `name its workload, or nothing, and add --path ${subject.name}`;
@@ -55,7 +58,7 @@ export async function openFiles(source: FileSource, work: OperationContext): Pro
     throw new OrdinalError('ORD_BACKUP_WHAT', message);
   }
   const isOfOneNamespace = new Set(volumes.map(({ namespace }) => namespace)).size === 1;
-  const rootOf = ({ namespace, claim, kind }: VolumeFiles) =>
+  const rootOf = ({ namespace, claim, kind }: StoredVolumeFiles) =>
     toByteString(
       `${isOfOneNamespace ? '' : `${namespace}/`}${claim}${kind === 'raw' ? '.raw' : ''}`,
     );
@@ -80,7 +83,11 @@ export async function openFiles(source: FileSource, work: OperationContext): Pro
 }
 
 /** Visits the entries that the source selects. Throws OrdinalError if a path matches nothing. */
-export async function visitSelected(files: BackupFiles, source: FileSource, visitor: Visitor) {
+export async function visitSelected(
+  files: BackupFiles,
+  source: OpenFilesOptions,
+  visitor: Visitor,
+) {
   const paths = (source.paths ?? []).map((path) => tidyPath(toByteString(path)));
   const unmatched = await files.visit(paths, visitor);
   if (unmatched.length === 0) return;
@@ -95,7 +102,7 @@ export async function visitSelected(files: BackupFiles, source: FileSource, visi
  */
 async function scopeFor(
   word: string,
-  { namespace }: FileSource,
+  { namespace }: OpenFilesOptions,
   { place, backup }: OpenedLocation,
 ) {
   const other = parseNonSetSubject(word, namespace ?? '');
@@ -105,7 +112,7 @@ async function scopeFor(
   if (namespace !== undefined) return `${namespace}.${ending}`;
   const all = await describeBackups(place, backup === undefined ? await place.list() : [backup]);
   const scopes = all.flatMap(({ name, info }) => [
-    scopeOf(name),
+    backupScopeOf(name),
     ...(info?.covers ?? []),
     ...(info?.volumes ?? []).flatMap((volume) => volume.scopes),
   ]);
@@ -118,7 +125,7 @@ async function scopeFor(
 
 function volumesIn(backup: ReadBackup, scope: string | undefined, namespace: string | undefined) {
   const { name, objects, volumes } = backup;
-  if (scope === scopeOf(name)) return volumes;
+  if (scope === backupScopeOf(name)) return volumes;
   if (scope === undefined)
     return volumes.filter((one) => one.namespace === (namespace ?? one.namespace));
   const records = volumeRecords({ objects, measures: new Map(), mayExist: () => true });

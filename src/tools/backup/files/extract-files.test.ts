@@ -13,7 +13,7 @@ import { operationContextOf } from '../../../core/volume-copy/operation-context.
 import { formatSums, sha256 } from '../format/backup-format.ts';
 import { openLocation } from '../storage/open-location.ts';
 import { startS3Server } from '../testing/s3-server.ts';
-import { openFiles, visitSelected, type FileSource } from './backup-files.ts';
+import { openFiles, visitSelected, type OpenFilesOptions } from './backup-files.ts';
 import { extractFiles } from './extract-files.ts';
 
 let root: string;
@@ -21,7 +21,7 @@ let warnings: string[];
 const work = operationContextOf({ warn: (text) => warnings.push(text) });
 const sh = (script: string) => execFileSync('sh', ['-c', script], { cwd: root, stdio: 'pipe' });
 const out = (path = '') => join(root, 'out', path);
-const extract = (source: Partial<FileSource> = {}) =>
+const extract = (source: Partial<OpenFilesOptions> = {}) =>
   extractFiles({ from: join(root, 'backups'), ...source }, out(), work);
 
 beforeEach(() => {
@@ -31,7 +31,7 @@ beforeEach(() => {
 afterEach(() => rmSync(root, { recursive: true }));
 
 /** Stores the archive as the PVC `data`, in two parts. */
-async function store(archive: Buffer, compression: Compression, source?: FileSource) {
+async function store(archive: Buffer, compression: Compression, source?: OpenFilesOptions) {
   const { place } = await openLocation(
     source?.from ?? join(root, 'backups'),
     source?.environment ?? {},

@@ -2,8 +2,8 @@
 import { errorMessage, OrdinalError, systemErrorCode } from '../../../core/base/errors.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { openFiles, visitSelected } from './backup-files.ts';
-import type { BackupFiles, FileSource } from './backup-files.ts';
-import type { StoredEntry, Visitor } from './visit-archive.ts';
+import type { BackupFiles, OpenFilesOptions } from './backup-files.ts';
+import type { BackupArchiveEntry, Visitor } from './visit-archive.ts';
 import { displayPath, tidyPath } from './file-paths.ts';
 import { EntryRefusedError, TargetFolder } from './target-folder.ts';
 
@@ -18,7 +18,7 @@ export interface ExtractionResult {
  * `ORD_BACKUP_EXTRACT` if there was one, apart from FIFOs and devices, which have no data.
  */
 export async function extractFiles(
-  source: FileSource,
+  source: OpenFilesOptions,
   folder: string,
   work: OperationContext,
 ): Promise<ExtractionResult> {
@@ -97,7 +97,7 @@ class Extraction {
     }
   }
 
-  #create(entry: StoredEntry): ReturnType<Visitor> {
+  #create(entry: BackupArchiveEntry): ReturnType<Visitor> {
     const { path, type, root, linkName } = entry;
     if (type === 'file') {
       const sink = this.target.addFile(entry);

@@ -4,7 +4,7 @@ import { closeSync, ftruncateSync, futimesSync, linkSync, lstatSync, mkdirSync }
 import { openSync, rmSync, symlinkSync, writeSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { systemErrorCode } from '../../../core/base/errors.ts';
-import type { FileSink, StoredEntry } from './visit-archive.ts';
+import type { FileSink, BackupArchiveEntry } from './visit-archive.ts';
 import { staysInside, displayPath } from './file-paths.ts';
 import { sparseWriter } from './sparse-file.ts';
 
@@ -38,7 +38,7 @@ export class TargetFolder {
     this.#directories.add(path);
   }
 
-  addSymbolicLink(entry: StoredEntry): void {
+  addSymbolicLink(entry: BackupArchiveEntry): void {
     const { path, linkName } = entry;
     if (linkName === '' || SEPARATORS.test(linkName) || !staysInside(linkName, entry)) {
       throw new EntryRefusedError(
@@ -54,7 +54,7 @@ export class TargetFolder {
   }
 
   /** The file belongs to this user, so it does not keep set-user-ID and set-group-ID bits. */
-  addFile({ path, attributes, sparse, bytes }: StoredEntry): FileSink {
+  addFile({ path, attributes, sparse, bytes }: BackupArchiveEntry): FileSink {
     if (sparse && (sparse['major'] !== '1' || !Number.isSafeInteger(bytes))) {
       throw new EntryRefusedError('it is a sparse file in an unknown format');
     }

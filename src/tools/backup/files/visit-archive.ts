@@ -4,11 +4,14 @@ import { TarReader } from '../../../core/archive/tar-reader.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import { decompress } from '../../../core/volume-copy/decompress.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
-import { damagedBackupError, type VolumeFiles } from '../format/backup-format.ts';
+import { damagedBackupError, type StoredVolumeFiles } from '../format/backup-format.ts';
 import { tidyPath } from './file-paths.ts';
 
 /** The paths have one character for each byte, and begin with the name of the PVC. */
-export interface StoredEntry extends Pick<TarEntry, 'type' | 'sparse' | 'linkName' | 'attributes'> {
+export interface BackupArchiveEntry extends Pick<
+  TarEntry,
+  'type' | 'sparse' | 'linkName' | 'attributes'
+> {
   readonly path: string;
   /** The path of the volume's root directory. */
   readonly root: string;
@@ -25,7 +28,7 @@ export interface FileSink {
 }
 
 /** Returns where the data of the entry goes, if it is wanted. */
-export type Visitor = (entry: StoredEntry) => FileSink | undefined;
+export type Visitor = (entry: BackupArchiveEntry) => FileSink | undefined;
 
 export interface ArchiveVisitOptions {
   readonly root: string;
@@ -36,7 +39,7 @@ export interface ArchiveVisitOptions {
   readonly needsData: boolean;
 }
 
-export function rawEntry(root: string, bytes?: number): StoredEntry {
+export function rawEntry(root: string, bytes?: number): BackupArchiveEntry {
   const attributes = { mode: 0o600, uid: 0, gid: 0, mtime: '' };
   return { root, path: root, type: 'file', linkName: '', attributes, bytes };
 }
@@ -71,7 +74,7 @@ export function archiveVisitor({ root, paths, begin }: ArchiveVisitOptions) {
 
 interface StoredArchive {
   readonly backup: string;
-  readonly volume: VolumeFiles;
+  readonly volume: StoredVolumeFiles;
   readonly parts: AsyncIterable<Buffer>;
 }
 
@@ -107,7 +110,7 @@ export async function visitArchive(
 
 async function* piecesOf(
   parts: AsyncIterable<Buffer>,
-  { compression }: VolumeFiles,
+  { compression }: StoredVolumeFiles,
   asDamage: (error: unknown) => Error,
 ): AsyncGenerator<Buffer> {
   try {

@@ -2,7 +2,7 @@
 import { TarReader } from '../../../core/archive/tar-reader.ts';
 import { decompress } from '../../../core/volume-copy/decompress.ts';
 import type { UserIds } from '../../../core/volume-copy/plan/member.ts';
-import type { VolumeFiles } from './backup-format.ts';
+import type { StoredVolumeFiles } from './backup-format.ts';
 
 /** How much of the start of an archive is read to find the owner. */
 const BYTES_MAX = 64 * 2 ** 20;
@@ -13,7 +13,7 @@ const BYTES_MAX = 64 * 2 ** 20;
  */
 export async function ownerOfArchive(
   data: AsyncIterable<Buffer>,
-  { kind, compression, fsGroup }: VolumeFiles & { readonly fsGroup: number | undefined },
+  { kind, compression, fsGroup }: StoredVolumeFiles & { readonly fsGroup: number | undefined },
 ): Promise<UserIds | undefined> {
   if (kind === 'raw') return undefined;
   const owners: { uid: number; gid: number }[] = [];

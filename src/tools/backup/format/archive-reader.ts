@@ -13,10 +13,10 @@ import type { OperationContext } from '../../../core/volume-copy/operation-conte
 import { writable } from '../../../core/volume-guard/plan/reason.ts';
 import { visitArchive } from '../files/visit-archive.ts';
 import { ownerOfArchive } from './archive-owner.ts';
-import type { VolumeFiles } from './backup-format.ts';
+import type { StoredVolumeFiles } from './backup-format.ts';
 import type { VolumeReader, VolumeTarget } from './volume-data.ts';
 
-type Data = (volume: VolumeFiles) => AsyncIterable<Buffer>;
+type Data = (volume: StoredVolumeFiles) => AsyncIterable<Buffer>;
 
 export function archiveReader(backup: string, data: Data): VolumeReader {
   return {

@@ -16,7 +16,7 @@ import {
   type BackupInfo,
   type FileChecksums,
 } from './backup-format.ts';
-import { scopeOf } from './backup-format.ts';
+import { backupScopeOf } from './backup-format.ts';
 import type { BackupLocation } from '../storage/backup-location.ts';
 import { readVerifications, type Verification } from './verifications.ts';
 import { hasValidHistory } from './volume-record.ts';
@@ -91,7 +91,7 @@ async function describeBackup(place: BackupLocation, name: string): Promise<Desc
   const read = (file: string) => place.read(name, file).catch(ignoreDamaged);
   const [release, namespaces] = await Promise.all([
     read(HOLD_RELEASED_FILE),
-    scopeOf(name) === 'all' ? read(RELEASED_NAMESPACES_FILE) : undefined,
+    backupScopeOf(name) === 'all' ? read(RELEASED_NAMESPACES_FILE) : undefined,
   ]);
   const known = {
     name,
@@ -132,7 +132,7 @@ export const isCutShort = (info: BackupInfo | undefined) =>
  * Returns the last failed verification. To check only one application, pass the result of
  * `backupViewForScope` for that application.
  */
-export const failureOf = ({ verifications = [] }: DescribedBackup) =>
+export const failedVerificationOf = ({ verifications = [] }: DescribedBackup) =>
   verifications.findLast(({ failure }) => failure !== undefined);
 
 export const isVerified = (backup: DescribedBackup) =>
@@ -143,7 +143,10 @@ export const isVerified = (backup: DescribedBackup) =>
  * replaced, and has failed no verification.
  */
 export const isUsableBackup = (backup: DescribedBackup) =>
-  !!backup.info && !isPartial(backup.info) && !backup.info.previous && !failureOf(backup);
+  !!backup.info &&
+  !isPartial(backup.info) &&
+  !backup.info.previous &&
+  !failedVerificationOf(backup);
 
 function parseInfo(text: Buffer): BackupInfo | undefined {
   try {

@@ -90,7 +90,7 @@ export interface BackupInfo {
   /** The namespaces that existed, and that `--exclude-namespace` has left out. */
   readonly excluded?: readonly string[];
   /** Present if this is the data that a restore in place has replaced. */
-  readonly previous?: PreviousData;
+  readonly previous?: PreviousDataInfo;
   /**
    * The group and kind of `set`, if that is an operator's custom resource. `set` alone is
    * ambiguous, because the name of a StatefulSet may contain dots too.
@@ -121,7 +121,7 @@ export interface BackupInfo {
 
 export type { ClusterIdentity };
 
-export interface PreviousData {
+export interface PreviousDataInfo {
   /** The backup whose restore has replaced this data. */
   readonly replacedBy: string;
   /** True if retention never deletes the replaced data (`--keep-previous`). */
@@ -150,7 +150,7 @@ export interface LeftOutItem {
 }
 
 /** The data of a claim: compressed, in parts. */
-export interface VolumeFiles {
+export interface StoredVolumeFiles {
   readonly namespace: string;
   readonly claim: string;
   readonly kind: DataKind;
@@ -164,7 +164,7 @@ export interface VolumeFiles {
   readonly bytes?: number | undefined;
 }
 
-export type VolumeName = Omit<VolumeFiles, 'files' | 'bytes'>;
+export type VolumeName = Omit<StoredVolumeFiles, 'files' | 'bytes'>;
 
 /** Digests by file. */
 export type FileChecksums = ReadonlyMap<string, string>;
@@ -211,7 +211,7 @@ export function isBackupName(name: string): boolean {
 }
 
 /** The scope in a backup's name: `all` for a whole cluster, or for example `shop.web`. */
-export const scopeOf = (name: string) => name.slice(name.indexOf('-') + 1);
+export const backupScopeOf = (name: string) => name.slice(name.indexOf('-') + 1);
 
 export const namespaceScope = (namespace: string) => `${namespace}.namespace.${namespace}`;
 
@@ -229,8 +229,8 @@ export function partFile(
 export const indexFile = ({ namespace, claim }: Pick<VolumeName, 'namespace' | 'claim'>) =>
   `index/${namespace}/${claim}.json`;
 
-export function volumesOf(sums: FileChecksums): VolumeFiles[] {
-  const volumes = new Map<string, VolumeFiles & { files: string[] }>();
+export function volumeFilesOf(sums: FileChecksums): StoredVolumeFiles[] {
+  const volumes = new Map<string, StoredVolumeFiles & { files: string[] }>();
   // Part 1000000 has a longer name than part 999999.
   const inOrder = [...sums.keys()].toSorted().toSorted((one, other) => one.length - other.length);
   for (const file of inOrder) {
@@ -256,12 +256,12 @@ export function storedVolumes({
 }: {
   info: BackupInfo;
   sums: FileChecksums;
-}): VolumeFiles[] {
-  const snapshots = info.snapshots?.map(({ claim: key, id, kind }): VolumeFiles => {
+}): StoredVolumeFiles[] {
+  const snapshots = info.snapshots?.map(({ claim: key, id, kind }): StoredVolumeFiles => {
     const [namespace = '', claim = ''] = key.split('/');
     return { namespace, claim, kind, compression: 'zst', files: [id] };
   });
-  return snapshots ?? volumesOf(sums);
+  return snapshots ?? volumeFilesOf(sums);
 }
 
 /** As `sha256sum` writes and reads them. */

@@ -6,7 +6,7 @@ import { generateIdentity, identityToRecipient } from 'age-encryption';
 import { expect, it, onTestFinished } from 'vitest';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { operationContextOf } from '../../../core/volume-copy/operation-context.ts';
-import { originOf } from './cluster-id.ts';
+import { clusterOriginOf } from './cluster-id.ts';
 import { folderLocation } from '../storage/folder-location.ts';
 import { readBackup } from './read-backup.ts';
 import { writeBackup } from '../create/write-backup.ts';
@@ -43,7 +43,7 @@ it.for([
     const { name } = await writeBackup(place, wanted, operationContextOf({}));
     const read = await readBackup({ place, backup: name }, undefined, { identityFiles: [keyFile] });
     expect([read.info.format, read.info.cluster]).toEqual([row.format, row.cluster]);
-    expect(originOf(read.info, { system: 'here' })).toBe('own');
+    expect(clusterOriginOf(read.info, { system: 'here' })).toBe('own');
     expect(read.objects).toMatchObject(objects);
   },
 );

@@ -8,7 +8,7 @@ import { sha256, type BackupInfo, type ClusterIdentity } from './backup-format.t
 import { compareClusters } from '../plan/cluster-identity.ts';
 
 /** What identifies this cluster, as far as the user may read it. */
-export async function identityOf(
+export async function readClusterIdentity(
   client: Client,
   namespace: string | undefined,
 ): Promise<ClusterIdentity> {
@@ -47,7 +47,7 @@ export const recordedIdentity = ({ identity, cluster }: BackupInfo): ClusterIden
   identity ?? (cluster === undefined ? {} : { account: cluster });
 
 /** Whether a backup was taken in the cluster `here`. */
-export const originOf = (info: BackupInfo | undefined, here: ClusterIdentity) =>
+export const clusterOriginOf = (info: BackupInfo | undefined, here: ClusterIdentity) =>
   compareClusters(info ? recordedIdentity(info) : {}, here);
 
 interface WithInfo {
@@ -64,7 +64,7 @@ export function groupByCluster<T extends WithInfo>(backups: readonly T[]): T[][]
     // An account that sees more can show that two groups are of one cluster.
     const [first = { identities: new Map(), members: new Set<T>() }, ...others] = clusters.filter(
       ({ identities }) =>
-        [...identities.values()].some((one) => originOf(backup.info, one) === 'own'),
+        [...identities.values()].some((one) => clusterOriginOf(backup.info, one) === 'own'),
     );
     for (const { identities, members } of others) {
       for (const [key, one] of identities) first.identities.set(key, one);

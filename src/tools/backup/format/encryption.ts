@@ -3,7 +3,7 @@ import { createReadStream } from 'node:fs';
 import { ReadableStream } from 'node:stream/web';
 import { decodeTextFile } from '../../../core/api/meta/text-encoding.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
-import { readUpTo } from '../storage/bounded-read.ts';
+import { readStreamUpTo } from '../storage/bounded-read.ts';
 
 export interface EncryptionOptions {
   /** Public keys (`age1…`). The backup is encrypted, and each of their identities can open it. */
@@ -95,7 +95,7 @@ async function keysIn(files: readonly string[]): Promise<{ key: string; source: 
   for (const file of files) {
     if (/^AGE-SECRET-KEY-/i.test(file))
       throw keyError('a key was given in place of a file', action);
-    const content = await readUpTo(createReadStream(file), KEY_FILE_BYTES_MAX).catch(
+    const content = await readStreamUpTo(createReadStream(file), KEY_FILE_BYTES_MAX).catch(
       (error: unknown) => {
         throw keyError(`cannot read the key file ${file}: ${errorMessage(error)}`, action);
       },

@@ -1,8 +1,8 @@
 // Backups whose names have a time in the future, because a clock was wrong. They must not pass for
 // the newest ones. Pure.
 import type { DescribedBackup } from './backup-description.ts';
-import { isInFuture, timeOfName, scopeOf, type BackupInfo } from './backup-format.ts';
-import { originOf, recordedIdentity } from './cluster-id.ts';
+import { isInFuture, timeOfName, backupScopeOf, type BackupInfo } from './backup-format.ts';
+import { clusterOriginOf, recordedIdentity } from './cluster-id.ts';
 
 /**
  * Sorts the backups by the time when they were taken, with those from the future first. Earlier
@@ -35,8 +35,8 @@ export function overtakenBackup(
   const later = earlier.filter(
     ({ name, info }) =>
       name > own.name &&
-      scopeOf(name) === scopeOf(own.name) &&
-      originOf(info, recordedIdentity(own.info)) === 'own',
+      backupScopeOf(name) === backupScopeOf(own.name) &&
+      clusterOriginOf(info, recordedIdentity(own.info)) === 'own',
   );
   return later.length === 1 ? later[0]?.name : undefined;
 }

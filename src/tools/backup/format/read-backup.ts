@@ -19,19 +19,23 @@ import {
 import {
   NAMESPACE_FILE,
   OWNERS_FILE,
-  scopeOf,
+  backupScopeOf,
   sha256,
   storedVolumes,
   RESTIC_FORMAT,
 } from './backup-format.ts';
-import type { BackupInfo, ClusterIdentity, VolumeFiles } from './backup-format.ts';
+import type { BackupInfo, ClusterIdentity, StoredVolumeFiles } from './backup-format.ts';
 import type { BackupLocation } from '../storage/backup-location.ts';
-import { identityOf, originOf } from './cluster-id.ts';
+import { readClusterIdentity, clusterOriginOf } from './cluster-id.ts';
 import { keyError, openDecryption, type DecryptionOptions } from './encryption.ts';
 import { withFieldOwners, type FieldOwners } from './field-owners.ts';
 import { checkHistoryBreaks, historyBreakText, unresolvedBreaks } from '../retention/holds.ts';
 import { describeRelatedBackups } from '../retention/read-history.ts';
-import { failureText, lastBackup, type BackupChoiceOptions } from '../retention/last-backup.ts';
+import {
+  failedVerificationText,
+  lastBackup,
+  type BackupChoiceOptions,
+} from '../retention/last-backup.ts';
 import { parseNamespaceFacts, type NamespaceFacts } from '../objects/namespace-facts.ts';
 import type { OpenedLocation } from '../storage/open-location.ts';
 import { scopeText, backupViewsWithScope, backupViewForScope } from './scope-view.ts';
@@ -46,14 +50,14 @@ export interface ReadBackup {
   readonly name: string;
   readonly info: BackupInfo;
   readonly objects: readonly KubernetesObject[];
-  readonly volumes: readonly VolumeFiles[];
+  readonly volumes: readonly StoredVolumeFiles[];
   readonly namespace?: NamespaceFacts | undefined;
   readonly reader: VolumeReader;
   /** The archive of a volume in the plain format. Throws OrdinalError `ORD_BACKUP_DAMAGED`. */
-  data(volume: VolumeFiles): AsyncIterable<Buffer>;
+  data(volume: StoredVolumeFiles): AsyncIterable<Buffer>;
 }
 
-export interface ReadOptions
+export interface ReadBackupOptions
   extends DecryptionOptions, Omit<BackupChoiceOptions, 'here' | 'scope'> {
   /** The backups of this client's cluster are preferred. */
   readonly client?: Client;
@@ -79,7 +83,7 @@ const DOCUMENT_LENGTH_MAX = 16 * 2 ** 20;
 export async function readBackup(
   { place, backup }: OpenedLocation,
   scope: string | undefined,
-  options: ReadOptions = {},
+  options: ReadBackupOptions = {},
 ): Promise<ReadBackup> {
   const name = backup ?? (await latestBackupName(place, scope, options));
   const description = await readDescription(place, name);
@@ -96,10 +100,10 @@ export async function readBackup(
   const onDamage = () => options.warn?.(damagedVerificationsWarning(name));
   const verifications = options.isRehearsal ? [] : await readVerifications(place, name, onDamage);
   const described = { name, info, verifications };
-  const failure = failureText(scope ? backupViewForScope(described, scope) : described);
+  const failure = failedVerificationText(scope ? backupViewForScope(described, scope) : described);
   if (failure) options.warn?.(`the backup ${failure}`);
   if (backup !== undefined && info.breaks && !options.areBreaksReported) {
-    const all = await describeRelatedBackups(place, scopeOf(name), await place.list());
+    const all = await describeRelatedBackups(place, backupScopeOf(name), await place.list());
     for (const one of unresolvedBreaks(described, all, scope))
       options.warn?.(
         `warning: in ${name}, ${historyBreakText(one, all)}; name that held backup for the earlier data`,
@@ -113,7 +117,7 @@ export async function readBackup(
   const sizes = await place.sizes(name);
   const sizeOf = (files: readonly string[]) =>
     files.reduce((sum, file) => sum + (sizes.get(file) ?? 0), 0);
-  const data = ({ files }: VolumeFiles) => readAhead(files, read);
+  const data = ({ files }: StoredVolumeFiles) => readAhead(files, read);
   return {
     name,
     info,
@@ -131,7 +135,7 @@ export async function readBackup(
 async function readerOf(
   place: BackupLocation,
   { name, info, sums }: BackupDescription & { readonly name: string },
-  { identityFiles = [], warn }: ReadOptions,
+  { identityFiles = [], warn }: ReadBackupOptions,
 ): Promise<(file: string) => Promise<Buffer>> {
   const read = async (file: string) => {
     const content = await place.read(name, file);
@@ -221,14 +225,15 @@ export async function listBackups(place: BackupLocation): Promise<ListedBackup[]
 export async function latestBackupName(
   place: BackupLocation,
   scope: string | undefined,
-  options: ReadOptions,
+  options: ReadBackupOptions,
 ): Promise<string> {
   const { client, isOperated, warn } = options;
   const names = await place.list();
-  const isExact = (name: string) => scope === undefined || ['all', scope].includes(scopeOf(name));
+  const isExact = (name: string) =>
+    scope === undefined || ['all', scope].includes(backupScopeOf(name));
   const isWider = (name: string) =>
-    /^[^.]+\.(release|namespace)\./.test(scopeOf(name)) &&
-    scopeOf(name).split('.')[0] === scope?.split('.')[0];
+    /^[^.]+\.(release|namespace)\./.test(backupScopeOf(name)) &&
+    backupScopeOf(name).split('.')[0] === scope?.split('.')[0];
   // A backup without `cluster` always matches, because the versions that wrote it did not record
   // the kind either.
   const isOfKind = ({ info }: DescribedBackup) =>
@@ -252,7 +257,7 @@ export async function latestBackupName(
   for (const warning of times) warn?.(warning);
   const subject = scope === 'all' ? undefined : (scope ?? candidates.at(-1)?.info?.set);
   const namespace = options.homeNamespace ?? (subject && namespaceIn(subject));
-  const here = client ? await identityOf(client, namespace) : {};
+  const here = client ? await readClusterIdentity(client, namespace) : {};
   const narrowed = await narrowCandidates(candidates, here, options);
   const choice = lastBackup(narrowed, { ...options, here, scope });
   refuseSeveralClusters(narrowed, { ...options, here, scope, all: related });
@@ -262,7 +267,7 @@ export async function latestBackupName(
     if (scope === 'all') return choice.name;
     const later = names.findLast(
       (name) =>
-        scopeOf(name) === 'all' && name > candidates.at(-1)!.name && !isInFuture(name, nowMs),
+        backupScopeOf(name) === 'all' && name > candidates.at(-1)!.name && !isInFuture(name, nowMs),
     );
     if (later && scope && !options.prefersOtherCluster)
       warn?.(
@@ -270,10 +275,10 @@ export async function latestBackupName(
       );
     for (const warning of checkHistoryBreaks(chosen, related, { ...options, scope }))
       warn?.(warning);
-    const others = [...new Set(related.map(({ name }) => scopeOf(name)))].filter(
-      (one) => one !== scopeOf(choice.name),
+    const others = [...new Set(related.map(({ name }) => backupScopeOf(name)))].filter(
+      (one) => one !== backupScopeOf(choice.name),
     );
-    if (scope === undefined && scopeOf(choice.name) !== 'all' && others.length > 0) {
+    if (scope === undefined && backupScopeOf(choice.name) !== 'all' && others.length > 0) {
       warn?.(
         `using ${choice.name}; the backups of ${abbreviatedList(others)} are not restored with it${others.includes('all') ? ' (add --all-namespaces for the whole cluster)' : ''}`,
       );
@@ -286,9 +291,9 @@ export async function latestBackupName(
 async function narrowCandidates(
   candidates: readonly DescribedBackup[],
   here: ClusterIdentity,
-  { narrow, prefersOtherCluster }: ReadOptions,
+  { narrow, prefersOtherCluster }: ReadBackupOptions,
 ) {
-  const origins = candidates.map(({ info }) => originOf(info, here));
+  const origins = candidates.map(({ info }) => clusterOriginOf(info, here));
   // A damaged backup stays a candidate, so that no older one is taken silently.
   if (prefersOtherCluster && origins.includes('other'))
     return candidates.filter(({ info }, index) => !info || origins[index] === 'other');
@@ -305,10 +310,10 @@ async function noBackupError(
   const message = `there is no backup of ${scopeText(scope)}`;
   const setOf = (one: string) => one.slice(one.indexOf('.'));
   const isNamesake = (other: string) => other !== scope && setOf(other) === setOf(scope);
-  for (const name of names.filter((one) => isNamesake(scopeOf(one))).toReversed()) {
+  for (const name of names.filter((one) => isNamesake(backupScopeOf(one))).toReversed()) {
     const { info } = (await readDescription(place, name).catch(ignoreDamaged)) ?? {};
     if (isReplacedDataOfCopy({ info })) continue;
-    const from = namespaceIn(scopeOf(name));
+    const from = namespaceIn(backupScopeOf(name));
     const to = target ?? namespaceIn(scope);
     if (from === to) return missing(message, '-n names the source, and --new-namespace the target');
     // With only -n, a restore would replace the data of what may be production.

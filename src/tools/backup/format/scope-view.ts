@@ -1,7 +1,7 @@
 // Presents a backup as if only one namespace or application had been backed up. Retention, restores
 // and the age check judge these views, so one namespace's problems never affect another. Pure.
 import type { DescribedBackup } from './backup-description.ts';
-import { namespaceScope, namespaceIn, scopeOf } from './backup-format.ts';
+import { namespaceScope, namespaceIn, backupScopeOf } from './backup-format.ts';
 import { leftOutFor, namespaceOfLeftOut } from './left-out.ts';
 import type { Verification } from './verifications.ts';
 
@@ -11,11 +11,11 @@ import type { Verification } from './verifications.ts';
  */
 export function backupViewForScope(backup: DescribedBackup, scope: string): DescribedBackup {
   const { name, info, verifications = [] } = backup;
-  const isWhole = scope !== 'all' && scope === scopeOf(name);
+  const isWhole = scope !== 'all' && scope === backupScopeOf(name);
   const ofNamespace = namespaceScope(namespaceIn(scope));
   const counts = ({ scope: tried, failure }: Verification) => {
     if (failure === undefined)
-      return scope === 'all' || [scope, scopeOf(name), ofNamespace].includes(tried);
+      return scope === 'all' || [scope, backupScopeOf(name), ofNamespace].includes(tried);
     const isInside = scope === ofNamespace && namespaceIn(tried) === namespaceIn(scope);
     return isWhole || isInside || tried === scope || tried === 'all';
   };
@@ -37,7 +37,7 @@ export function backupViewForScope(backup: DescribedBackup, scope: string): Desc
 
 /** The scopes of the applications and namespaces that the backup is known to have. */
 export function scopesIn({ name, info }: DescribedBackup): string[] {
-  if (scopeOf(name) !== 'all') return [scopeOf(name), ...(info?.covers ?? [])];
+  if (backupScopeOf(name) !== 'all') return [backupScopeOf(name), ...(info?.covers ?? [])];
   const { contains = [], volumes = [], leftOut = [] } = info ?? {};
   const partial = leftOut.flatMap((item) => namespaceOfLeftOut(item) ?? []).map(namespaceScope);
   return [...new Set(['all', ...contains, ...volumes.flatMap(({ scopes }) => scopes), ...partial])];
@@ -45,7 +45,7 @@ export function scopesIn({ name, info }: DescribedBackup): string[] {
 
 /** The namespaces in the backups of a whole cluster, with those that the last one has excluded. */
 export function namespacesIn(backups: readonly DescribedBackup[]): string[] {
-  const ofCluster = backups.filter(({ name }) => scopeOf(name) === 'all');
+  const ofCluster = backups.filter(({ name }) => backupScopeOf(name) === 'all');
   const stored = ofCluster.flatMap(scopesIn).filter((scope) => scope !== 'all');
   const excluded = ofCluster.at(-1)?.info?.excluded ?? [];
   return [...new Set([...stored.map(namespaceIn), ...excluded])].toSorted();
@@ -63,7 +63,7 @@ export function backupViewsWithScope(
     info?.volumes?.some(({ scopes }) => scopes.includes(scope)),
   );
   const mayHave = ({ name, info }: DescribedBackup) => {
-    if (scopeOf(name) !== 'all') return false;
+    if (backupScopeOf(name) !== 'all') return false;
     if (!info?.volumes || leftOutFor(info, scope).some(namespaceOfLeftOut)) return true;
     // A backup of an earlier version may contain an application without volumes, because those
     // versions recorded only the applications that have volumes.

@@ -9,7 +9,7 @@ import type { WithWritablePath } from '../../../core/volume-copy/volume-archive.
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import type { LossReason } from '../../../core/volume-guard/plan/reason.ts';
 import type { ArchiveVisitOptions } from '../files/visit-archive.ts';
-import type { BackupInfo, LeftOutItem, VolumeFiles } from './backup-format.ts';
+import type { BackupInfo, LeftOutItem, StoredVolumeFiles } from './backup-format.ts';
 import type { VolumeMeasure } from './volume-record.ts';
 
 type Claims = readonly PersistentVolumeClaim[];
@@ -79,10 +79,14 @@ export interface VolumeReader {
    * Returns the user and group that the member ran as, for a restore that is not allowed to run as
    * root.
    */
-  ownerOf(volume: VolumeFiles, fsGroup: number | undefined): Promise<UserIds | undefined>;
+  ownerOf(volume: StoredVolumeFiles, fsGroup: number | undefined): Promise<UserIds | undefined>;
   /** Reads all of the volume on this machine. */
-  check(volume: VolumeFiles, work: OperationContext): Promise<void>;
-  visit(volume: VolumeFiles, visit: ArchiveVisitOptions, work: OperationContext): Promise<void>;
+  check(volume: StoredVolumeFiles, work: OperationContext): Promise<void>;
+  visit(
+    volume: StoredVolumeFiles,
+    visit: ArchiveVisitOptions,
+    work: OperationContext,
+  ): Promise<void>;
   /** Throws if this helper pod could not write the volumes. They need not be mounted. */
   open(helper: OpenedHelper, work: OperationContext): Promise<VolumeTarget>;
 }
@@ -91,11 +95,11 @@ interface OpenedHelper {
   readonly client: Client;
   readonly namespace: string;
   readonly shell: Shell;
-  readonly volumes: readonly VolumeFiles[];
+  readonly volumes: readonly StoredVolumeFiles[];
 }
 
 export interface RestoreDestination {
-  readonly volume: VolumeFiles;
+  readonly volume: StoredVolumeFiles;
   readonly path: string;
   /** For messages. */
   readonly claim: string;
@@ -103,7 +107,7 @@ export interface RestoreDestination {
 
 export interface VolumeTarget {
   /** Reads all of the volume, and writes nothing. */
-  check(volume: VolumeFiles): Promise<void>;
+  check(volume: StoredVolumeFiles): Promise<void>;
   /** Fills an empty volume. `checkUnused` runs before a broken attempt is repeated. */
   fill(
     destination: WithWritablePath<RestoreDestination>,

@@ -8,7 +8,11 @@ import {
   type FileChecksums,
   type VolumeName,
 } from './backup-format.ts';
-import { readIntact, type BackupLocation, type StoredFile } from '../storage/backup-location.ts';
+import {
+  readIntact,
+  type BackupLocation,
+  type BackupFileReference,
+} from '../storage/backup-location.ts';
 
 /** The last backup of the same scope. */
 export interface PreviousBackup {
@@ -43,7 +47,7 @@ export interface IndexedSegment {
 }
 
 export interface EarlierSegment extends IndexedSegment {
-  readonly parts: readonly (IndexedPart & StoredFile)[];
+  readonly parts: readonly (IndexedPart & BackupFileReference)[];
 }
 
 export type Fingerprint = (digest: string) => string;

@@ -5,11 +5,11 @@ import { ordinalStart } from '../../../core/api/ordinal/members.ts';
 import { isSet } from '../objects/set-objects.ts';
 import { titleOf } from '../objects/stored-objects.ts';
 import type { ObjectToRestore } from '../restore/objects/restore-selection.ts';
-import { databaseOf } from '../restore/operators/own-databases.ts';
+import { owningDatabaseOf } from '../restore/operators/own-databases.ts';
 import { OWN_ORDINAL, POD_IP } from './member-settings.ts';
-import { membershipOf, type Membership } from './membership.ts';
+import { membershipOf, type MembershipFacts } from './membership.ts';
 
-export interface SetWithMembership extends Membership {
+export interface SetWithMembership extends MembershipFacts {
   readonly set: AnySet;
 }
 
@@ -34,7 +34,7 @@ const FORMS = {
 export function joinRiskOf({ original, copy }: CopiedSet): JoinRisk | undefined {
   const { addresses, set } = original;
   // The copies of our own operators get other TLS keys, or cannot resolve the original's names.
-  if (!addresses || databaseOf(set)) return undefined;
+  if (!addresses || owningDatabaseOf(set)) return undefined;
   const { database, form, isCertain } = addresses;
   const holds = `the data of ${database} in ${titleOf(set)} holds the addresses of its members`;
   if (nameOf(set) !== nameOf(copy.set))

@@ -22,7 +22,7 @@ export interface Layout extends Partial<Container> {
 }
 
 /** The set comes first. Its container has the variables `POD`, `NS` and `IP`. */
-export function applicationOf(layout: Layout): [AnySet, ...KubernetesObject[]] {
+export function buildApplication(layout: Layout): [AnySet, ...KubernetesObject[]] {
   const { file = '', replicas = 3, namespace = 'shop', env = [], ...rest } = layout;
   const metadata = { namespace, name: 'db' };
   const labels = { app: 'db' };

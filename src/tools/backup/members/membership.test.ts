@@ -3,16 +3,22 @@ import { CATALOG } from '../../catalog/plan/catalog.ts';
 import { PEER_FACTS } from '../../catalog/plan/peers.ts';
 import { inNamespace, renameSet } from '../objects/renamed-objects.ts';
 import { copiedSetsOf, emptyStartOf, joinRiskOf } from './copy-risks.ts';
-import { applicationOf, etcdWith, LONG_NODE, rabbitWith, type Layout } from './members.fixture.ts';
+import {
+  buildApplication,
+  etcdWith,
+  LONG_NODE,
+  rabbitWith,
+  type Layout,
+} from './members.fixture.ts';
 import { membershipOf } from './membership.ts';
 
 function ask(layout: Layout) {
-  const objects = applicationOf(layout);
+  const objects = buildApplication(layout);
   return membershipOf(objects[0], objects);
 }
 
 function copyOf(layout: Layout, target: 'name' | 'namespace') {
-  const stored = applicationOf(layout);
+  const stored = buildApplication(layout);
   const copies =
     target === 'name'
       ? renameSet(stored, { set: stored[0], name: 'copy' })
@@ -119,7 +125,7 @@ test.each<[string, string, Layout]>([
 });
 
 test('a set that is scaled to zero has the members of its PVCs', () => {
-  const objects = applicationOf({ ...etcdWith('$(POD).db'), replicas: 0 });
+  const objects = buildApplication({ ...etcdWith('$(POD).db'), replicas: 0 });
   const claims = ['data-db-0', 'data-db-1'].map((name) => ({
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',

@@ -13,7 +13,7 @@ import { isClaim } from '../objects/stored-objects.ts';
 import { databasesOfSet } from '../restore/copies/databases-of-set.ts';
 import { runsPatroni } from '../restore/copies/patroni.ts';
 import { isCoordinationRecord } from '../restore/in-place/coordination-records.ts';
-import { databaseOf } from '../restore/operators/own-databases.ts';
+import { owningDatabaseOf } from '../restore/operators/own-databases.ts';
 import {
   addressFormIn,
   namesAnotherMember,
@@ -30,7 +30,7 @@ export interface StoredAddresses {
   readonly hasLossyFailover: boolean;
 }
 
-export interface Membership {
+export interface MembershipFacts {
   readonly hasSeveral: boolean;
   /** Why several members have to reach each other, as a clause. Undefined if nothing shows that. */
   readonly dependence: string | undefined;
@@ -51,7 +51,7 @@ export interface Membership {
 }
 
 /** `objects` are those around the set, from a cluster or from a backup. */
-export function membershipOf(set: AnySet, objects: readonly KubernetesObject[]): Membership {
+export function membershipOf(set: AnySet, objects: readonly KubernetesObject[]): MembershipFacts {
   const near = objects.filter((object) => namespaceOf(object) === namespaceOf(set));
   const settings = memberSettingsOf(set, near);
   const databases = databasesOfSet(set);
@@ -63,7 +63,7 @@ export function membershipOf(set: AnySet, objects: readonly KubernetesObject[]):
   const addresses = hasSeveral && hasData ? storedAddressesOf(set, databases, settings) : undefined;
   const boundDatabase = isPatroni
     ? 'Patroni'
-    : (databaseOf(set)?.kind ?? facts.find(({ holdsOwnName }) => holdsOwnName)?.database);
+    : (owningDatabaseOf(set)?.kind ?? facts.find(({ holdsOwnName }) => holdsOwnName)?.database);
   const broker = hasData ? facts.find(({ hasNodeDirectory }) => hasNodeDirectory) : undefined;
   // Patroni writes the address of the primary anew at each start.
   const replicated =
@@ -121,7 +121,7 @@ function isKeptOnPvc(set: AnySet, { file }: StoredPeers, settings: string): bool
   );
 }
 
-interface Evidence extends Pick<Membership, 'addresses'> {
+interface Evidence extends Pick<MembershipFacts, 'addresses'> {
   readonly databases: readonly Database[];
   readonly settings: string;
 }

@@ -20,13 +20,13 @@ import {
   podNameOf,
   activeOrdinalsOf,
 } from '../../../core/api/ordinal/members.ts';
-import { memberOf, type Member } from '../../../core/volume-copy/plan/member.ts';
+import { memberOf, type MemberBlueprint } from '../../../core/volume-copy/plan/member.ts';
 import { isTerminal } from '../../../core/workload/plan/pod-state.ts';
 import { groupKindOf } from './stored-objects.ts';
 import { isSet } from './set-objects.ts';
 
 export interface ClaimUser {
-  readonly member: Member;
+  readonly member: MemberBlueprint;
   readonly claims: readonly PersistentVolumeClaim[];
   /** Absent: the PVCs belong to no member of a set. */
   readonly set?: AnySet;
@@ -104,7 +104,7 @@ export function namedPodTemplatesOf(
 }
 
 /** Describes the PVCs in the form that `mountAll` takes. */
-export const mountsOf = (claims: readonly PersistentVolumeClaim[]) =>
+export const mountRequestsOf = (claims: readonly PersistentVolumeClaim[]) =>
   claims.map((claim) => ({ claim: nameOf(claim), isRaw: isBlock(claim) }));
 
 export const archiveFormatOf = (claim: PersistentVolumeClaim) => (isBlock(claim) ? 'raw' : 'tar');

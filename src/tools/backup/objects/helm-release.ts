@@ -7,11 +7,11 @@ import {
 } from '../../../core/api/meta/helm-release.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { decodeHelmRecord } from '../../../core/archive/helm-record.ts';
-import { groupOf } from './stored-objects.ts';
+import { apiGroupOf } from './stored-objects.ts';
 
 export const isHelmRecord = (object: KubernetesObject) =>
   isReleaseRecord(object) &&
-  groupOf(object) === '' &&
+  apiGroupOf(object) === '' &&
   nameOf(object).startsWith('sh.helm.release.');
 
 export const isHelmRecordOf = (object: KubernetesObject, release: string) =>

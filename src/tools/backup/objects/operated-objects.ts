@@ -11,7 +11,12 @@ import {
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { isCustom } from '../../catalog/plan/judge-recovery.ts';
 import { groupKindOf, isClaim } from './stored-objects.ts';
-import { withCopySelector, selectsPods, withMetadata, withPodLabels } from './renamed-objects.ts';
+import {
+  withCopySelector,
+  selectsPods,
+  withCopyMetadata,
+  withPodLabels,
+} from './renamed-objects.ts';
 import type { SetName } from './set-name.ts';
 import { isSet, setObjects } from './set-objects.ts';
 import { memberClaimParts } from '../../../core/api/ordinal/members.ts';
@@ -97,7 +102,7 @@ export function ownerOfSets(objects: readonly KubernetesObject[]): KubernetesObj
 /**
  * True for PVCs, Secrets and ConfigMaps, which an operator cannot recreate with the same contents.
  */
-export const holdsData = (object: KubernetesObject) =>
+export const isDataObject = (object: KubernetesObject) =>
   ['/PersistentVolumeClaim', '/Secret', '/ConfigMap'].includes(groupKindOf(object));
 
 /**
@@ -105,7 +110,7 @@ export const holdsData = (object: KubernetesObject) =>
  * only those with data are restored; the operator recreates the rest with the right names.
  */
 export function isRestoredWithOwner(owner: KubernetesObject, object: KubernetesObject): boolean {
-  return !isControlledBy(object, owner) || holdsData(object);
+  return !isControlledBy(object, owner) || isDataObject(object);
 }
 
 /**
@@ -139,8 +144,8 @@ export function renameOperated(
     const relabelled = isSet(object) ? withPodLabels(object, relabel) : object;
     const renamed = selectsPods(object)
       ? withCopySelector(object, relabel, { old, name })
-      : withMetadata(relabelled, { name: newName(object) });
-    return withMetadata(renamed, {
+      : withCopyMetadata(relabelled, { name: newName(object) });
+    return withCopyMetadata(renamed, {
       ...(labels && { labels: relabel(labels) }),
       ...(owners && { ownerReferences: owners }),
     });

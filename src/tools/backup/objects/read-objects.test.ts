@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { statusError } from '../../../core/api/meta/status-error.ts';
 import type { Client } from '../../../core/client/client.ts';
-import { readObjects } from './read-objects.ts';
+import { readSetObjects } from './read-objects.ts';
 
 /** Reads as a user with the role `edit`, which has no access to Roles and RoleBindings. */
 function readAsEditor(serviceAccountName?: string) {
@@ -14,7 +14,7 @@ function readAsEditor(serviceAccountName?: string) {
       return { metadata: {}, items: kind === set.kind ? [set] : [] };
     },
   });
-  return readObjects({ resource } as unknown as Client, { kind: 'StatefulSet', ...metadata });
+  return readSetObjects({ resource } as unknown as Client, { kind: 'StatefulSet', ...metadata });
 }
 
 test('a set without a ServiceAccount of its own needs no access to Roles', async () => {

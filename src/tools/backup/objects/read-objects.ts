@@ -64,7 +64,7 @@ export interface ReadObjects {
 }
 
 /** The objects that may belong to the set. Throws if any of them cannot be read. */
-export async function readObjects(client: Client, set: SetName): Promise<KubernetesObject[]> {
+export async function readSetObjects(client: Client, set: SetName): Promise<KubernetesObject[]> {
   const { objects, leftOut } = await readSetNeighbours(client, set);
   const [missing] = leftOut;
   if (!missing) return objects.filter(isBackedUp);
@@ -121,7 +121,7 @@ function ownAccountOf(objects: readonly KubernetesObject[], set: SetName): strin
 }
 
 /** Lists the kinds that a Helm release has, and those that its workloads may need. */
-export async function readRelease(
+export async function readReleaseObjects(
   client: Client,
   { namespace, name }: SetName,
 ): Promise<ReadObjects> {

@@ -29,7 +29,7 @@ export function inNamespace(
   const namespaced = objects.filter((object) => namespaceOf(object) !== '');
   return namespaced.map((object) => {
     const old = namespaceOf(object);
-    const moved = withReleaseIn(withoutNodePorts(withMetadata(object, { namespace })), old);
+    const moved = withReleaseIn(withoutNodePorts(withCopyMetadata(object, { namespace })), old);
     if (groupKindOf(moved) === 'networking.k8s.io/NetworkPolicy') {
       // A NetworkPolicy that selects its own namespace by name must select the new one. Otherwise
       // it would allow traffic between the copy and the original.
@@ -51,7 +51,7 @@ function withReleaseIn(moved: KubernetesObject, old: string): KubernetesObject {
   const { annotations } = moved.metadata;
   if (annotations?.[HELM_RELEASE_NAMESPACE] !== old) return moved;
   const changed = { ...annotations, [HELM_RELEASE_NAMESPACE]: namespaceOf(moved) };
-  return withMetadata(moved, { annotations: changed });
+  return withCopyMetadata(moved, { annotations: changed });
 }
 
 /**
@@ -71,12 +71,12 @@ export function renameSet(
   const relabel = relabelling(selectedLabels(objects, set), { old, name });
   return objects.map((object) => {
     const kind = groupKindOf(object);
-    const renamed = withMetadata(object, {
+    const renamed = withCopyMetadata(object, {
       name: kind === '/PersistentVolumeClaim' ? claimName(nameOf(object)) : rename(nameOf(object)),
     });
     if (kind === '/PersistentVolumeClaim') {
       const { labels } = renamed.metadata;
-      return labels ? withMetadata(renamed, { labels: relabel(labels) }) : renamed;
+      return labels ? withCopyMetadata(renamed, { labels: relabel(labels) }) : renamed;
     }
     if (selectsPods(object)) return withCopySelector(object, relabel, { old, name });
     if (!isSet(renamed)) return object;
@@ -100,7 +100,7 @@ export function withCopySelector(
   relabel: Relabel,
   renaming: Renaming,
 ): KubernetesObject {
-  const renamed = withMetadata(object, { name: otherName(nameOf(object), renaming) });
+  const renamed = withCopyMetadata(object, { name: otherName(nameOf(object), renaming) });
   if (object.kind === 'Service') {
     const { spec } = renamed as Service;
     const selector = spec?.selector ? { selector: relabel(spec.selector) } : {};
@@ -222,7 +222,7 @@ export function withoutNodePorts(object: KubernetesObject): KubernetesObject {
  * Applies `changed` to the metadata. It also drops the annotations that refer to the original: its
  * named volume and its last applied configuration.
  */
-export function withMetadata(
+export function withCopyMetadata(
   object: KubernetesObject,
   changed: Partial<KubernetesObject['metadata']>,
 ): KubernetesObject {

@@ -19,7 +19,7 @@ import type { BackupInfo, LeftOutItem } from '../format/backup-format.ts';
 import { isUnexpectedObjectError, titleOf } from './stored-objects.ts';
 import { listPods } from './list-pods.ts';
 import type { ReadObjects } from './read-objects.ts';
-import { isRevision, ordinalInName, setAtRevision, isSet } from './set-objects.ts';
+import { isRevision, ordinalInName, setWithRevisionTemplate, isSet } from './set-objects.ts';
 import {
   canKeepRevisions,
   memberRevisionsIn,
@@ -186,7 +186,7 @@ export function setVersionsToRestore(
   objects: readonly KubernetesObject[],
 ): SetVersions {
   const revisions = objects.filter(isRevision).filter((one) => isControlledBy(one, set));
-  const earlier = revisions.map((one) => setAtRevision(set, one));
+  const earlier = revisions.map((one) => setWithRevisionTemplate(set, one));
   if (!earlier[0]) return { wanted: set };
   if (revisions[0]?.metadata.annotations?.[UNDONE]) return { wanted: earlier[0] };
   return { wanted: set, earlier, memberRevisions: memberRevisionsIn(revisions) };

@@ -35,7 +35,7 @@ export function setObjects(
   if (!set) return [];
   const revisions = near.filter(isRevision).filter((one) => isControlledBy(one, set));
   // During a rollout, the old template may use other ConfigMaps and Secrets than the new one.
-  const versions = [set, ...revisions.map((revision) => setAtRevision(set, revision))];
+  const versions = [set, ...revisions.map((revision) => setWithRevisionTemplate(set, revision))];
   const tests = versions.flatMap(overrideVariantsOf).map((variant) => belongingTo(variant, near));
   const own = new Set<KubernetesObject>([set, ...revisions]);
   return near.filter((object) => own.has(object) || tests.some((belongs) => belongs(object)));
@@ -52,7 +52,7 @@ export const isRevision = (object: KubernetesObject): object is ControllerRevisi
   groupKindOf(object) === 'apps/ControllerRevision';
 
 /** The set with the pod template of one of its revisions. */
-export function setAtRevision(set: AnySet, { data }: ControllerRevision): AnySet {
+export function setWithRevisionTemplate(set: AnySet, { data }: ControllerRevision): AnySet {
   type Data = { spec?: { template?: PodTemplateSpec & { $patch?: string } } } | undefined;
   const stored = (data as Data)?.spec?.template;
   if (!set.spec || !stored) return set;

@@ -99,10 +99,10 @@ const TOKEN_ACCOUNT = 'kubernetes.io/service-account.name';
 
 type Typed = Pick<KubernetesObject, 'apiVersion' | 'kind'>;
 
-export const groupOf = ({ apiVersion }: Typed) =>
+export const apiGroupOf = ({ apiVersion }: Typed) =>
   apiVersion.includes('/') ? apiVersion.slice(0, apiVersion.indexOf('/')) : '';
 /** `apps/StatefulSet`, `/Secret`. */
-export const groupKindOf = (object: Typed) => `${groupOf(object)}/${object.kind}`;
+export const groupKindOf = (object: Typed) => `${apiGroupOf(object)}/${object.kind}`;
 /** `Secret shop/password`, for messages. */
 export const titleOf = (object: KubernetesObject) => `${object.kind} ${keyOf(object)}`;
 

@@ -18,7 +18,7 @@ import {
   withLockRetries,
   parseSnapshots,
   stdoutOrThrow,
-  summaryOf,
+  resticSummaryOf,
   type ListedResticSnapshot,
 } from './outcome.ts';
 import { isDamaged, type Repositories } from './repositories.ts';
@@ -101,7 +101,9 @@ export class DescriptionSnapshots {
       waitMs: timeoutOf(work),
     });
     const words = ['backup', '--stdin', `--stdin-filename=${ARCHIVE}`, ...tagsOf(tag, backup)];
-    const summary = summaryOf(stdoutOrThrow(await restic(words), `store the backup ${backup}`));
+    const summary = resticSummaryOf(
+      stdoutOrThrow(await restic(words), `store the backup ${backup}`),
+    );
     const id = String(summary?.['snapshot_id']);
     if (this.damage.has()) {
       await verifySnapshotReadable(main, base, id).catch(async (error: unknown) => {

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Environment } from '../../../core/client/connection/proxy.ts';
 
-export type Variables = Readonly<Record<string, string>>;
+export type ResticVariables = Readonly<Record<string, string>>;
 
 export const FILE_VARIABLES = [
   'RESTIC_CACERT',
@@ -17,7 +17,9 @@ export const FILE_VARIABLES = [
 const isContent = (value = '') => /-----BEGIN |^\s*\{/.test(value);
 
 /** The variables with contents in place of paths. */
-export async function withInlinedFileContents(variables: Variables): Promise<Variables> {
+export async function withInlinedFileContents(
+  variables: ResticVariables,
+): Promise<ResticVariables> {
   const result = { ...variables };
   for (const name of FILE_VARIABLES) {
     const value = variables[name];

@@ -3,7 +3,7 @@
 import { humanDuration } from '../../../core/api/meta/duration.ts';
 import { systemClock, type Clock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
-import type { Variables } from './file-variables.ts';
+import type { ResticVariables } from './file-variables.ts';
 
 /**
  * Keys are renewed after this fraction of their lifetime, so that each restic run starts with most
@@ -17,7 +17,7 @@ const RENEWAL_SHARE = 0.1;
 const LIFETIME_MS_MIN = 10 * 60_000;
 
 /** Infinity if the variables do not show it. */
-function expiryMsOf(variables: Variables): number {
+function expiryMsOf(variables: ResticVariables): number {
   const ofAzure = new URLSearchParams(variables['AZURE_ACCOUNT_SAS']).get('se');
   return Date.parse(variables['AWS_CREDENTIAL_EXPIRATION'] ?? ofAzure ?? '') || Infinity;
 }
@@ -28,12 +28,16 @@ export class HelperKeys {
    * keys.
    */
   readonly settings: Record<string, string> = {};
-  readonly #obtain: () => Promise<Variables>;
+  readonly #obtain: () => Promise<ResticVariables>;
   readonly #clock: Clock;
-  #variables: Variables;
+  #variables: ResticVariables;
   #lifetimeMs: number;
 
-  constructor(first: Variables, obtain: () => Promise<Variables>, clock: Clock = systemClock) {
+  constructor(
+    first: ResticVariables,
+    obtain: () => Promise<ResticVariables>,
+    clock: Clock = systemClock,
+  ) {
     this.#variables = first;
     this.#obtain = obtain;
     this.#clock = clock;
@@ -50,7 +54,7 @@ export class HelperKeys {
     return ['AWS_SESSION_TOKEN', 'GOOGLE_ACCESS_TOKEN'].find((name) => this.#variables[name]);
   }
 
-  async current(): Promise<Variables> {
+  async current(): Promise<ResticVariables> {
     if (this.remainingMs < this.#lifetimeMs * (1 - RENEWAL_SHARE)) {
       try {
         this.#variables = await this.#obtain();

@@ -12,7 +12,7 @@ import {
 import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { NAMESPACE_ACCESS_NAME, RESTIC_IMAGE, RESTIC_LABELS } from '../plan/restic-names.ts';
 import { scriptWaitingForFile } from './gate.ts';
-import { FILE_VARIABLES, type Variables } from './file-variables.ts';
+import { FILE_VARIABLES, type ResticVariables } from './file-variables.ts';
 import { credentialsExpiryError, HelperKeys } from './helper-keys.ts';
 import { helperVariables, proxyVariables, type HelperAccessRequest } from './helper-variables.ts';
 import { checkVersion, lastErrorsOf, RESTIC_EXIT, lineReader, messageOf } from './outcome.ts';
@@ -70,13 +70,17 @@ export interface HelperCall {
 export type HelperRestic = (words: readonly string[], call?: HelperCall) => Promise<ExecOutcome>;
 
 /** Runs a script that may be long or secret, and may run more than once. */
-export const runScript = (shell: Shell, script: string, onStdout?: (piece: Buffer) => void) =>
+export const runScriptInHelper = (
+  shell: Shell,
+  script: string,
+  onStdout?: (piece: Buffer) => void,
+) =>
   repeatIfBroken(() =>
     // The braces turn a truncated script into a syntax error, so that no part of it runs.
     shell.exec('eval "$(cat)"', { stdin: `{\n${script}\n}`, ...(onStdout && { onStdout }) }),
   );
 
-function resticScript(variables: Variables, words: readonly string[], call: HelperCall) {
+function resticScript(variables: ResticVariables, words: readonly string[], call: HelperCall) {
   const settings = Object.entries(variables).map(([name, value]) => {
     const descriptor = FILE_VARIABLES.indexOf(name) + 5;
     if (descriptor < 5) return `export ${name}=${shellQuote(value)}`;
@@ -121,11 +125,15 @@ export function helperRestic(shell: Shell, keys: HelperKeys, work: OperationCont
   };
 }
 
-function resticWith(shell: Shell, variables: Variables, work: OperationContext): HelperRestic {
+function resticWith(
+  shell: Shell,
+  variables: ResticVariables,
+  work: OperationContext,
+): HelperRestic {
   return async (words, call = {}) => {
     const script = resticScript(variables, words, call);
     const { what } = call;
-    if (what === undefined) return await runScript(shell, script);
+    if (what === undefined) return await runScriptInHelper(shell, script);
     let rest = '';
     const onStdout = lineReader((line) => {
       const message = messageOf(line);
@@ -134,7 +142,7 @@ function resticWith(shell: Shell, variables: Variables, work: OperationContext):
       work.onProgress?.({ what, bytes, totalBytes: Number(message['total_bytes']) || undefined });
     });
     try {
-      return { ...(await runScript(shell, script, onStdout)), stdout: Buffer.from(rest) };
+      return { ...(await runScriptInHelper(shell, script, onStdout)), stdout: Buffer.from(rest) };
     } finally {
       work.onProgress?.(undefined);
     }

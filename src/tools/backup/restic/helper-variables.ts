@@ -10,7 +10,7 @@ import { s3Settings, type S3AccessKeys } from '../storage/s3/s3-settings.ts';
 import { requestTemporaryKeys } from './limited-keys.ts';
 import { bucketOf, parseLocation, volumeRepository } from './location.ts';
 import type { Repositories } from './repositories.ts';
-import { withInlinedFileContents, type Variables } from './file-variables.ts';
+import { withInlinedFileContents, type ResticVariables } from './file-variables.ts';
 
 const SETTINGS =
   /^(AWS_(DEFAULT_)?REGION|AZURE_(ACCOUNT_NAME|ENDPOINT_SUFFIX)|GOOGLE_PROJECT_ID|RESTIC_(CACERT|COMPRESSION|PACK_SIZE|READ_CONCURRENCY))$/;
@@ -38,7 +38,7 @@ export interface HelperAccessRequest {
 }
 
 export interface HelperVariables {
-  readonly variables: Variables;
+  readonly variables: ResticVariables;
   /** Where the credentials are from, and what to do if the storage refuses them. */
   readonly advice: string;
 }
@@ -72,7 +72,7 @@ export async function helperVariables(
 }
 
 /** Undefined if this machine has no proxy, or one with a password that is not to be shared. */
-export function proxyVariables({ environment, work }: Location): Variables | undefined {
+export function proxyVariables({ environment, work }: Location): ResticVariables | undefined {
   const addresses = Object.values(picked(environment, /^HTTPS?_PROXY$/i));
   const isSecret = addresses.some((one) => one.includes('@')) && !work.shareCredentials;
   return addresses.length === 0 || isSecret ? undefined : picked(environment, PROXIES);
@@ -145,14 +145,14 @@ function notShared(namespace: string, reason: string): OrdinalError {
   return new OrdinalError('ORD_RESTIC', message, { action });
 }
 
-const variablesOf = (keys: S3AccessKeys): Variables => ({
+const variablesOf = (keys: S3AccessKeys): ResticVariables => ({
   AWS_ACCESS_KEY_ID: keys.accessKeyId,
   AWS_SECRET_ACCESS_KEY: keys.secretAccessKey,
   ...(keys.sessionToken && { AWS_SESSION_TOKEN: keys.sessionToken }),
   ...(keys.expiration && { AWS_CREDENTIAL_EXPIRATION: keys.expiration.toISOString() }),
 });
 
-function picked(environment: Environment, ...patterns: RegExp[]): Variables {
+function picked(environment: Environment, ...patterns: RegExp[]): ResticVariables {
   const entries = Object.entries(environment).flatMap(([name, value]) =>
     value && patterns.some((pattern) => pattern.test(name)) ? [[name, value] as const] : [],
   );

@@ -1,8 +1,8 @@
 // Asks the security token service for temporary S3 keys that reach only one repository.
 import { rootCertificates } from 'node:tls';
 import { systemClock } from '../../../core/base/clock.ts';
-import { createDispatcher, xmlValuesOf } from '../storage/s3/s3-client.ts';
-import { readUpTo } from '../storage/bounded-read.ts';
+import { createS3Dispatcher, xmlValuesOf } from '../storage/s3/s3-client.ts';
+import { readStreamUpTo } from '../storage/bounded-read.ts';
 import { encodeS3, signS3, type S3Credentials } from '../storage/s3/s3-signature.ts';
 import type { Environment } from '../../../core/client/connection/proxy.ts';
 import type { S3AccessKeys } from '../storage/s3/s3-settings.ts';
@@ -61,7 +61,7 @@ export async function requestTemporaryKeys(
   const body = Buffer.from(form.join('&'));
   const type = { 'content-type': 'application/x-www-form-urlencoded' };
   const request = { method, url, headers: type, body, service: 'sts' };
-  const dispatcher = await createDispatcher(url, environment, tlsOf(environment));
+  const dispatcher = await createS3Dispatcher(url, environment, tlsOf(environment));
   try {
     const response = await dispatcher.request({
       origin: url.origin,
@@ -71,7 +71,7 @@ export async function requestTemporaryKeys(
       headers: signS3(request, keys, systemClock.now()),
       signal: AbortSignal.timeout(REQUEST_MS_MAX),
     });
-    const xml = (await readUpTo(response.body, RESPONSE_BYTES_MAX))?.toString() ?? '';
+    const xml = (await readStreamUpTo(response.body, RESPONSE_BYTES_MAX))?.toString() ?? '';
     const [accessKeyId, secretAccessKey, sessionToken, end, message] = [
       'AccessKeyId',
       'SecretAccessKey',

@@ -4,7 +4,7 @@ import { errorMessage } from '../../../core/base/errors.ts';
 import { timeoutOf } from '../../../core/volume-copy/operation-context.ts';
 import type { MaintenanceResult } from '../format/volume-data.ts';
 import { volumeRepository } from './location.ts';
-import { withLockRetries, stdoutOrThrow, summaryOf, listSnapshots } from './outcome.ts';
+import { withLockRetries, stdoutOrThrow, resticSummaryOf, listSnapshots } from './outcome.ts';
 import { forgetLeftovers, type ResticStore, storedSnapshots } from './restic-store.ts';
 import { namespaceOfSnapshot } from '../format/restic-snapshot.ts';
 
@@ -67,7 +67,7 @@ async function checkAndPrune(
   try {
     if (namespace) await forgetLeftovers(store, { namespace, own: new Map() });
     const checked = await restic(['check', `--read-data-subset=${share}`]);
-    isDamaged = Number(summaryOf(checked.stdout)?.['num_errors']) > 0;
+    isDamaged = Number(resticSummaryOf(checked.stdout)?.['num_errors']) > 0;
     if (isDamaged) await damage.add(namespace);
     // A repository with errors is not pruned, because its unused data may help to repair it.
     stdoutOrThrow(checked, 'confirm that it is intact');

@@ -36,7 +36,7 @@ export function messageOf(line: string): ResticMessage | undefined {
   }
 }
 
-export const summaryOf = (output: Buffer | string) =>
+export const resticSummaryOf = (output: Buffer | string) =>
   output
     .toString()
     .split('\n')

@@ -7,7 +7,13 @@ import type { ExecOutcome } from '../../../core/client/exec.ts';
 import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { runRestic, TIMED_OUT, type LocalCall } from './local-restic.ts';
 import { volumeRepository } from './location.ts';
-import { checkVersion, lastErrorsOf, RESTIC_EXIT, stdoutOrThrow, summaryOf } from './outcome.ts';
+import {
+  checkVersion,
+  lastErrorsOf,
+  RESTIC_EXIT,
+  stdoutOrThrow,
+  resticSummaryOf,
+} from './outcome.ts';
 import { untrustedAdviceOf } from './outcome.ts';
 
 export type LocalRestic = (
@@ -196,7 +202,7 @@ export async function isDamaged(restic: LocalRestic, snapshot: string): Promise<
     (await restic(dumpSnapshotArguments(snapshot), { onStdout: () => {} })).exitCode === 1;
   if (!(await isUnreadable())) return false;
   const { stdout } = await restic(['check', '--read-data', '--no-lock']);
-  return Number(summaryOf(stdout)?.['num_errors']) > 0 && (await isUnreadable());
+  return Number(resticSummaryOf(stdout)?.['num_errors']) > 0 && (await isUnreadable());
 }
 
 export const dumpSnapshotArguments = (snapshot: string) => ['dump', '--no-lock', snapshot, '/'];

@@ -5,7 +5,7 @@ import type { ExecOutcome } from '../../../core/client/exec.ts';
 import {
   archiveVisitor,
   rawEntry,
-  type StoredEntry,
+  type BackupArchiveEntry,
   type ArchiveVisitOptions,
 } from '../files/visit-archive.ts';
 import { toByteString, isWithin } from '../files/file-paths.ts';
@@ -33,7 +33,7 @@ export async function visitSnapshot(source: Source, visit: ArchiveVisitOptions):
   const { root, begin, needsData } = visit;
   const dump = async (path: string, onStdout: (piece: Buffer) => void) =>
     await check(await restic(['dump', '--no-lock', snapshot.id, path], { onStdout }));
-  const copy = async (entry: StoredEntry, path: string) => {
+  const copy = async (entry: BackupArchiveEntry, path: string) => {
     const sink = begin(entry);
     if (sink && entry.type === 'file') await dump(path, (piece) => sink.write(piece));
     sink?.end();
@@ -78,7 +78,7 @@ function outermost({ root, paths }: ArchiveVisitOptions): string[] {
     .map((path) => Buffer.from(path.slice(root.length) || '/', 'latin1').toString());
 }
 
-function entryOf(node: ResticMessage, root: string): StoredEntry {
+function entryOf(node: ResticMessage, root: string): BackupArchiveEntry {
   const mtime = `${Date.parse(String(node['mtime'])) / 1000}`;
   return {
     root,

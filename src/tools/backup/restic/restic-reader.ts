@@ -10,7 +10,11 @@ import { ownersWarning, abbreviatedList } from '../../../core/volume-copy/plan/t
 import type { WithWritablePath } from '../../../core/volume-copy/volume-archive.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { writable } from '../../../core/volume-guard/plan/reason.ts';
-import { damagedBackupError, type BackupInfo, type VolumeFiles } from '../format/backup-format.ts';
+import {
+  damagedBackupError,
+  type BackupInfo,
+  type StoredVolumeFiles,
+} from '../format/backup-format.ts';
 import { namespaceOfSnapshot, RAW_FILE, type ResticSnapshot } from '../format/restic-snapshot.ts';
 import type { RestoreDestination, VolumeReader, VolumeTarget } from '../format/volume-data.ts';
 import {
@@ -28,15 +32,16 @@ import { restoreOutcomeOf, EXPECTED_ERRORS } from './restore-errors.ts';
 import { monotonicMs, systemClock } from '../../../core/base/clock.ts';
 
 /** Throws unless restic has succeeded: `ORD_BACKUP_DAMAGED` if the data is the cause. */
-type Judge = (outcome: ExecOutcome, volume: VolumeFiles, what: string) => Promise<void>;
+type Judge = (outcome: ExecOutcome, volume: StoredVolumeFiles, what: string) => Promise<void>;
 
 export function resticReader(
   { repositories }: ResticStore,
   { name, info }: { readonly name: string; readonly info: BackupInfo },
 ): VolumeReader {
-  const snapshotOf = ({ files }: VolumeFiles) => info.snapshots!.find(({ id }) => id === files[0])!;
+  const snapshotOf = ({ files }: StoredVolumeFiles) =>
+    info.snapshots!.find(({ id }) => id === files[0])!;
   // In a refresh, `volume.namespace` is that of the copy.
-  const homeOf = (volume: VolumeFiles) => namespaceOfSnapshot(snapshotOf(volume));
+  const homeOf = (volume: StoredVolumeFiles) => namespaceOfSnapshot(snapshotOf(volume));
   const judge: Judge = async (outcome, volume, what) => {
     if (outcome.exitCode === 0) return;
     const restic = repositories.volumes(homeOf(volume));
@@ -76,7 +81,7 @@ interface Connection {
   readonly shell: Shell;
   readonly keys: HelperKeys;
   readonly resticIn: (shell: Shell) => HelperRestic;
-  readonly snapshotOf: (volume: VolumeFiles) => ResticSnapshot;
+  readonly snapshotOf: (volume: StoredVolumeFiles) => ResticSnapshot;
   readonly judge: Judge;
 }
 
@@ -88,7 +93,7 @@ const REPLACEMENT_READS = 2;
 
 function targetOf(connection: Connection, work: OperationContext): VolumeTarget {
   const { shell, resticIn, snapshotOf, judge } = connection;
-  const check = async (volume: VolumeFiles) => {
+  const check = async (volume: StoredVolumeFiles) => {
     const startMs = monotonicMs(systemClock);
     const outcome = await resticIn(shell)(dumpSnapshotArguments(snapshotOf(volume).id), {
       outputTo: '/dev/null',

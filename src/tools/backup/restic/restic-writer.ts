@@ -30,7 +30,7 @@ import {
   connectHelper,
   resticHelperRequirements,
   helperRestic,
-  runScript,
+  runScriptInHelper,
 } from './helper-restic.ts';
 import type { HelperCall, HelperRestic } from './helper-restic.ts';
 import type { HelperKeys } from './helper-keys.ts';
@@ -43,7 +43,7 @@ import {
   withLockRetries,
   type ListedResticSnapshot,
 } from './outcome.ts';
-import { stdoutOrThrow, summaryOf } from './outcome.ts';
+import { stdoutOrThrow, resticSummaryOf } from './outcome.ts';
 import { forgetLeftovers, storedSnapshots, type ResticStore } from './restic-store.ts';
 import { parseFileSurvey, fileSurveyScript, type FileSurvey } from './survey.ts';
 
@@ -223,7 +223,7 @@ export class ResticWriter implements VolumeWriter {
       : [...(await storedSnapshots(this.#store)).values()].flatMap((all) => all ?? []);
     const last =
       this.#lastPasses.get(keyOf(claim)) ?? stored.findLast(({ of }) => of === identityOf(claim));
-    const outcome = await runScript(shell, fileSurveyScript(path, excluded, last?.doubt));
+    const outcome = await runScriptInHelper(shell, fileSurveyScript(path, excluded, last?.doubt));
     outputOrThrow(outcome);
     const survey = parseFileSurvey(outcome.stdout.toString('latin1'));
     if (!survey)
@@ -335,7 +335,7 @@ export class ResticWriter implements VolumeWriter {
     const isIncomplete = outcome.exitCode === RESTIC_EXIT.incomplete;
     if (!isIncomplete) stdoutOrThrow(outcome, `store PVC ${keyOf(claim)}`);
     const unread = isIncomplete ? lastErrorsOf(outcome) : undefined;
-    return { summary: summaryOf(outcome.stdout) ?? {}, unread };
+    return { summary: resticSummaryOf(outcome.stdout) ?? {}, unread };
   }
 }
 

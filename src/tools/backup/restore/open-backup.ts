@@ -17,7 +17,7 @@ import {
 import {
   isInFuture,
   scopeName,
-  scopeOf,
+  backupScopeOf,
   storedVolumes,
   ignoreDamaged,
   namespaceScope,
@@ -28,7 +28,7 @@ import { leftOutFor } from '../format/left-out.ts';
 import { subjectObjects } from '../objects/named-objects.ts';
 import { restoreHookWarnings } from '../objects/restore-hooks.ts';
 import { openLocation, type OpenedLocation } from '../storage/open-location.ts';
-import { readBackup, type ReadBackup, type ReadOptions } from '../format/read-backup.ts';
+import { readBackup, type ReadBackup, type ReadBackupOptions } from '../format/read-backup.ts';
 import {
   CLAIM_SUBJECT,
   isSetName,
@@ -45,7 +45,7 @@ import { systemClock } from '../../../core/base/clock.ts';
 import type { CommandForBackup } from '../retention/candidates.ts';
 import type { NamedTarget } from './plan/restore-request.ts';
 
-export interface BackupSource extends Partial<OperationContext>, DecryptionOptions {
+export interface OpenBackupOptions extends Partial<OperationContext>, DecryptionOptions {
   /** A backup location, which selects its latest backup, or the path of one backup in it. */
   readonly from: string;
   /** `sts/web`, or nothing for all that the backup contains. */
@@ -75,8 +75,8 @@ export interface OpenBackup {
 
 export async function openBackup(
   cluster: OpenCluster,
-  source: BackupSource &
-    Pick<ReadOptions, 'isRehearsal' | 'onSmaller'> & {
+  source: OpenBackupOptions &
+    Pick<ReadBackupOptions, 'isRehearsal' | 'onSmaller'> & {
       readonly mayContinue?: boolean;
       /** The copy that is refreshed. No namespace but its own has to be readable. */
       readonly refreshed?: NamedTarget | undefined;
@@ -134,9 +134,9 @@ async function lastScopeIn({ place }: OpenedLocation): Promise<string> {
   const names = await place.list();
   for (const name of names.filter((one) => !isInFuture(one, systemClock.now())).toReversed()) {
     const { info } = (await readDescription(place, name).catch(ignoreDamaged)) ?? {};
-    if (!isReplacedDataOfCopy({ info })) return scopeOf(name);
+    if (!isReplacedDataOfCopy({ info })) return backupScopeOf(name);
   }
-  return scopeOf(names.at(-1) ?? '');
+  return backupScopeOf(names.at(-1) ?? '');
 }
 
 /**
@@ -154,11 +154,11 @@ async function begunBackup(
   const restores = await listBlockingRestores(client, wanted.namespace ?? namespaceIn(scope));
   for (const { backup: name, claimNames } of restores) {
     if (!names.includes(name)) continue;
-    if (scopeOf(name) === scope) return name;
+    if (backupScopeOf(name) === scope) return name;
     // The backup of a cluster, a namespace or a release counts too, if the unfinished restore
     // includes a PVC of this subject.
     const { info } = (await readDescription(place, name).catch(ignoreDamaged)) ?? {};
-    const isWider = scopeOf(name) === 'all' || info?.covers?.includes(scope);
+    const isWider = backupScopeOf(name) === 'all' || info?.covers?.includes(scope);
     const isBegun = ({ claim, scopes }: VolumeRecord) =>
       scopes.includes(scope) && claimNames.includes(claim.split('/')[1] ?? '');
     if (isWider && info?.volumes?.some(isBegun)) return name;
@@ -172,15 +172,15 @@ async function begunBackup(
  */
 async function scopeWithClaim({ place, backup }: OpenedLocation, { namespace, name }: SetName) {
   if (backup !== undefined)
-    return scopeOf(backup) === 'all' ? namespaceScope(namespace) : scopeOf(backup);
+    return backupScopeOf(backup) === 'all' ? namespaceScope(namespace) : backupScopeOf(backup);
   const isNear = (one: string) =>
-    scopeOf(one) === 'all' || scopeOf(one).startsWith(`${namespace}.`);
+    backupScopeOf(one) === 'all' || backupScopeOf(one).startsWith(`${namespace}.`);
   for (const one of (await place.list()).filter(isNear).toReversed()) {
     const description = await readDescription(place, one).catch(ignoreDamaged);
     const volumes = description && !description.info.previous ? storedVolumes(description) : [];
     if (!volumes.some((volume) => volume.namespace === namespace && volume.claim === name))
       continue;
-    if (scopeOf(one) !== 'all') return scopeOf(one);
+    if (backupScopeOf(one) !== 'all') return backupScopeOf(one);
     const record = description?.info.volumes?.find(({ claim }) => claim === `${namespace}/${name}`);
     return record?.scopes[0] ?? namespaceScope(namespace);
   }
@@ -199,7 +199,7 @@ async function scopeWithClaim({ place, backup }: OpenedLocation, { namespace, na
 async function scopeIn({ place, backup }: OpenedLocation, set: SetName): Promise<string> {
   const own = scopeName(setKeyOf(set));
   if (backup !== undefined || !isSetName(set)) return own;
-  const scopes = (await place.list()).map(scopeOf);
+  const scopes = (await place.list()).map(backupScopeOf);
   const isOfOwner = (scope: string) => {
     const [namespace, kind = '', name] = scope.split('.');
     if (['deployment', 'release', 'namespace'].includes(kind)) return false;
@@ -219,7 +219,7 @@ async function backupsForThisCluster(
 ): Promise<readonly DescribedBackup[]> {
   const latest = backups.at(-1);
   if (!latest?.info?.divided?.[0]) return backups;
-  const ofSet = backups.filter(({ name }) => scopeOf(name) === scopeOf(latest.name));
+  const ofSet = backups.filter(({ name }) => backupScopeOf(name) === backupScopeOf(latest.name));
   const latestOf = new Map<string, string>();
   for (const { name, info } of ofSet) {
     const part = info?.divided?.[0];

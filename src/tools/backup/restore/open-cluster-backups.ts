@@ -3,13 +3,13 @@
 import { OrdinalError, errorMessage } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { type DescribedBackup, describeBackups } from '../format/backup-description.ts';
-import { type LeftOutItem, scopeOf } from '../format/backup-format.ts';
+import { type LeftOutItem, backupScopeOf } from '../format/backup-format.ts';
 import { namespaceOfLeftOut } from '../format/left-out.ts';
 import {
   type ReadBackup,
   readBackup,
   latestBackupName,
-  type ReadOptions,
+  type ReadBackupOptions,
 } from '../format/read-backup.ts';
 import { homeNamespaceOf } from '../objects/home-namespace.ts';
 import { restoreHookWarnings } from '../objects/restore-hooks.ts';
@@ -19,7 +19,7 @@ import { listBlockingRestores } from '../unfinished/read-unfinished.ts';
 import { namespacesWithData } from '../verify/plan/next-namespaces.ts';
 import { matchesAnyNamespace } from '../plan/namespace-patterns.ts';
 
-interface ClusterSource extends ReadOptions {
+interface ClusterSource extends ReadBackupOptions {
   readonly client: Client;
   readonly mayContinue?: boolean;
   readonly excludeNamespace?: readonly string[] | undefined;
@@ -85,7 +85,7 @@ async function checkUnfinished(
   const continued = new Set<string>();
   for (const { backup: begun, namespace } of await listBlockingRestores(client, '')) {
     const chosen = choiceFor(namespace);
-    const isOfCluster = scopeOf(begun) === 'all' && all.some(({ name }) => name === begun);
+    const isOfCluster = backupScopeOf(begun) === 'all' && all.some(({ name }) => name === begun);
     if (
       !isOfCluster ||
       typeof chosen !== 'string' ||

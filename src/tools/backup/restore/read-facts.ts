@@ -13,10 +13,10 @@ import { listAll } from '../../../core/client/list-all.ts';
 import {
   namespaceScope,
   scopeName,
-  scopeOf,
+  backupScopeOf,
   type ClusterIdentity,
 } from '../format/backup-format.ts';
-import { identityOf, originOf, recordedIdentity } from '../format/cluster-id.ts';
+import { readClusterIdentity, clusterOriginOf, recordedIdentity } from '../format/cluster-id.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
 import { subjectObjects } from '../objects/named-objects.ts';
 import { setKeyOf } from '../objects/set-name.ts';
@@ -40,8 +40,8 @@ export async function readFacts(
   const { extent, target } = request;
   const { backup, set: subject } = opened;
   const namespace = subject?.namespace ?? onlyNamespaceOf(backup);
-  const here = await identityOf(client, target?.namespace ?? namespace);
-  const isOtherCluster = originOf(backup.info, here) === 'other';
+  const here = await readClusterIdentity(client, target?.namespace ?? namespace);
+  const isOtherCluster = clusterOriginOf(backup.info, here) === 'other';
   const isReplacing = extent.of !== 'missing';
   const live = [
     ...(isReplacing ? await listClaims(client, target?.namespace ?? namespace) : []),
@@ -117,9 +117,11 @@ async function isBackedUp(
   const scopes = [own, namespaceScope(namespace), 'all'];
   const related = await describeRelatedBackups(place, own, await place.list());
   return related.some(({ name, info }) => {
-    if (!info || info.previous || originOf(info, here) === 'other') return false;
+    if (!info || info.previous || clusterOriginOf(info, here) === 'other') return false;
     // The backups of earlier versions do not list their volumes.
-    return info.volumes?.some(({ claim }) => keys.has(claim)) ?? scopes.includes(scopeOf(name));
+    return (
+      info.volumes?.some(({ claim }) => keys.has(claim)) ?? scopes.includes(backupScopeOf(name))
+    );
   });
 }
 

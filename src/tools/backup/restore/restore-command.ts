@@ -17,7 +17,7 @@ export interface DecidedRestore {
   readonly options: ReplaceOptions;
 }
 
-export function sourceOf(location: string, name: string): string {
+export function backupPathOf(location: string, name: string): string {
   const path = isRemote(location) ? location.replace(/\/+$/, '') : resolve(location);
   return path.endsWith(name) ? path : `${path}/${name}`;
 }
@@ -33,7 +33,7 @@ export function restoreRecordFor({ decision, options, backup }: DecidedRestore):
     ...(image ? [`--image=${image}`] : []),
     ...identityFiles.map((file) => `--identity=${resolve(file)}`),
   ];
-  const source = sourceOf(from, backup.name);
+  const source = backupPathOf(from, backup.name);
   const original = decision.from.namespace;
   if (!isForCopy(decision) || original === undefined)
     return { source, set: options.set ?? '', flags };

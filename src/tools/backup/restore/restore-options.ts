@@ -1,7 +1,7 @@
 // The options of a restore.
 import type { BlockerOptions } from './blockers/blockers.ts';
 import type { Exclusions } from './objects/excluded-objects.ts';
-import type { BackupSource } from './open-backup.ts';
+import type { OpenBackupOptions } from './open-backup.ts';
 
 export interface RestoreOptions extends ReplaceOptions, Exclusions, PrecautionOptions {
   readonly newName?: string | undefined;
@@ -12,7 +12,7 @@ export interface RestoreOptions extends ReplaceOptions, Exclusions, PrecautionOp
   readonly inPlace?: boolean | undefined;
 }
 
-export interface ReplaceOptions extends BackupSource, PreviousDataOptions, BlockerOptions {
+export interface ReplaceOptions extends OpenBackupOptions, PreviousDataOptions, BlockerOptions {
   /** Restores only the member with this ordinal, in place. */
   readonly ordinal?: number | undefined;
   /** Fill volumes on any node, for a cluster that cannot meet the members' own constraints. */

@@ -42,7 +42,7 @@ import { isForCopy, type RestoreDecision } from './plan/decide-restore.ts';
 import type { DecidedRestore } from './restore-command.ts';
 import type { RestoreOptions } from './restore-options.ts';
 
-export interface PlannedObject {
+export interface PreviewedObject {
   readonly object: KubernetesObject;
   readonly action: 'create' | 'keep' | 'extend' | 'overwrite' | 'skip' | 'refuse' | 'conflict';
   readonly isClusterScoped: boolean;
@@ -52,10 +52,10 @@ export interface PlannedObject {
 export interface RestorePreview {
   readonly backup: string;
   readonly decision: RestoreDecision;
-  readonly objects: readonly PlannedObject[];
+  readonly objects: readonly PreviewedObject[];
 }
 
-type Verdict = Pick<PlannedObject, 'action' | 'remark'>;
+type Verdict = Pick<PreviewedObject, 'action' | 'remark'>;
 
 export async function previewRestore(
   cluster: OpenCluster,
@@ -72,7 +72,7 @@ export async function previewRestore(
     extent,
     to: { subject: set },
   } = decision;
-  const previewOf = (objects: PlannedObject[]) => ({ backup: backup.name, decision, objects });
+  const previewOf = (objects: PreviewedObject[]) => ({ backup: backup.name, decision, objects });
   if (set && extent.of === 'member') {
     const { ordinal } = extent;
     const { members } = await planMember(
@@ -97,7 +97,7 @@ export async function previewRestore(
     if (set.kind !== CLAIM_SUBJECT) for (const one of members.flatMap(subPathTexts)) work.warn(one);
     return previewOf([...members.flatMap(replacedClaims), ...created]);
   }
-  const objects: PlannedObject[] = [];
+  const objects: PreviewedObject[] = [];
   for (const part of prepared.parts)
     objects.push(...(await previewMissing(cluster, { ...prepared, backup: part })));
   return previewOf(objects);
@@ -106,7 +106,7 @@ export async function previewRestore(
 async function previewMissing(
   cluster: OpenCluster,
   restore: DecidedRestore,
-): Promise<PlannedObject[]> {
+): Promise<PreviewedObject[]> {
   const { backup, decision, options } = restore;
   const work = operationContextOf(options);
   const all = await withExistingClasses(
@@ -127,7 +127,7 @@ async function previewMissing(
   for (const claim of conflicts.keys()) if (claims.has(keyOf(claim))) conflicts.delete(claim);
   const kinds = new KindFinder(cluster.client);
   const newClasses = await newClassesOf(cluster, all);
-  const planned: PlannedObject[] = [];
+  const planned: PreviewedObject[] = [];
   for (const wanted of all) {
     work.signal.throwIfAborted();
     const { object, volume } = wanted;
@@ -229,7 +229,7 @@ async function verdictOnData(
   return { action: 'create', remark: `with its data, in ${storage}${doubt}` };
 }
 
-function withHeldBack(planned: readonly PlannedObject[]): PlannedObject[] {
+function withHeldBack(planned: readonly PreviewedObject[]): PreviewedObject[] {
   const all = planned.map(({ object }) => object);
   const refused = planned.filter(({ action }) => action === 'refuse').map(({ object }) => object);
   return planned.map((one) => {
@@ -243,12 +243,12 @@ function withHeldBack(planned: readonly PlannedObject[]): PlannedObject[] {
  * Returns the namespaces that the restore would create although the backup has no Namespace object
  * for them.
  */
-async function newNamespaces(cluster: OpenCluster, planned: readonly PlannedObject[]) {
+async function newNamespaces(cluster: OpenCluster, planned: readonly PreviewedObject[]) {
   const objects = planned.map(({ object }) => object);
   const known = objects.filter((object) => groupKindOf(object) === '/Namespace').map(nameOf);
   const used = planned.filter((one) => one.action === 'create' && !one.isClusterScoped);
   const kind = { root: '/api/v1', name: 'namespaces', namespaced: false };
-  const added: PlannedObject[] = [];
+  const added: PreviewedObject[] = [];
   for (const name of new Set(used.map(({ object }) => namespaceOf(object)))) {
     if (known.includes(name)) continue;
     const object = { apiVersion: 'v1', kind: 'Namespace', metadata: { name } };
@@ -267,7 +267,7 @@ function subPathTexts({ volumes, workloads }: RestoredMember): string[] {
     );
 }
 
-function replacedClaims({ member, volumes }: RestoredMember): PlannedObject[] {
+function replacedClaims({ member, volumes }: RestoredMember): PreviewedObject[] {
   return volumes.map(({ stored, loss, state }) => ({
     object: stored,
     action: 'overwrite',

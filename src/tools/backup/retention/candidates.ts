@@ -2,7 +2,7 @@
 import { commandOf, commandLine } from '../../../core/base/pure/command.ts';
 import type { DescribedBackup } from '../format/backup-description.ts';
 import { timeOfName, type ClusterIdentity } from '../format/backup-format.ts';
-import { clusterLabels, originOf } from '../format/cluster-id.ts';
+import { clusterLabels, clusterOriginOf } from '../format/cluster-id.ts';
 
 /** A part of the backup of a cluster: one namespace, or all but some. */
 export interface BackupPart {
@@ -33,7 +33,7 @@ export function candidateLines(names: readonly string[], listing: Listing): stri
   const lineOf = (name: string) => {
     const { info } = all.find((one) => one.name === name) ?? {};
     const cluster = `cluster ${labels.get(name) ?? 'unknown'}`;
-    const own = originOf(info, here) === 'own' ? ' (this one)' : '';
+    const own = clusterOriginOf(info, here) === 'own' ? ' (this one)' : '';
     const time = new Date(Math.max(timeOfName(name), 0)).toISOString().replace(/\.\d+/, '');
     return `\n  ${cluster}${own}, ${time}: ${commandFor(name)}`;
   };

@@ -2,8 +2,13 @@
 // Pure.
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { DescribedBackup } from '../format/backup-description.ts';
-import { namespaceScope, namespaceIn, scopeOf, type BackupInfo } from '../format/backup-format.ts';
-import { originOf, recordedIdentity } from '../format/cluster-id.ts';
+import {
+  namespaceScope,
+  namespaceIn,
+  backupScopeOf,
+  type BackupInfo,
+} from '../format/backup-format.ts';
+import { clusterOriginOf, recordedIdentity } from '../format/cluster-id.ts';
 import { backupViewsWithScope, namespacesIn } from '../format/scope-view.ts';
 import { checkHistoryBreaks, historyBreakText, restoreAdvice, unresolvedBreaks } from './holds.ts';
 import { lastBackup, type BackupChoiceOptions } from './last-backup.ts';
@@ -34,7 +39,9 @@ export function chooseForNamespaces(
   const here = recordedIdentity(newest.info);
   const line = all.filter(
     ({ name, info }) =>
-      scopeOf(name) === 'all' && name <= newest.name && originOf(info, here) !== 'other',
+      backupScopeOf(name) === 'all' &&
+      name <= newest.name &&
+      clusterOriginOf(info, here) !== 'other',
   );
   const tried = (newest.verifications ?? []).filter(({ scope }) => scope !== 'all');
   const namespaces = new Set([

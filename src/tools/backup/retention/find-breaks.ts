@@ -2,8 +2,8 @@
 // backups. They are found now, and repeated in each later backup, because retention deletes the
 // backups between them. Pure.
 import { isPartial, type DescribedBackup } from '../format/backup-description.ts';
-import { scopeOf, timeOfName, type BackupInfo } from '../format/backup-format.ts';
-import { groupByCluster, originOf, recordedIdentity } from '../format/cluster-id.ts';
+import { backupScopeOf, timeOfName, type BackupInfo } from '../format/backup-format.ts';
+import { groupByCluster, clusterOriginOf, recordedIdentity } from '../format/cluster-id.ts';
 import { mayLackClaimData } from '../format/left-out.ts';
 import type {
   HistoryBreak,
@@ -47,7 +47,7 @@ interface Recorded {
 export function findHistoryBreaks(history: BackupHistoryInput): HistoryBreak[] {
   const { name, info, earlier } = history;
   const recorded = comparable(history).filter((one) => one.info.volumes);
-  const ofScope = recorded.filter((one) => scopeOf(one.name) === scopeOf(name));
+  const ofScope = recorded.filter((one) => backupScopeOf(one.name) === backupScopeOf(name));
   const present = groupsOf(info);
   const groups = new Set([
     ...present.keys(),
@@ -95,8 +95,8 @@ export function unrecordedBackups(
         later.info.volumes &&
         !isPartial(later.info) &&
         !later.info.excluded &&
-        scopeOf(later.name) === scopeOf(history.name) &&
-        originOf(later.info, recordedIdentity(history.info)) === 'own',
+        backupScopeOf(later.name) === backupScopeOf(history.name) &&
+        clusterOriginOf(later.info, recordedIdentity(history.info)) === 'own',
     );
   return all.filter((one) => !one.info.volumes && !isSuperseded(one)).map(({ name }) => name);
 }
@@ -121,7 +121,7 @@ function comparable({
  * backups yet, it may have been rebuilt, so those of each other cluster are used.
  */
 function baselinesAmong(backups: readonly Recorded[], group: string, own: BackupInfo): Recorded[] {
-  const originOfOne = ({ info }: Recorded) => originOf(info, recordedIdentity(own));
+  const originOfOne = ({ info }: Recorded) => clusterOriginOf(info, recordedIdentity(own));
   const certain = backups.filter((one) => originOfOne(one) === 'own');
   const line = backups.filter((one) => originOfOne(one) !== 'other');
   const chosen =
@@ -301,7 +301,7 @@ function isOfNeighbour(
   pairs: readonly { old: VolumeRecord; now: VolumeRecord }[],
   history: BackupHistoryInput,
 ): boolean {
-  if (originOf(info, recordedIdentity(history.info)) !== 'other') return false;
+  if (clusterOriginOf(info, recordedIdentity(history.info)) !== 'other') return false;
   if (pairs.some(({ old, now }) => sharesVolumeId(now, old))) return false;
   const ofGroup = pairs.map(({ now }) => history.createdMs.get(now.claim) ?? Infinity);
   const times = pairs.length > 0 ? ofGroup : [...history.createdMs.values()];
@@ -346,7 +346,8 @@ function whenGone(
 function withUnrecorded(group: string, history: BackupHistoryInput): HistoryBreak[] {
   const records = recordsOf(history.info, group);
   const breaks = [...history.unrecorded].flatMap(([before, measures]): HistoryBreak[] => {
-    const isOwn = originOf(infoOf(before, history), recordedIdentity(history.info)) !== 'other';
+    const isOwn =
+      clusterOriginOf(infoOf(before, history), recordedIdentity(history.info)) !== 'other';
     const compared = records.filter(({ claim }) => measures.has(claim));
     const losses = compared.flatMap((now): VolumeDataLoss[] => {
       const { claim, restore } = now;

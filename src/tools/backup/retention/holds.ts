@@ -4,8 +4,13 @@ import { formatBytes } from '../../../core/api/meta/byte-size.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
 import { isUsableBackup, type DescribedBackup } from '../format/backup-description.ts';
-import { scopeOf, namespaceIn, type BackupInfo, timeOfName } from '../format/backup-format.ts';
-import { clusterLabels, originOf, recordedIdentity } from '../format/cluster-id.ts';
+import {
+  backupScopeOf,
+  namespaceIn,
+  type BackupInfo,
+  timeOfName,
+} from '../format/backup-format.ts';
+import { clusterLabels, clusterOriginOf, recordedIdentity } from '../format/cluster-id.ts';
 import { backupViewsWithScope, scopesIn, backupViewForScope } from '../format/scope-view.ts';
 import type { HistoryBreak, VolumeDataLoss } from '../format/volume-record.ts';
 import { candidateLines } from './candidates.ts';
@@ -41,7 +46,7 @@ export function hasHeldLongEnough(one: HistoryBreak, backup: string): boolean {
 export const SMALLER_HOLD_TEXT = `A compaction does that too, so the larger backup is held only until ${SMALLER_HOLD_DAYS} days have passed and half of the size is back`;
 
 export function releaseCommand(backup: string, { group }: HistoryBreak): string {
-  const namespace = scopeOf(backup) === 'all' ? ` -n ${namespaceIn(group)}` : '';
+  const namespace = backupScopeOf(backup) === 'all' ? ` -n ${namespaceIn(group)}` : '';
   return `\`ordinal backup release SOURCE/${backup}${namespace}\``;
 }
 
@@ -53,7 +58,7 @@ interface Recording {
 
 export function isOfOtherCluster({ before }: HistoryBreak, { all, info }: Recording): boolean {
   const earlier = all.find(({ name }) => name === before)?.info;
-  return !!info && originOf(earlier, recordedIdentity(info)) === 'other';
+  return !!info && clusterOriginOf(earlier, recordedIdentity(info)) === 'other';
 }
 
 const NOT_KNOWN = 'Ordinal cannot tell whether another cluster had the data of this one';
@@ -69,7 +74,9 @@ export function restoreAdvice(one: HistoryBreak, recording: Recording): string {
     return `${NOT_KNOWN}; if so, choose among ${abbreviatedList(candidates)}`;
   }
   const part =
-    scopeOf(before) === 'all' ? `the application or namespace/${namespaceIn(group)} from ` : '';
+    backupScopeOf(before) === 'all'
+      ? `the application or namespace/${namespaceIn(group)} from `
+      : '';
   const isGone = part !== '' && losses.every(({ cause }) => cause === 'gone');
   return `To get the earlier data back, restore ${part}SOURCE/${before}${isGone ? '' : ' with --in-place'}`;
 }
@@ -82,7 +89,7 @@ export const isReleasedFor = ({ isReleased, releasedNamespaces }: DescribedBacku
   isReleased === true || releasedNamespaces?.includes(namespaceIn(group)) === true;
 
 /** For example, `PVC shop/data-web-0 has lost most of its data`. */
-export function lossText({ losses }: HistoryBreak): string {
+export function volumeLossText({ losses }: HistoryBreak): string {
   const sentences = Object.entries(CAUSES).flatMap(([cause, [ofOne, ofSeveral]]) => {
     const claims = losses.filter((loss) => loss.cause === cause).map(({ claim }) => claim);
     if (claims.length === 0) return [];
@@ -116,7 +123,7 @@ function hasEnded(one: HistoryBreak, recorder: DescribedBackup, all: readonly De
   if (!isOnlySmaller(one)) return false;
   const last = all.findLast(
     ({ info }) =>
-      originOf(info, recordedIdentity(recorder.info!)) === 'own' &&
+      clusterOriginOf(info, recordedIdentity(recorder.info!)) === 'own' &&
       info?.volumes?.some(({ group }) => group === one.group),
   );
   return !!last && last.name > recorder.name && hasHeldLongEnough(one, last.name);
@@ -134,9 +141,9 @@ export function heldFor(
   if (!last || isReleasedFor(last, group)) return [];
   const isOfLine = ({ name, info }: DescribedBackup) =>
     name <= before &&
-    scopeOf(name) === scopeOf(before) &&
-    (!last.info || originOf(info, recordedIdentity(last.info)) !== 'other');
-  const scope = scopes.find((one) => scopesIn(last).includes(one)) ?? scopeOf(before);
+    backupScopeOf(name) === backupScopeOf(before) &&
+    (!last.info || clusterOriginOf(info, recordedIdentity(last.info)) !== 'other');
+  const scope = scopes.find((one) => scopesIn(last).includes(one)) ?? backupScopeOf(before);
   if (isUsableBackup(backupViewForScope(last, scope))) return [before];
   const good = backupViewsWithScope(all.filter(isOfLine), scope).findLast(isUsableBackup);
   return good && !isReleasedFor(good, group) ? [good.name, before] : [before];
@@ -152,11 +159,11 @@ export function unresolvedBreaks(
   // backup before it that has volume records.
   const isSource = ({ name, info }: DescribedBackup) =>
     name < backup.name &&
-    scopeOf(name) === scopeOf(backup.name) &&
+    backupScopeOf(name) === backupScopeOf(backup.name) &&
     !!info?.volumes &&
-    originOf(backup.info, recordedIdentity(info)) === 'own';
+    clusterOriginOf(backup.info, recordedIdentity(info)) === 'own';
   const { info } = (backup.info?.volumes ? backup : all.findLast(isSource)) ?? {};
-  const isWhole = scope === undefined || scope === scopeOf(backup.name);
+  const isWhole = scope === undefined || scope === backupScopeOf(backup.name);
   return (info?.breaks ?? []).filter(
     (one) =>
       one.state !== 'settled' &&
@@ -169,7 +176,7 @@ export function unresolvedBreaks(
 export function historyBreakText(one: HistoryBreak, all: readonly DescribedBackup[]): string {
   const [good = one.before] = heldFor(one, all);
   const other = good === one.before ? '' : `; the last good backup before it is ${good}`;
-  return `${lossText(one)} since the backup ${one.before}${sizesText(one, all)}${other}`;
+  return `${volumeLossText(one)} since the backup ${one.before}${sizesText(one, all)}${other}`;
 }
 
 /** The sizes help to tell a compaction from a wipe. */
@@ -202,7 +209,7 @@ export function checkHistoryBreaks(
   if (total.some((one) => isOfOtherCluster(one, { all, info: backup.info }))) {
     const here = recordedIdentity(backup.info!);
     const lines = candidateLines([...earlier, backup.name], { all, here, commandFor });
-    const losses = [...new Set(total.map(lossText))].join('; ');
+    const losses = [...new Set(total.map(volumeLossText))].join('; ');
     const message = `the last backup, ${backup.name}, does not continue the data in the backups of other clusters: ${losses}. ${NOT_KNOWN}. These are the candidates:${lines}`;
     throw new OrdinalError('ORD_BACKUP_BREAK', message, { action: 'choose one of them' });
   }

@@ -2,14 +2,14 @@
 // share. It never takes an older one silently. Pure.
 import { OrdinalError } from '../../../core/base/errors.ts';
 import {
-  failureOf,
+  failedVerificationOf,
   isCutShort,
   isUsableBackup,
   isPartial,
   type DescribedBackup,
 } from '../format/backup-description.ts';
-import { scopeOf, type ClusterIdentity, namespaceIn } from '../format/backup-format.ts';
-import { originOf } from '../format/cluster-id.ts';
+import { backupScopeOf, type ClusterIdentity, namespaceIn } from '../format/backup-format.ts';
+import { clusterOriginOf } from '../format/cluster-id.ts';
 import { backupViewForScope } from '../format/scope-view.ts';
 import { type CommandForBackup } from './candidates.ts';
 
@@ -48,15 +48,16 @@ export function lastBackup(
   const { here, scope, allowFailed, isRehearsal } = preferences;
   const backups = all
     .filter(({ info }) => !info?.previous)
-    .map((one) => backupViewForScope(one, scope ?? scopeOf(one.name)));
-  const isOwn = ({ info }: DescribedBackup) => originOf(info, here) === 'own';
+    .map((one) => backupViewForScope(one, scope ?? backupScopeOf(one.name)));
+  const isOwn = ({ info }: DescribedBackup) => clusterOriginOf(info, here) === 'own';
   const hasOwn = backups.some(isOwn);
   const eligible = hasOwn ? backups.filter((one) => isOwn(one) || !one.info) : backups;
   const newest = eligible.at(-1);
   if (!newest) return undefined;
-  const hasFailed = (one: DescribedBackup) => !allowFailed && !!failureOf(one);
+  const hasFailed = (one: DescribedBackup) => !allowFailed && !!failedVerificationOf(one);
   // An older backup of another set is no substitute.
-  const isAlike = ({ name }: DescribedBackup) => !!scope || scopeOf(name) === scopeOf(newest.name);
+  const isAlike = ({ name }: DescribedBackup) =>
+    !!scope || backupScopeOf(name) === backupScopeOf(newest.name);
   const isPassedOver = (backup: DescribedBackup) => hasFailed(backup) || isCutShort(backup.info);
   const last = eligible.findLast((one) => !isPassedOver(one) && isAlike(one));
   if (!last) throw isCutShort(newest.info) ? onlyCutShort(newest) : allFailed(newest);
@@ -67,17 +68,19 @@ export function lastBackup(
     .filter((one) => eligible.includes(one))
     .map(
       (one) =>
-        `${isCutShort(one.info) ? cutShortText(one) : failureText(one)}; using the older backup ${last.name}`,
+        `${isCutShort(one.info) ? cutShortText(one) : failedVerificationText(one)}; using the older backup ${last.name}`,
     );
   const strangers = newer.filter((one) => !eligible.includes(one));
   const doubtful = strangers.findLast(
-    (one) => originOf(one.info, here) === 'unknown' && !isPassedOver(one),
+    (one) => clusterOriginOf(one.info, here) === 'unknown' && !isPassedOver(one),
   );
   if (doubtful && !isRehearsal) {
     const message = `${last.name} is the last backup that is known to be from this cluster, but ${doubtful.name} is newer and may be from it too`;
     throw new OrdinalError('ORD_BACKUP_AMBIGUOUS', message, { action: NAME_ONE });
   }
-  const foreign = backups.findLast((one) => originOf(one.info, here) === 'other' && isAlike(one));
+  const foreign = backups.findLast(
+    (one) => clusterOriginOf(one.info, here) === 'other' && isAlike(one),
+  );
   if (strangers.length > 0) {
     warnings.push(
       `using ${last.name}, the last backup of this cluster; ${strangers.at(-1)?.name} is newer, but is not known to be from this cluster`,
@@ -97,11 +100,11 @@ export function lastBackup(
 }
 
 /** Undefined unless the backup has failed its verification. */
-export function failureText(backup: DescribedBackup): string | undefined {
-  const found = failureOf(backup);
+export function failedVerificationText(backup: DescribedBackup): string | undefined {
+  const found = failedVerificationOf(backup);
   if (!found) return undefined;
   const where =
-    scopeOf(backup.name) === 'all' && found.scope !== 'all'
+    backupScopeOf(backup.name) === 'all' && found.scope !== 'all'
       ? ` in namespace ${namespaceIn(found.scope)}`
       : '';
   return `${backup.name} failed its verification${where} at ${found.time}: ${found.failure}`;
@@ -117,7 +120,7 @@ function onlyCutShort(newest: DescribedBackup): OrdinalError {
 }
 
 function allFailed(newest: DescribedBackup): OrdinalError {
-  const message = `no backup is usable: ${failureText(newest)}`;
+  const message = `no backup is usable: ${failedVerificationText(newest)}`;
   const action = 'verify it again, or add --allow-failed to restore it anyway';
   return new OrdinalError('ORD_BACKUP_FAILED', message, { action });
 }

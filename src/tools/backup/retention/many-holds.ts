@@ -3,7 +3,7 @@
 import { commandLines, commandOf } from '../../../core/base/pure/command.ts';
 import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
 import type { DescribedBackup } from '../format/backup-description.ts';
-import { namespaceIn, scopeOf } from '../format/backup-format.ts';
+import { namespaceIn, backupScopeOf } from '../format/backup-format.ts';
 import { groupByCluster } from '../format/cluster-id.ts';
 import { scopesIn } from '../format/scope-view.ts';
 import type { HistoryBreak } from '../format/volume-record.ts';
@@ -18,7 +18,7 @@ const namespaceOfHold = ({ group }: HistoryBreak) => namespaceIn(group);
  * deleted or excluded. `all` has the oldest first.
  */
 function departureTest(all: readonly DescribedBackup[]): (namespace: string) => boolean {
-  const clusters = groupByCluster(all.filter(({ name }) => scopeOf(name) === 'all'));
+  const clusters = groupByCluster(all.filter(({ name }) => backupScopeOf(name) === 'all'));
   const namespacesOf = (backups: readonly DescribedBackup[]) =>
     new Set(backups.flatMap(scopesIn).map(namespaceIn));
   const ever = namespacesOf(clusters.flat());
@@ -30,7 +30,7 @@ function departureTest(all: readonly DescribedBackup[]): (namespace: string) => 
  * The namespaces for which each backup is to be released. A pattern spares the namespaces that are
  * still backed up, because their holds may be for a loss that nobody has noticed yet.
  */
-export function planRelease(all: readonly DescribedBackup[], pattern: string) {
+export function planHoldRelease(all: readonly DescribedBackup[], pattern: string) {
   const hasDeparted = departureTest(all);
   const releases = new Map<string, string[]>();
   const spared = new Set<string>();
@@ -74,7 +74,7 @@ export function manyHoldsWarnings(
   );
   if (!pattern) return [`${count}; \`ordinal backup list\` shows the reason for each`];
   const names = abbreviatedList([
-    ...new Set([...planRelease(all, pattern).releases.values()].flat()),
+    ...new Set([...planHoldRelease(all, pattern).releases.values()].flat()),
   ]);
   const prevention = isPattern(pattern)
     ? ' Use --exclude-namespace with a pattern for namespaces that come and go.'

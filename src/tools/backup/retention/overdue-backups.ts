@@ -1,6 +1,6 @@
 // `backup list --max-age` with --keep options: finds the backups that retention has left behind.
 import { isUsableBackup, isVerified, type DescribedBackup } from '../format/backup-description.ts';
-import { scopeOf, timeOfName } from '../format/backup-format.ts';
+import { backupScopeOf, timeOfName } from '../format/backup-format.ts';
 import { recordedIdentity } from '../format/cluster-id.ts';
 import { backupViewForScope } from '../format/scope-view.ts';
 import type { AgeLimit } from './backup-age.ts';
@@ -26,7 +26,7 @@ export async function overdueBackups(
   const due = backups.filter(({ name }) => hasRules(policy) && nowMs - timeOfName(name) > maxAgeMs);
   for (const scope of scopes) {
     const own = due
-      .filter(({ name }) => scopeOf(name) === scope)
+      .filter(({ name }) => backupScopeOf(name) === scope)
       .map((one) => backupViewForScope(one, scope));
     const { name, info } = own.findLast(verified ? isVerified : isUsableBackup) ?? {};
     if (!name || !info) continue;

@@ -13,12 +13,12 @@ import {
   isInFuture,
   namespaceIn,
   namespaceScope,
-  scopeOf,
+  backupScopeOf,
   type BackupInfo,
 } from '../format/backup-format.ts';
-import { originOf } from '../format/cluster-id.ts';
+import { clusterOriginOf } from '../format/cluster-id.ts';
 import { scopesIn, namespacesIn, scopeText, backupViewForScope } from '../format/scope-view.ts';
-import { lossText, releaseCommand, heldBackups, SMALLER_HOLD_TEXT } from './holds.ts';
+import { volumeLossText, releaseCommand, heldBackups, SMALLER_HOLD_TEXT } from './holds.ts';
 import {
   expiredReplacedData,
   lastBackupsWithData,
@@ -58,7 +58,8 @@ export const isOfSameSeries = (
   info: BackupInfo | undefined,
   own: BackupInfo,
   here: ClusterIdentity,
-) => originOf(info, here) === 'own' && info?.set === own.set && info?.setKind === own.setKind;
+) =>
+  clusterOriginOf(info, here) === 'own' && info?.set === own.set && info?.setKind === own.setKind;
 
 /**
  * Returns the backups to delete, and `remarks` that explain each backup that is kept although the
@@ -70,11 +71,12 @@ export async function planRemoval(
 ) {
   if (isInFuture(newest, nowMs) || isCutShort(own)) return { removable: [], remarks: [] };
   const all = related.filter(
-    ({ name, info }) => name <= newest && scopeOf(name) === scopeOf(newest) && !info?.previous,
+    ({ name, info }) =>
+      name <= newest && backupScopeOf(name) === backupScopeOf(newest) && !info?.previous,
   );
   const series = all.filter(({ info }) => isOfSameSeries(info, own, here));
   const ours = series.filter(({ info }) => !isCutShort(info));
-  const histories = historiesOf(ours, scopeOf(newest));
+  const histories = historiesOf(ours, backupScopeOf(newest));
   const expired = new Set(ours.map(({ name }) => name));
   for (const views of histories.values()) {
     const unneeded = new Set(expiredBackups(views, policy));
@@ -89,7 +91,7 @@ export async function planRemoval(
   const keep = (name: string | undefined, reason: string) => {
     if (name && expired.delete(name)) remarks.push(`the backup ${name} is kept, because ${reason}`);
   };
-  const of = (scope: string) => (scope === scopeOf(newest) ? '' : ` of ${scopeText(scope)}`);
+  const of = (scope: string) => (scope === backupScopeOf(newest) ? '' : ` of ${scopeText(scope)}`);
   const inOrder = inOrderOfTime(related, nowMs);
   for (const [name, holds] of heldBackups(inOrder)) keep(name, holdReason(name, holds));
   for (const [scope, views] of histories) {
@@ -119,8 +121,8 @@ function holdReason(backup: string, holds: readonly HistoryBreak[]): string {
   const commands = new Set(lasting.map((one) => releaseCommand(backup, one)));
   const others = commands.size > 1 ? '; other namespaces hold it too' : '';
   return lasting[0]
-    ? `${lossText(lasting[0])} after it; to let --keep delete it, run ${releaseCommand(backup, lasting[0])}${others}`
-    : `${lossText(holds[0]!)} after it. ${SMALLER_HOLD_TEXT}`;
+    ? `${volumeLossText(lasting[0])} after it; to let --keep delete it, run ${releaseCommand(backup, lasting[0])}${others}`
+    : `${volumeLossText(holds[0]!)} after it. ${SMALLER_HOLD_TEXT}`;
 }
 
 /**
@@ -163,7 +165,7 @@ function lastVerified(backups: readonly DescribedBackup[]): Map<string, string |
 
 function remarksOnUnknown(expired: readonly DescribedBackup[], here: ClusterIdentity): string[] {
   const names = expired
-    .filter(({ info }) => originOf(info, here) === 'unknown')
+    .filter(({ info }) => clusterOriginOf(info, here) === 'unknown')
     .map(({ name }) => name);
   if (names.length === 0) return [];
   return [

@@ -3,7 +3,7 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { describeBackups, isCutShort, isUsableBackup } from '../format/backup-description.ts';
-import { type BackupInfo, isInFuture, scopeOf } from '../format/backup-format.ts';
+import { type BackupInfo, isInFuture, backupScopeOf } from '../format/backup-format.ts';
 import { recordedIdentity } from '../format/cluster-id.ts';
 import { backupViewForScope } from '../format/scope-view.ts';
 import { parseNonSetSubject, setKeyOf } from '../objects/set-name.ts';
@@ -15,7 +15,7 @@ import { scopeFilter } from './scope-filter.ts';
 import { systemClock } from '../../../core/base/clock.ts';
 import { futureWarnings } from '../format/future-backups.ts';
 
-export interface PruneOptions extends RetentionPolicy {
+export interface PruneBackupsOptions extends RetentionPolicy {
   /** The location as the user has named it. */
   readonly source?: string;
   readonly set?: string | undefined;
@@ -25,7 +25,7 @@ export interface PruneOptions extends RetentionPolicy {
 
 export async function pruneBackups(
   { place, backup }: OpenedLocation,
-  options: PruneOptions,
+  options: PruneBackupsOptions,
   work: OperationContext,
 ) {
   if (backup !== undefined || !(hasRules(options) || place.engine)) {
@@ -44,7 +44,7 @@ export async function pruneBackups(
     (one) =>
       !isInFuture(one.name, nowMs) &&
       !isCutShort(one.info) &&
-      isUsableBackup(backupViewForScope(one, scopeOf(one.name))),
+      isUsableBackup(backupViewForScope(one, backupScopeOf(one.name))),
   );
   for (const { name, info } of good.toReversed()) {
     if (!info || done.some((own) => isOfSameSeries(info, own, recordedIdentity(own)))) continue;
@@ -78,7 +78,7 @@ export async function pruneBackups(
   };
 }
 
-function selectedNames(all: readonly string[], options: PruneOptions): string[] {
+function selectedNames(all: readonly string[], options: PruneBackupsOptions): string[] {
   const { set, namespace } = options;
   const isListed = scopeFilter(set, namespace);
   // The filter for listings is loose (`sts/db` may match `mongodb/db` too), but a deletion needs an
@@ -93,7 +93,7 @@ function selectedNames(all: readonly string[], options: PruneOptions): string[] 
   // backups use that repository too, so they count as a match.
   const takesClusters = set === undefined && !hasRules(options);
   const names = all.filter(
-    (name) => isWanted(scopeOf(name)) || (takesClusters && scopeOf(name) === 'all'),
+    (name) => isWanted(backupScopeOf(name)) || (takesClusters && backupScopeOf(name) === 'all'),
   );
   if (names.length === 0) {
     const action = 'see `ordinal backup list SOURCE`';
@@ -103,7 +103,7 @@ function selectedNames(all: readonly string[], options: PruneOptions): string[] 
       { action },
     );
   }
-  const scopes = [...new Set(names.map(scopeOf))];
+  const scopes = [...new Set(names.map(backupScopeOf))];
   if (set === undefined || scopes.length === 1) return names;
   const action = 'name its namespace with -n';
   throw new OrdinalError(

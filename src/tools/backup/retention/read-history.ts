@@ -1,7 +1,7 @@
 // Reads what the earlier backups in a location say about the volumes of a new one.
 import { describeBackups, readDescription } from '../format/backup-description.ts';
 import type { DescribedBackup } from '../format/backup-description.ts';
-import { scopeOf, ignoreDamaged, volumesOf } from '../format/backup-format.ts';
+import { backupScopeOf, ignoreDamaged, volumeFilesOf } from '../format/backup-format.ts';
 import type { VolumeMeasure } from '../format/volume-record.ts';
 import type { BackupLocation } from '../storage/backup-location.ts';
 
@@ -16,7 +16,7 @@ export async function describeRelatedBackups(
     scope === 'all' || other === 'all' || namespaceOf(other) === namespaceOf(scope);
   return await describeBackups(
     place,
-    names.filter((name) => isRelated(scopeOf(name))),
+    names.filter((name) => isRelated(backupScopeOf(name))),
   );
 }
 
@@ -30,10 +30,12 @@ export async function measureLegacyBackups(place: BackupLocation, names: readonl
     const description = await readDescription(place, name).catch(ignoreDamaged);
     if (!description) continue;
     const sizes = await place.sizes(name);
-    const measures = volumesOf(description.sums).map(({ namespace, claim, compression, files }) => {
-      const storedBytes = files.reduce((sum, file) => sum + (sizes.get(file) ?? 0), 0);
-      return [`${namespace}/${claim}`, { storedBytes, compression }] as const;
-    });
+    const measures = volumeFilesOf(description.sums).map(
+      ({ namespace, claim, compression, files }) => {
+        const storedBytes = files.reduce((sum, file) => sum + (sizes.get(file) ?? 0), 0);
+        return [`${namespace}/${claim}`, { storedBytes, compression }] as const;
+      },
+    );
     all.set(name, new Map(measures));
   }
   return all;

@@ -3,7 +3,7 @@ import { systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import {
   HOLD_RELEASED_FILE,
-  scopeOf,
+  backupScopeOf,
   RELEASED_NAMESPACES_FILE,
   namespaceIn,
 } from '../format/backup-format.ts';
@@ -12,7 +12,7 @@ import { heldBackups } from './holds.ts';
 import { describeRelatedBackups } from './read-history.ts';
 import { describeBackups, type DescribedBackup } from '../format/backup-description.ts';
 import { inOrderOfTime } from '../format/future-backups.ts';
-import { planRelease } from './many-holds.ts';
+import { planHoldRelease } from './many-holds.ts';
 import { isPattern } from '../plan/namespace-patterns.ts';
 import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
 import type { BackupLocation } from '../storage/backup-location.ts';
@@ -38,7 +38,7 @@ export async function releaseHold(
     const message = '`backup release` needs the name of a backup at the end of the source, or -n';
     throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
   }
-  const all = await describeRelatedBackups(place, scopeOf(backup), await place.list());
+  const all = await describeRelatedBackups(place, backupScopeOf(backup), await place.list());
   const found = all.find(({ name }) => name === backup);
   if (!found) {
     throw new OrdinalError('ORD_BACKUP_MISSING', `the backup ${backup} does not exist`, {
@@ -68,7 +68,7 @@ export async function releaseHold(
  */
 export async function releaseNamespaces({ place, backup }: OpenedLocation, pattern: string) {
   const all = inOrderOfTime(await describeBackups(place, await place.list()), systemClock.now());
-  const { releases, spared } = planRelease(all, pattern);
+  const { releases, spared } = planHoldRelease(all, pattern);
   const held = all.filter(({ name }) => releases.has(name) && name === (backup ?? name));
   if (held.length === 0) {
     const what = isPattern(pattern) ? 'a deleted or excluded namespace that matches' : 'namespace';
@@ -94,7 +94,7 @@ async function storeRelease(
   namespaces: readonly string[] | undefined,
 ): Promise<void> {
   const [file, lines] =
-    namespaces && scopeOf(name) === 'all'
+    namespaces && backupScopeOf(name) === 'all'
       ? [RELEASED_NAMESPACES_FILE, [...releasedNamespaces, ...namespaces]]
       : [HOLD_RELEASED_FILE, [JSON.stringify({ time: new Date(systemClock.now()).toISOString() })]];
   await place.amend(name, file, Buffer.from(`${lines.join('\n')}\n`));

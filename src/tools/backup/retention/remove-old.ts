@@ -8,10 +8,10 @@ import {
 } from '../../../core/volume-copy/operation-context.ts';
 import { readDescription, type DescribedBackup } from '../format/backup-description.ts';
 import {
-  scopeOf,
+  backupScopeOf,
   storedVolumes,
   ignoreDamaged,
-  type VolumeFiles,
+  type StoredVolumeFiles,
 } from '../format/backup-format.ts';
 import { readIntact, type BackupLocation } from '../storage/backup-location.ts';
 import { planRemoval, type RetentionInput } from './plan-removal.ts';
@@ -66,7 +66,7 @@ async function removable(
   { warn, signal }: OperationContext,
 ) {
   const plan = await planRemoval(retention, {
-    related: await describeRelatedBackups(place, scopeOf(retention.name), await place.list()),
+    related: await describeRelatedBackups(place, backupScopeOf(retention.name), await place.list()),
     nowMs: systemClock.now(),
     isIntact: (backup, scope) =>
       isIntact(place, { backup, scope }, signal).catch(ignoring(isUnreachable)),
@@ -84,7 +84,7 @@ export async function isIntact(
   const description = await readDescription(place, backup);
   if (!description) return false;
   const all = storedVolumes(description);
-  const isWanted = ({ namespace }: VolumeFiles) => scope?.startsWith(`${namespace}.`) ?? true;
+  const isWanted = ({ namespace }: StoredVolumeFiles) => scope?.startsWith(`${namespace}.`) ?? true;
   const skipped = new Set(all.flatMap((volume) => (isWanted(volume) ? [] : volume.files)));
   for (const [file, digest] of description.sums) {
     signal.throwIfAborted();

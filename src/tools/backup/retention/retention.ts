@@ -1,6 +1,6 @@
 // Which backups of one set a retention policy keeps. Pure.
 import {
-  failureOf,
+  failedVerificationOf,
   isReplacedDataOfCopy,
   isUsableBackup,
   type DescribedBackup,
@@ -8,10 +8,10 @@ import {
 import {
   timeOfName,
   type ClusterIdentity,
-  scopeOf,
+  backupScopeOf,
   CLOCK_SKEW_MS_MAX,
 } from '../format/backup-format.ts';
-import { originOf } from '../format/cluster-id.ts';
+import { clusterOriginOf } from '../format/cluster-id.ts';
 import { isClaimIncomplete, mayLackClaimData } from '../format/left-out.ts';
 import { scopesIn, backupViewForScope } from '../format/scope-view.ts';
 import { unresolvedBreaks } from './holds.ts';
@@ -57,7 +57,7 @@ export function expiredBackups(
   const newestFirst = backups.toReversed();
   const count = policy.keep ?? 1;
   // Backups that have failed their verification must not push out those that work.
-  const working = newestFirst.filter((one) => !failureOf(one));
+  const working = newestFirst.filter((one) => !failedVerificationOf(one));
   const kept = new Set([...newestFirst.slice(0, count), ...working.slice(0, count)]);
   const sinceMs = keptSinceMs(backups, policy);
   for (const backup of backups) if (timeOfName(backup.name) >= sinceMs) kept.add(backup);
@@ -138,9 +138,9 @@ export function expiredReplacedData(
   if (!later) return [];
   const scopeFor = (name: string) => {
     // The replaced data of a single PVC is followed by a backup of what uses that PVC.
-    const claim = scopeOf(name).replace(/^([^.]+)\.pvc\./, '$1/');
+    const claim = backupScopeOf(name).replace(/^([^.]+)\.pvc\./, '$1/');
     const record = later.info?.volumes?.find((one) => one.claim === claim);
-    return record?.scopes.find((scope) => scopesIn(later).includes(scope)) ?? scopeOf(name);
+    return record?.scopes.find((scope) => scopesIn(later).includes(scope)) ?? backupScopeOf(name);
   };
   const isFollowed = (scope: string) =>
     scopesIn(later).includes(scope) &&
@@ -154,7 +154,7 @@ export function expiredReplacedData(
   return all.filter(
     ({ name, info }) =>
       info?.previous?.isKept === false &&
-      originOf(info, here) === 'own' &&
+      clusterOriginOf(info, here) === 'own' &&
       isFollowed(scopeFor(name)) &&
       name < newest &&
       timeOfName(name) < beforeMs,

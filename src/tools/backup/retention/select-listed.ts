@@ -3,7 +3,7 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import { isReplacedDataOfCopy, type DescribedBackup } from '../format/backup-description.ts';
 import {
   isInFuture,
-  scopeOf,
+  backupScopeOf,
   namespaceScope,
   namespaceIn,
   type ClusterIdentity,
@@ -16,7 +16,7 @@ import {
 } from '../format/scope-view.ts';
 import { clusterScopes } from './backup-age.ts';
 import { scopeFilter } from './scope-filter.ts';
-import { originOf } from '../format/cluster-id.ts';
+import { clusterOriginOf } from '../format/cluster-id.ts';
 import { matchesAnyNamespace } from '../plan/namespace-patterns.ts';
 
 interface Question {
@@ -35,7 +35,7 @@ export function selectBackupsToList<Backup extends DescribedBackup>(
   all: readonly Backup[],
   { set, namespace, allNamespaces, excludeNamespace = [] }: Question,
 ) {
-  const ofCluster = all.filter(({ name }) => scopeOf(name) === 'all');
+  const ofCluster = all.filter(({ name }) => backupScopeOf(name) === 'all');
   const namesNothing = (set ?? namespace) === undefined;
   if (allNamespaces && !namesNothing)
     throw new OrdinalError('ORD_BACKUP_WHAT', '--all-namespaces takes no application and no -n', {
@@ -58,9 +58,9 @@ export function selectBackupsToList<Backup extends DescribedBackup>(
   const containing = new Set(
     scopes.flatMap((scope) => backupViewsWithScope(all, scope)).map(({ name }) => name),
   );
-  const judged = all.filter(({ name }) => containing.has(name) || isOfSet(scopeOf(name)));
+  const judged = all.filter(({ name }) => containing.has(name) || isOfSet(backupScopeOf(name)));
   const shown = (one: Backup) =>
-    found.length === 1 && !isOfSet(scopeOf(one.name))
+    found.length === 1 && !isOfSet(backupScopeOf(one.name))
       ? { ...one, ...backupViewForScope(one, found[0]!) }
       : one;
   return { backups: judged.map(shown), judged, scopes };
@@ -73,7 +73,8 @@ function scopesAskedFor(
 ): string[] {
   if (set === undefined && namespace && namespacesIn(all).includes(namespace))
     return [namespaceScope(namespace)];
-  const scopes = set === undefined ? all.map(({ name }) => scopeOf(name)) : all.flatMap(scopesIn);
+  const scopes =
+    set === undefined ? all.map(({ name }) => backupScopeOf(name)) : all.flatMap(scopesIn);
   return [...new Set(scopes)].filter(scopeFilter(set, namespace));
 }
 
@@ -90,7 +91,7 @@ export function selectForAgeCheck(
     ({ name, info }) =>
       !isInFuture(name, nowMs) &&
       !isReplacedDataOfCopy({ info }) &&
-      (!here || originOf(info, here) === 'own'),
+      (!here || clusterOriginOf(info, here) === 'own'),
   );
   const { judged, scopes } = selectBackupsToList(counted, question);
   // If no backup counts, what the others contain is reported as having none.

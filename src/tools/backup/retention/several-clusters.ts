@@ -1,14 +1,18 @@
 // Lists the choices when a location has the backups of several other clusters, because nothing in
 // it tells production from a rehearsal. Each cluster is judged as if it were alone. Pure.
 import { OrdinalError } from '../../../core/base/errors.ts';
-import { failureOf, isCutShort, type DescribedBackup } from '../format/backup-description.ts';
-import { namespaceIn, scopeOf } from '../format/backup-format.ts';
-import { groupByCluster, originOf } from '../format/cluster-id.ts';
+import {
+  failedVerificationOf,
+  isCutShort,
+  type DescribedBackup,
+} from '../format/backup-description.ts';
+import { namespaceIn, backupScopeOf } from '../format/backup-format.ts';
+import { groupByCluster, clusterOriginOf } from '../format/cluster-id.ts';
 import { backupViewForScope, scopesIn } from '../format/scope-view.ts';
 import { matchesAnyNamespace } from '../plan/namespace-patterns.ts';
 import { candidateLines, restoreCommandFor } from './candidates.ts';
 import { chooseForNamespaces, type NamespaceChoiceOptions } from './cluster-choice.ts';
-import { heldFor, lossText, unresolvedBreaks, isOfOtherCluster } from './holds.ts';
+import { heldFor, volumeLossText, unresolvedBreaks, isOfOtherCluster } from './holds.ts';
 import { NAME_ONE, type BackupChoiceOptions } from './last-backup.ts';
 
 interface Listing extends BackupChoiceOptions, NamespaceChoiceOptions {
@@ -23,10 +27,10 @@ export function refuseSeveralClusters(
 ): void {
   const { all, here, scope, allowFailed } = listing;
   const backups = candidates.filter(({ info }) => !info?.previous);
-  if (backups.some(({ info }) => originOf(info, here) === 'own')) return;
+  if (backups.some(({ info }) => clusterOriginOf(info, here) === 'own')) return;
   const works = (backup: DescribedBackup) => {
-    const view = backupViewForScope(backup, scope ?? scopeOf(backup.name));
-    return !isCutShort(view.info) && (allowFailed || !failureOf(view));
+    const view = backupViewForScope(backup, scope ?? backupScopeOf(backup.name));
+    return !isCutShort(view.info) && (allowFailed || !failedVerificationOf(view));
   };
   const names = groupByCluster(backups).map((own) => (own.findLast(works) ?? own.at(-1)!).name);
   if (names.length < 2) return;
@@ -82,6 +86,6 @@ function heldChoices(last: DescribedBackup, listing: Listing): string[] {
     if (isOfOtherCluster(one, { all, info: last.info })) return [];
     if (matchesAnyNamespace(excludeNamespace, only)) return [];
     const command = commandFor(held, scope === 'all' ? { only } : {});
-    return `for the earlier data, which is held because ${lossText(one)}: ${command}`;
+    return `for the earlier data, which is held because ${volumeLossText(one)}: ${command}`;
   });
 }

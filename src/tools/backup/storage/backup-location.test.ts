@@ -25,7 +25,7 @@ import {
   PART,
   testLocationConformance,
   SECOND_BACKUP,
-  write,
+  writeTestBackup,
 } from '../testing/location-conformance.ts';
 import { startS3Server, type S3Server } from '../testing/s3-server.ts';
 import { s3Settings, type S3Settings } from './s3/s3-settings.ts';
@@ -69,9 +69,9 @@ describe.each(kinds)('%s', (kind, open) => {
 it('a backup to a folder does not reuse a part of the previous backup that is damaged on disk', async () => {
   const folder = join(root, 'damaged');
   const place = folderLocation(folder, Date.now);
-  await write(place, FIRST_BACKUP);
+  await writeTestBackup(place, FIRST_BACKUP);
   writeFileSync(join(folder, FIRST_BACKUP, PART), 'data of a valume');
-  expect(await write(place, SECOND_BACKUP, FIRST_BACKUP)).toBe(false);
+  expect(await writeTestBackup(place, SECOND_BACKUP, FIRST_BACKUP)).toBe(false);
   expect(await place.read(SECOND_BACKUP, PART)).toEqual(DATA);
 });
 
@@ -81,13 +81,13 @@ it.for([true, false])(
     s3.hasChecksums = has;
     s3.downloads.length = 0;
     const place = bucket(`checked-${has}`);
-    await write(place, FIRST_BACKUP);
-    expect(await write(place, SECOND_BACKUP, FIRST_BACKUP)).toBe(true);
+    await writeTestBackup(place, FIRST_BACKUP);
+    expect(await writeTestBackup(place, SECOND_BACKUP, FIRST_BACKUP)).toBe(true);
     expect(s3.downloads).toHaveLength(has ? 0 : 1);
     const content = Buffer.from('data of a valume');
     s3.objects.set(`checked-${has}/${SECOND_BACKUP}/${PART}`, { content, modified: '' });
     const third = '20261221T030000.000Z-shop.web';
-    expect(await write(place, third, SECOND_BACKUP)).toBe(false);
+    expect(await writeTestBackup(place, third, SECOND_BACKUP)).toBe(false);
     expect(await place.read(third, PART)).toEqual(DATA);
   },
 );
@@ -114,7 +114,7 @@ it('a new backup to a folder deletes unfinished backups that are a day old', asy
   const file = join(folder, `.web.tar.${FIRST_BACKUP}.part`);
   writeFileSync(file, '');
   utimesSync(file, 0, 0);
-  await write(folderLocation(folder, Date.now), '20261221T030000.000Z-all');
+  await writeTestBackup(folderLocation(folder, Date.now), '20261221T030000.000Z-all');
   expect([old, young, file].map((path) => existsSync(path ?? ''))).toEqual([false, true, false]);
 });
 
@@ -128,7 +128,7 @@ it('a new backup to a bucket deletes unfinished backups that are a day old', asy
     const modified = new Date(DAY_MS * day).toISOString();
     s3.objects.set(`b/${name}/backup.yaml`, { content: Buffer.alloc(0), modified });
   }
-  await write(place, '20261221T030000.000Z-all');
+  await writeTestBackup(place, '20261221T030000.000Z-all');
   const names = [...s3.objects.keys()].map((key) => key.split('/')[1]);
   expect(names).not.toContain(FIRST_BACKUP);
   expect(names).toContain(SECOND_BACKUP);
@@ -136,7 +136,7 @@ it('a new backup to a bucket deletes unfinished backups that are a day old', asy
 
 it('a failed request to a bucket is retried, and a refusal is reported', async () => {
   s3.failures = 2;
-  expect(await write(bucket('again'), FIRST_BACKUP)).toBe(false);
+  expect(await writeTestBackup(bucket('again'), FIRST_BACKUP)).toBe(false);
   const wrong = { ...s3.environment, AWS_SECRET_ACCESS_KEY: 'other' };
   const place = s3Location(s3Client('bucket', await s3Settings(wrong)), '', Date.now);
   await expect(place.list()).rejects.toThrow('SignatureDoesNotMatch');
@@ -145,12 +145,12 @@ it('a failed request to a bucket is retried, and a refusal is reported', async (
 it('a file that is not a backup is never overwritten, and a backup file has mode 0600', async () => {
   const path = join(root, 'thesis.tar');
   writeFileSync(path, 'years of work');
-  await expect(write(fileLocation(path, Date.now), FIRST_BACKUP)).rejects.toThrow(
+  await expect(writeTestBackup(fileLocation(path, Date.now), FIRST_BACKUP)).rejects.toThrow(
     'is not a backup',
   );
   const backup = join(root, 'own.tar');
-  await write(fileLocation(backup, Date.now), FIRST_BACKUP);
-  await write(fileLocation(backup, Date.now), SECOND_BACKUP);
+  await writeTestBackup(fileLocation(backup, Date.now), FIRST_BACKUP);
+  await writeTestBackup(fileLocation(backup, Date.now), SECOND_BACKUP);
   expect(await fileLocation(backup, Date.now).list()).toEqual([SECOND_BACKUP]);
   expect(statSync(backup).mode & 0o777).toBe(0o600);
 });

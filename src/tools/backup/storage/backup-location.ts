@@ -20,7 +20,7 @@ export interface BackupLocation {
    */
   isArchived?(backup: string): Promise<boolean>;
   /** Does the check of `reuse` in advance. Only places that are cheap to read offer this. */
-  checkAhead?(stored: StoredFile): Promise<unknown>;
+  checkAhead?(stored: BackupFileReference): Promise<unknown>;
   /** `warn` receives problems that do not stop the backup. */
   create(backup: string, warn?: (message: string) => void): Promise<BackupDraft>;
   /** Adds or replaces a file of a finished backup that SHA256SUMS does not list. */
@@ -33,7 +33,7 @@ export interface BackupLocation {
   readonly engine?: ExternalVolumeStore;
 }
 
-export interface StoredFile {
+export interface BackupFileReference {
   readonly backup: string;
   readonly file: string;
   /** The SHA-256 digest that the file should have. */
@@ -44,7 +44,7 @@ export interface StoredFile {
 export interface BackupDraft {
   write(file: string, content: FileContent): Promise<void>;
   /** Takes a file from another backup. Returns false if that is missing or damaged. */
-  reuse(file: string, from: StoredFile): Promise<boolean>;
+  reuse(file: string, from: BackupFileReference): Promise<boolean>;
   /** Takes back a file, so that its name can be used again. */
   discard(file: string): Promise<void>;
   /**
@@ -63,7 +63,7 @@ export interface BackupDraft {
 /** Returns undefined if the file is missing or damaged. */
 export async function readIntact(
   place: BackupLocation,
-  { backup, file, digest }: StoredFile,
+  { backup, file, digest }: BackupFileReference,
 ): Promise<Buffer | undefined> {
   const content = await place.read(backup, file).catch(ignoreDamaged);
   return content && sha256(content) === digest ? content : undefined;

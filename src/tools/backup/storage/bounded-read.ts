@@ -56,7 +56,7 @@ export async function digestOfFile(path: string, bytesMax: number): Promise<stri
 const spareBuffers: Buffer[] = [];
 
 /** Returns undefined, and closes the stream, as soon as it has more than `bytesMax`. */
-export async function readUpTo(
+export async function readStreamUpTo(
   stream: AsyncIterable<Buffer>,
   bytesMax: number,
 ): Promise<Buffer | undefined> {

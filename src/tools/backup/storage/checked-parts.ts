@@ -4,7 +4,7 @@
 import { lstat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { bytesMaxOf } from '../format/backup-format.ts';
-import type { StoredFile } from './backup-location.ts';
+import type { BackupFileReference } from './backup-location.ts';
 import { digestOfFile } from './bounded-read.ts';
 
 /**
@@ -43,7 +43,7 @@ export async function fileStampOf(path: string) {
 }
 
 /** True if the stamps differ at most in their change time. */
-export const isSameFile = (one: string, other: string) =>
+export const stampsMatch = (one: string, other: string) =>
   one.replace(/\d+$/, '') === other.replace(/\d+$/, '');
 
 export function parseChecks(content: Buffer | undefined): PartChecks {
@@ -86,10 +86,10 @@ function withoutDue(checks: PartChecks): PartChecks {
 export function partChecker(
   root: string,
   { checksOf, nowMs }: { checksOf: (backup: string) => Promise<PartChecks>; nowMs: () => number },
-): (stored: StoredFile) => Promise<PartCheck | undefined> {
+): (stored: BackupFileReference) => Promise<PartCheck | undefined> {
   const trusted = new Map<string, Promise<PartChecks>>();
   const results = new Map<string, Promise<PartCheck | undefined>>();
-  const check = async ({ backup, file, digest }: StoredFile) => {
+  const check = async ({ backup, file, digest }: BackupFileReference) => {
     if (!trusted.has(backup)) trusted.set(backup, checksOf(backup).then(withoutDue));
     const path = join(root, backup, file);
     const known = (await trusted.get(backup))?.get(file);

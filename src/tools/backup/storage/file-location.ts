@@ -15,7 +15,7 @@ import {
 } from '../format/backup-format.ts';
 import { AMENDED_FILES } from '../format/backup-format.ts';
 import { readIntact, type BackupLocation } from './backup-location.ts';
-import { readFileOf, removeLeftDrafts, replaceFile, syncFolder } from './folder-location.ts';
+import { readFileOf, removeLeftDrafts, replaceFileDurably, syncFolder } from './folder-location.ts';
 import { openRegularFile, readRange } from './bounded-read.ts';
 import { removeOnExit } from './cleanup/unfinished-files.ts';
 import { piecesOf, type FileContent } from '../format/content.ts';
@@ -90,7 +90,7 @@ export function fileLocation(path: string, nowMs: () => number): BackupLocation 
         },
       };
     },
-    amend: (backup, file, content) => replaceFile(besideOf(backup, file), content),
+    amend: (backup, file, content) => replaceFileDurably(besideOf(backup, file), content),
     remove: () => removeBeside().then(() => rm(path, { force: true })),
   };
   return place;

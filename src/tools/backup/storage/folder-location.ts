@@ -11,18 +11,18 @@ import {
   SUMS_FILE,
   fileTooLargeError,
 } from '../format/backup-format.ts';
-import { parseSums, scopeOf, type FileChecksums } from '../format/backup-format.ts';
+import { parseSums, backupScopeOf, type FileChecksums } from '../format/backup-format.ts';
 import {
   readIntact,
   type BackupDraft,
   type BackupLocation,
-  type StoredFile,
+  type BackupFileReference,
 } from './backup-location.ts';
 import { openRegularFile, readRange } from './bounded-read.ts';
 import {
   CHECKS_FILE,
   formatChecks,
-  isSameFile,
+  stampsMatch,
   parseChecks,
   partChecker,
 } from './checked-parts.ts';
@@ -53,14 +53,16 @@ export function folderLocation(root: string, nowMs: () => number): BackupLocatio
    * link changes the ctime of the parts that both backups share.
    */
   const keepingStamps = async (removed: string, remove: () => Promise<void>) => {
-    const last = (await place.list()).findLast((name) => scopeOf(name) === scopeOf(removed));
+    const last = (await place.list()).findLast(
+      (name) => backupScopeOf(name) === backupScopeOf(removed),
+    );
     if (last === undefined) return await remove();
     const folder = join(root, last);
     const valid = await withCurrentStamps(folder, await checksOf(last), (old, now) => old === now);
     await remove();
-    const content = formatChecks(await withCurrentStamps(folder, valid, isSameFile));
+    const content = formatChecks(await withCurrentStamps(folder, valid, stampsMatch));
     // A failed write is harmless: without this file, the next backup only takes longer.
-    if (content) await replaceFile(join(folder, CHECKS_FILE), content).catch(() => {});
+    if (content) await replaceFileDurably(join(folder, CHECKS_FILE), content).catch(() => {});
   };
   const place: BackupLocation = {
     async list() {
@@ -85,7 +87,7 @@ export function folderLocation(root: string, nowMs: () => number): BackupLocatio
         abandon: () => draft.abandon().finally(endWatch),
       };
     },
-    amend: (backup, file, content) => replaceFile(join(root, backup, file), content),
+    amend: (backup, file, content) => replaceFileDurably(join(root, backup, file), content),
     async remove(backup) {
       const draft = draftOf(backup);
       await rename(join(root, backup), draft);
@@ -100,7 +102,7 @@ interface DraftOptions {
   readonly root: string;
   readonly backup: string;
   readonly folder: string;
-  readonly check: (stored: StoredFile) => Promise<PartCheck | undefined>;
+  readonly check: (stored: BackupFileReference) => Promise<PartCheck | undefined>;
   readonly nowMs: () => number;
 }
 
@@ -131,7 +133,7 @@ function folderDraft({ place, root, backup, folder, check, nowMs }: DraftOptions
       const digest = sums.get(file);
       return digest === undefined ? [] : [[file, { ...one, digest }] as const];
     });
-    const content = formatChecks(await withCurrentStamps(folder, new Map(stored), isSameFile));
+    const content = formatChecks(await withCurrentStamps(folder, new Map(stored), stampsMatch));
     if (content) await write(CHECKS_FILE, content);
   };
   return {
@@ -226,7 +228,7 @@ async function writeDurably(path: string, content: FileContent): Promise<void> {
 }
 
 /** A reader sees the old content or the new one. */
-export async function replaceFile(path: string, content: Buffer): Promise<void> {
+export async function replaceFileDurably(path: string, content: Buffer): Promise<void> {
   const draft = `${path}.part`;
   await rm(draft, { force: true });
   await writeDurably(draft, content);

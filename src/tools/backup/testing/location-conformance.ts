@@ -8,7 +8,11 @@ export const SECOND_BACKUP = '20261221T020000.000Z-shop.web';
 export const PART = 'volumes/shop/data-web-0.tar.zst.000000';
 export const DATA = Buffer.from('data of a volume');
 
-export async function write(place: BackupLocation, name: string, from?: string): Promise<boolean> {
+export async function writeTestBackup(
+  place: BackupLocation,
+  name: string,
+  from?: string,
+): Promise<boolean> {
   const draft = await place.create(name);
   await draft.write('backup.yaml', Buffer.from('format: 1\n'));
   const isReused =
@@ -52,7 +56,7 @@ export function testLocationConformance({ open, leftovers, holdsOnlyOne }: Teste
   });
 
   it('an abandoned backup leaves no files, and earlier backups stay', async () => {
-    await write(place, FIRST_BACKUP);
+    await writeTestBackup(place, FIRST_BACKUP);
     const draft = await place.create(SECOND_BACKUP);
     await draft.write('backup.yaml', Buffer.from('format: 1\n'));
     await draft.abandon();
@@ -61,9 +65,9 @@ export function testLocationConformance({ open, leftovers, holdsOnlyOne }: Teste
   });
 
   it('knows the sizes of the files, and reuses a part of the last backup', async () => {
-    await write(place, FIRST_BACKUP);
+    await writeTestBackup(place, FIRST_BACKUP);
     expect((await place.sizes(FIRST_BACKUP)).get(PART)).toBe(DATA.length);
-    expect(await write(place, SECOND_BACKUP, FIRST_BACKUP)).toBe(true);
+    expect(await writeTestBackup(place, SECOND_BACKUP, FIRST_BACKUP)).toBe(true);
     expect(await place.read(SECOND_BACKUP, PART)).toEqual(DATA);
   });
 
@@ -78,14 +82,14 @@ export function testLocationConformance({ open, leftovers, holdsOnlyOne }: Teste
   it.skipIf(holdsOnlyOne)(
     'reuses unchanged parts, and either backup can then be removed',
     async () => {
-      await write(place, FIRST_BACKUP);
-      expect(await write(place, SECOND_BACKUP, FIRST_BACKUP)).toBe(true);
+      await writeTestBackup(place, FIRST_BACKUP);
+      expect(await writeTestBackup(place, SECOND_BACKUP, FIRST_BACKUP)).toBe(true);
       expect(await place.list()).toEqual([FIRST_BACKUP, SECOND_BACKUP]);
       await place.remove(FIRST_BACKUP);
       expect(await place.list()).toEqual([SECOND_BACKUP]);
       expect(String(await place.read(SECOND_BACKUP, PART))).toBe('data of a volume');
       // A part cannot be reused from a backup that does not exist, so it has to be written again.
-      expect(await write(place, FIRST_BACKUP, '20200101T000000Z-all')).toBe(false);
+      expect(await writeTestBackup(place, FIRST_BACKUP, '20200101T000000Z-all')).toBe(false);
     },
   );
 }

@@ -12,7 +12,7 @@ import { selectForAgeCheck, type selectBackupsToList } from '../retention/select
 import { inOrderOfTime } from '../format/future-backups.ts';
 import { lastBackup } from '../retention/last-backup.ts';
 import type { VolumeMeasure } from '../format/volume-record.ts';
-import { planRelease } from '../retention/many-holds.ts';
+import { planHoldRelease } from '../retention/many-holds.ts';
 
 export const DAY_MS = 86_400_000;
 export const here = { system: 'cluster' };
@@ -126,7 +126,7 @@ export class NightlyLocation {
 
   /** Returns the namespaces whose holds it has released. */
   release(pattern: string): string[] {
-    const { releases } = planRelease(inOrderOfTime(this.backups, this.nowMs), pattern);
+    const { releases } = planHoldRelease(inOrderOfTime(this.backups, this.nowMs), pattern);
     this.backups = this.backups.map(({ releasedNamespaces = [], ...one }) => ({
       ...one,
       releasedNamespaces: [...releasedNamespaces, ...(releases.get(one.name) ?? [])],

@@ -22,7 +22,12 @@ import { createLeasedJob, newJobName } from '../../../core/volume-copy/leased-jo
 import { unstageScript } from '../../../core/volume-copy/replace-scripts.ts';
 import { type OperationContext, timeoutOf } from '../../../core/volume-copy/operation-context.ts';
 import { resumeOwners } from '../../owners/suspend-owners.ts';
-import { claimUsers, type ClaimUser, archiveFormatOf, mountsOf } from '../objects/claim-users.ts';
+import {
+  claimUsers,
+  type ClaimUser,
+  archiveFormatOf,
+  mountRequestsOf,
+} from '../objects/claim-users.ts';
 import { parseNonSetSubject } from '../objects/set-name.ts';
 import {
   restoreAffects,
@@ -178,7 +183,7 @@ async function removeUnpacked(
 ) {
   const withFiles = claims.filter((claim) => archiveFormatOf(claim) === 'tar');
   if (!withFiles[0]) return;
-  const volumes = mountAll(mountsOf(withFiles), { readOnly: false });
+  const volumes = mountAll(mountRequestsOf(withFiles), { readOnly: false });
   const request = {
     namespace: namespaceOf(withFiles[0]),
     member,

@@ -6,7 +6,7 @@ import { isSuspended, isSuspendedFor } from '../../owners/plan/suspension.ts';
 import { listPods } from '../objects/list-pods.ts';
 import { type UnfinishedRestore, findUnfinishedRestores } from '../plan/unfinished-restore.ts';
 import { listWorkloads, claimWorkloads } from '../restore/blockers/claim-workloads.ts';
-import { ownersOf } from '../restore/blockers/unblocked-workloads.ts';
+import { readWorkloadOwners } from '../restore/blockers/unblocked-workloads.ts';
 import type { NamespaceView } from '../restore/claims/claim-facts.ts';
 
 /**
@@ -25,7 +25,10 @@ export async function readUnfinishedRestores(
     const ofClaims =
       restore.claims.length > 0 ? (await findOwners(client, restore.claims)).owners : [];
     const owners = new Map(
-      [...ofClaims, ...(await ownersOf(client, workloads))].map((one) => [one.title, one]),
+      [...ofClaims, ...(await readWorkloadOwners(client, workloads))].map((one) => [
+        one.title,
+        one,
+      ]),
     );
     const suspended = [...owners.values()].filter(
       (one) => isSuspended(one) && isSuspendedFor(one, suspensionPurposeOf(restore)),

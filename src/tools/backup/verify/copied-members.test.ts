@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { copiedSetsOf } from '../members/copy-risks.ts';
-import { applicationOf, LONG_NODE, rabbitWith } from '../members/members.fixture.ts';
+import { buildApplication, LONG_NODE, rabbitWith } from '../members/members.fixture.ts';
 import { inNamespace } from '../objects/renamed-objects.ts';
 import { withEmptyBrokers } from './copied-members.ts';
-import type { Observation, Verdict } from './plan/verdict.ts';
+import type { Observation, VerificationVerdict } from './plan/verdict.ts';
 
 const podOf = (set: string) => ({
   pod: {
@@ -12,10 +12,14 @@ const podOf = (set: string) => ({
   },
 });
 const seen = { pods: [podOf('db'), podOf('other')] } as unknown as Observation;
-const PASSED: Verdict = { result: 'passed' };
-const failedIn = (pod: string): Verdict => ({ result: 'failed', reason: 'x', culprits: [pod] });
+const PASSED: VerificationVerdict = { result: 'passed' };
+const failedIn = (pod: string): VerificationVerdict => ({
+  result: 'failed',
+  reason: 'x',
+  culprits: [pod],
+});
 
-test.each<[string, string, Record<string, string>, Verdict, string?]>([
+test.each<[string, string, Record<string, string>, VerificationVerdict, string?]>([
   ['that keeps its node name', 'passed', {}, PASSED],
   ['that keeps its node name and crashes', 'failed', {}, failedIn('db-0')],
   ['with another node name', 'inconclusive', LONG_NODE, PASSED],
@@ -29,7 +33,7 @@ test.each<[string, string, Record<string, string>, Verdict, string?]>([
   ],
   ['beside a database that crashes', 'failed', LONG_NODE, failedIn('other-0')],
 ])('the verification of a broker %s is %s', (_, result, variables, verdict, command?: string) => {
-  const stored = applicationOf(rabbitWith(variables));
+  const stored = buildApplication(rabbitWith(variables));
   const wanted = inNamespace(stored, 'scratch').map((object, at) => ({
     object,
     original: stored[at]!,

@@ -3,11 +3,11 @@ import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
 import { controllerOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
-import { identityOf, originOf } from '../format/cluster-id.ts';
+import { readClusterIdentity, clusterOriginOf } from '../format/cluster-id.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
 import { emptyStartOf, joinRiskOf, type CopiedSet } from '../members/copy-risks.ts';
 import { mayReachCluster } from '../members/may-reach-cluster.ts';
-import type { Observation, Verdict } from './plan/verdict.ts';
+import type { Observation, VerificationVerdict } from './plan/verdict.ts';
 
 /** For a verification without isolation. Throws OrdinalError `ORD_VERIFY_ISOLATION`. */
 export async function refuseJoiningCopy(
@@ -19,7 +19,7 @@ export async function refuseJoiningCopy(
     const risk = joinRiskOf(copied);
     if (!risk) continue;
     const namespace = namespaceOf(copied.original.set);
-    const origin = originOf(backup.info, await identityOf(client, namespace));
+    const origin = clusterOriginOf(backup.info, await readClusterIdentity(client, namespace));
     if (!(await mayReachCluster(client, { origin, namespace }))) continue;
     if (!risk.isCertain) {
       warn(`warning: the copy may join the original, because ${risk.reason}`);
@@ -36,10 +36,10 @@ export async function refuseJoiningCopy(
  * failure says anything about the backup, so only a command that succeeds decides.
  */
 export function withEmptyBrokers(
-  verdict: Verdict,
+  verdict: VerificationVerdict,
   { sets, seen }: { readonly sets: readonly CopiedSet[]; readonly seen: Observation },
   command: string | undefined,
-): Verdict {
+): VerificationVerdict {
   const renamed = sets.filter((copied) => emptyStartOf(copied) !== undefined);
   if (renamed.length === 0) return verdict;
   if (verdict.result === 'passed' && command !== undefined) return verdict;

@@ -11,7 +11,7 @@ import {
   provisionsVolumes,
   withClass,
   classesIn,
-  defaultClassOf,
+  readDefaultClassName,
 } from '../restore/claims/restore-class.ts';
 import type { ObjectToRestore } from '../restore/objects/restore-selection.ts';
 
@@ -23,7 +23,7 @@ export async function withProvisioningClasses(
   all: readonly ObjectToRestore[],
   { warn }: OperationContext,
 ): Promise<ObjectToRestore[]> {
-  const fallback = await defaultClassOf(client);
+  const fallback = await readDefaultClassName(client);
   const claims = all.map(({ object }) => object).filter(isClaim);
   const replaced: string[] = [];
   for (const name of new Set([

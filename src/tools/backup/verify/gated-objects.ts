@@ -14,7 +14,7 @@ import { isCustom } from '../../catalog/plan/judge-recovery.ts';
 import { podTemplateOf } from '../objects/claim-users.ts';
 import { isSet } from '../objects/set-objects.ts';
 import type { ObjectToRestore } from '../restore/objects/restore-selection.ts';
-import { databaseOf } from '../restore/operators/own-databases.ts';
+import { owningDatabaseOf } from '../restore/operators/own-databases.ts';
 import { gateScript } from './gate-scripts.ts';
 
 const GATE_CONTAINER = 'ordinal-await-isolation';
@@ -57,7 +57,7 @@ export function gatedObjects(
     const owner = controllerOf(object);
     if (all.some((other) => !other.skipped && isNamedBy(owner, other.object))) return one;
     const workload = isOfOperator
-      ? objects.find((set) => isSet(set) && isNamedBy(databaseOf(set), object))
+      ? objects.find((set) => isSet(set) && isNamedBy(owningDatabaseOf(set), object))
       : object;
     const container = gate && workload && gateContainer(gate, podTemplateOf(workload) ?? {});
     if (!container) {

@@ -15,7 +15,7 @@ import type { Client } from '../../../core/client/client.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { pollUntilDefined } from '../../../core/client/poll.ts';
 import { createHelper, type Helper } from '../../../core/volume-copy/helper-job.ts';
-import type { Member } from '../../../core/volume-copy/plan/member.ts';
+import type { MemberBlueprint } from '../../../core/volume-copy/plan/member.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import type { ScratchNamespace } from './scratch-namespace.ts';
 import { repeatIfBroken } from '../../../core/volume-copy/broken-script.ts';
@@ -60,7 +60,7 @@ export interface Isolation {
   /** The name of the main NetworkPolicy, with which the names of the others begin. */
   readonly policy: string;
   /** The probes run where this member may run. */
-  readonly member: Member;
+  readonly member: MemberBlueprint;
   /** The pods that may reach the API server. */
   readonly apiUsers: readonly LabelSelector[];
   /** The labels of the helper pods, if they fetch the data from the storage. */

@@ -4,7 +4,7 @@ import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts'
 import { persistentVolumeClaims } from '../../../core/api/resources.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
-import { memberOf, type Member } from '../../../core/volume-copy/plan/member.ts';
+import { memberOf, type MemberBlueprint } from '../../../core/volume-copy/plan/member.ts';
 import { withoutPlacement } from '../../../core/volume-copy/plan/placement.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { REFUSED } from '../../../core/volume-guard/return-volume.ts';
@@ -111,7 +111,7 @@ function disposer(cluster: OpenCluster, { backup, workloads }: Attempt, work: Op
     deleteUnexaminedClaim(cluster, { claim, examiner }, cleanupContextOf(work));
 }
 
-const membersOf = (workload: KubernetesObject): Member[] =>
+const membersOf = (workload: KubernetesObject): MemberBlueprint[] =>
   isSet(workload)
     ? runningOrdinalsOf(workload).map((ordinal) => memberOf(workload, ordinal))
     : namedPodTemplatesOf(workload).map(([name, template]) => ({ name, template }));

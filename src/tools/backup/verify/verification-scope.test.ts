@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
-import type { VolumeFiles } from '../format/backup-format.ts';
+import type { StoredVolumeFiles } from '../format/backup-format.ts';
 import { verificationScopeOf } from './verification-scope.ts';
 
 const one = (apiVersion: string, title: string, more: object = {}) => {
@@ -26,7 +26,7 @@ const binding = (name: string) =>
   });
 const claim = (name: string) => ({
   ...one('v1', `PersistentVolumeClaim ${name}`),
-  volume: {} as VolumeFiles,
+  volume: {} as StoredVolumeFiles,
 });
 
 const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }];

@@ -7,7 +7,7 @@ import { namedPodTemplatesOf } from '../objects/claim-users.ts';
 import { runningOrdinalsOf } from '../../../core/api/ordinal/members.ts';
 import { isSetName, type SetName } from '../objects/set-name.ts';
 import { isSet, overrideVariantsOf, workloadObjects } from '../objects/set-objects.ts';
-import { groupKindOf, groupOf } from '../objects/stored-objects.ts';
+import { groupKindOf, apiGroupOf } from '../objects/stored-objects.ts';
 import type { ObjectToRestore } from '../restore/objects/restore-selection.ts';
 import { isExternalName, isWorkload, isolationLeakOf } from './trial-copy.ts';
 
@@ -31,7 +31,7 @@ export interface VerificationScope {
 const shortTitle = (object: KubernetesObject) => `${object.kind} ${nameOf(object)}`;
 const isBinding = ({ object }: ObjectToRestore) => object.kind === 'RoleBinding';
 const isCustom = (object: KubernetesObject) =>
-  groupOf(object).includes('.') && !groupOf(object).endsWith('.k8s.io');
+  apiGroupOf(object).includes('.') && !apiGroupOf(object).endsWith('.k8s.io');
 const hasPods = (object: KubernetesObject) =>
   isSet(object)
     ? runningOrdinalsOf(object).length > 0

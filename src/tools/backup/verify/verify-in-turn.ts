@@ -3,8 +3,8 @@ import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { operationContextOf } from '../../../core/volume-copy/operation-context.ts';
 import { describeBackups } from '../format/backup-description.ts';
-import { scopeOf } from '../format/backup-format.ts';
-import { identityOf, originOf } from '../format/cluster-id.ts';
+import { backupScopeOf } from '../format/backup-format.ts';
+import { readClusterIdentity, clusterOriginOf } from '../format/cluster-id.ts';
 import { hasRules } from '../retention/retention.ts';
 import { openLocation } from '../storage/open-location.ts';
 import { POLICIES_NOT_ENFORCED_TEXT } from './isolation.ts';
@@ -63,12 +63,12 @@ async function planTurn({ client }: OpenCluster, options: VerifyOptions) {
     options.environment ?? {},
     operationContextOf(options),
   );
-  const names = (await place.list()).filter((name) => scopeOf(name) === 'all');
+  const names = (await place.list()).filter((name) => backupScopeOf(name) === 'all');
   const all = await describeBackups(place, names);
-  const here = await identityOf(client, undefined);
+  const here = await readClusterIdentity(client, undefined);
   const newest = backup
     ? all.find(({ name }) => name === backup)
-    : (all.findLast(({ info }) => originOf(info, here) === 'own') ?? all.at(-1));
+    : (all.findLast(({ info }) => clusterOriginOf(info, here) === 'own') ?? all.at(-1));
   const order = (newest ? nextNamespaces(newest, all) : []).filter(
     (one) => !matchesAnyNamespace(options.excludeNamespace, one),
   );

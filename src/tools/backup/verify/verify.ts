@@ -14,7 +14,7 @@ import {
 } from '../../../core/volume-copy/operation-context.ts';
 import { quotedCommand } from '../../../core/base/pure/command.ts';
 import { readDescription } from '../format/backup-description.ts';
-import { DamagedBackup, scopeName, scopeOf, ignoreDamaged } from '../format/backup-format.ts';
+import { DamagedBackup, scopeName, backupScopeOf, ignoreDamaged } from '../format/backup-format.ts';
 import { recordedIdentity } from '../format/cluster-id.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
 import { commandFailureOf, storeFailure, storeSuccess } from '../format/verifications.ts';
@@ -23,23 +23,28 @@ import { knownObjectsOf } from '../objects/known-objects.ts';
 import { ownerOfSets } from '../objects/operated-objects.ts';
 import { CLAIM_SUBJECT, parseNonSetSubject, setKeyOf, type SetName } from '../objects/set-name.ts';
 import { isSet } from '../objects/set-objects.ts';
-import { groupOf } from '../objects/stored-objects.ts';
+import { apiGroupOf } from '../objects/stored-objects.ts';
 import { missingProbeCaveat } from '../restore/await-working.ts';
 import { adaptToClusterStorage } from '../restore/claims/fit-storage.ts';
 import { selectObjects } from '../restore/objects/restore-selection.ts';
-import { openBackup, warnOfLeftOut, type BackupSource } from '../restore/open-backup.ts';
+import { openBackup, warnOfLeftOut, type OpenBackupOptions } from '../restore/open-backup.ts';
 import { removeExpiredBackups } from '../retention/remove-old.ts';
 import { hasRules, type RetentionPolicy } from '../retention/retention.ts';
 import { openLocation } from '../storage/open-location.ts';
 import { refuseJoiningCopy, withEmptyBrokers } from './copied-members.ts';
 import { emptyDatabaseText, emptyVolumesText } from './plan/empty-databases.ts';
 import type { ObservedPod } from './plan/server-crash.ts';
-import { verdictOf, type MemberResult, type Observation, type Verdict } from './plan/verdict.ts';
+import {
+  verdictOf,
+  type MemberResult,
+  type Observation,
+  type VerificationVerdict,
+} from './plan/verdict.ts';
 import { newScratchName } from './scratch-namespace.ts';
 import { verificationScopeOf } from './verification-scope.ts';
 import { runTrialCopy } from './try-copy.ts';
 
-export interface VerifyOptions extends BackupSource, RetentionPolicy {
+export interface VerifyOptions extends OpenBackupOptions, RetentionPolicy {
   /** A shell command that has to succeed in every pod that has restored data. */
   readonly run?: string | undefined;
   /** `deploy/web`: the command runs in the pods of this workload instead. */
@@ -66,7 +71,7 @@ export interface VerifyOptions extends BackupSource, RetentionPolicy {
 export interface VerifyResult {
   /** Undefined if no backup could be opened. */
   backup?: string;
-  result: Verdict['result'];
+  result: VerificationVerdict['result'];
   reason?: string | undefined;
   members: readonly MemberResult[];
   /** How many volumes were restored. */
@@ -131,7 +136,7 @@ async function verifyAndStore(cluster: OpenCluster, options: VerifyOptions, find
     const keys = claims.map((claim) => `${set.namespace}/${claim}`);
     const records = info.volumes?.filter(({ claim }) => keys.includes(claim));
     const isCovered = (scope: string) =>
-      !info.set || [scopeOf(name), ...(info.covers ?? [])].includes(scope);
+      !info.set || [backupScopeOf(name), ...(info.covers ?? [])].includes(scope);
     const affected = records?.flatMap(({ scopes }) => scopes).filter(isCovered) ?? info.covers;
     return { ...subject, affected };
   };
@@ -276,7 +281,7 @@ async function storeUnreadable(error: DamagedBackup, options: VerifyOptions) {
   const { info } = (await readDescription(place, backup).catch(ignoreDamaged)) ?? {};
   const affected = info?.set ? info.covers : info?.volumes?.flatMap(({ scopes }) => scopes);
   return await storeFailure(
-    { place, backup, scope: scopeOf(backup), affected },
+    { place, backup, scope: backupScopeOf(backup), affected },
     'it is damaged',
     error,
   );
@@ -303,7 +308,7 @@ async function subjectOf({ client }: OpenCluster, backup: ReadBackup): Promise<S
   const sets = backup.objects.filter(isSet);
   const owner = ownerOfSets(backup.objects);
   const object = owner ?? (sets.length === 1 ? sets[0] : undefined);
-  const custom = owner && (await findCustomKind(client, `${owner.kind}.${groupOf(owner)}`));
+  const custom = owner && (await findCustomKind(client, `${owner.kind}.${apiGroupOf(owner)}`));
   if (object && (custom || !owner)) {
     const place = namespacedName(object);
     return { kind: object.kind, ...place, ...(custom && { custom }) };

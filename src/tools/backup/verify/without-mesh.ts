@@ -6,7 +6,7 @@ import { NO_MESH_ANNOTATIONS, NO_MESH_LABELS } from '../../../core/api/ordinal/a
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { DATABASES_GROUP } from '../../../core/api/ordinal/operator-names.ts';
 import { podTemplateOf } from '../objects/claim-users.ts';
-import { groupOf } from '../objects/stored-objects.ts';
+import { apiGroupOf } from '../objects/stored-objects.ts';
 
 const MESH_OPT_OUT = {
   // The last label is for Istio's ambient mode.
@@ -22,7 +22,7 @@ interface Template {
 
 /** A workload that has a controller is left as it is, because the controller would undo this. */
 export function withoutMesh<T extends KubernetesObject>(object: T): T {
-  const isOwnDatabase = groupOf(object) === DATABASES_GROUP;
+  const isOwnDatabase = apiGroupOf(object) === DATABASES_GROUP;
   if (controllerOf(object) || !(isOwnDatabase || podTemplateOf(object))) return object;
   const changed = structuredClone(object);
   // In a MongoDB or a Cassandra, `spec.template` is an optional patch.

@@ -9,7 +9,7 @@ import {
   type FaultTarget,
 } from '../../../cluster/faults/inject-faults.ts';
 import type { Injection } from '../plan/schedules/schedule.ts';
-import type { Member, PodGroup } from '../plan/subject.ts';
+import type { CheckedMember, PodGroup } from '../plan/subject.ts';
 import { RunSkippedError, type Run } from '../run/run.ts';
 import { skipForMissingDisks, skipForMissingSandbox } from './machine-limits.ts';
 
@@ -18,7 +18,7 @@ const SEE_DOCTOR = '(see `ordinal doctor`)';
 /** A step's target, resolved when the step runs. */
 export interface ResolvedTarget {
   readonly step: Injection;
-  readonly members: readonly Member[];
+  readonly members: readonly CheckedMember[];
   readonly groups: readonly PodGroup[];
   readonly nodes: readonly string[];
   /** The members' names, for messages. */
@@ -27,7 +27,7 @@ export interface ResolvedTarget {
    * Records the beginning of the fault. `after` describes it in words that complete "after …", such
    * as "all members were stopped".
    */
-  readonly begin: (text: string, after: string, members?: readonly Member[]) => void;
+  readonly begin: (text: string, after: string, members?: readonly CheckedMember[]) => void;
 }
 
 /** A fault that lasts until it is healed. */

@@ -5,7 +5,7 @@ import { lastRolesOf } from '../plan/run-state.ts';
 import { FAULT_TRAITS } from '../plan/schedules/fault-traits.ts';
 import type { FaultName, Injection, Schedule, FaultTarget } from '../plan/schedules/schedule.ts';
 import { stepText } from '../plan/schedules/schedule.ts';
-import type { Member, CheckedApplication } from '../plan/subject.ts';
+import type { CheckedMember, CheckedApplication } from '../plan/subject.ts';
 import type { Run } from '../run/run.ts';
 import { diskFull } from './disk-full.ts';
 import { drain } from './drain.ts';
@@ -99,7 +99,11 @@ function choicesFor(run: Run, subject: CheckedApplication, target: FaultTarget):
   return `databases: ${listed(run.setting.layout.databases.map(({ name }) => name))}`;
 }
 
-function membersFor(run: Run, subject: CheckedApplication, target: FaultTarget): readonly Member[] {
+function membersFor(
+  run: Run,
+  subject: CheckedApplication,
+  target: FaultTarget,
+): readonly CheckedMember[] {
   const { databases } = run.setting.layout;
   const all = targetsOf(subject, databases).flatMap(({ members }) => members);
   if ('node' in target) return all.filter(({ pod }) => pod.spec?.nodeName === target.node);
@@ -117,9 +121,9 @@ function membersFor(run: Run, subject: CheckedApplication, target: FaultTarget):
     : all;
   if (target.role === 'all') return own;
   const roles = lastRolesOf(run, database?.name ?? '');
-  const hits = ({ name }: Member) =>
+  const hits = ({ name }: CheckedMember) =>
     run.events.filter((event) => event.kind === 'step' && event.members?.includes(name)).length;
-  const isLeader = ({ name }: Member) => Number(roles[name] === 'leader');
+  const isLeader = ({ name }: CheckedMember) => Number(roles[name] === 'leader');
   const sign = target.role === 'leader' ? -1 : 1;
   const ranked = own.toSorted(
     (left, right) => sign * (isLeader(left) - isLeader(right)) || hits(left) - hits(right),

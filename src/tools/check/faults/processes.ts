@@ -3,7 +3,7 @@ import { nameOf } from '../../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../../core/api/meta/status-error.ts';
 import { healTarget } from '../../../cluster/faults/inject-faults.ts';
 import { restartsOf } from '../plan/application-state.ts';
-import type { Member } from '../plan/subject.ts';
+import type { CheckedMember } from '../plan/subject.ts';
 import type { Run } from '../run/run.ts';
 import { breakAll, podTarget, type Fault } from './fault.ts';
 
@@ -13,7 +13,7 @@ export const crash: Fault = async (run, { members, names, begin }) => {
   return undefined;
 };
 
-export async function kill(run: Run, members: readonly Member[]): Promise<void> {
+export async function kill(run: Run, members: readonly CheckedMember[]): Promise<void> {
   await breakAll(
     run,
     members.map(({ pod }) => podTarget(pod)),
@@ -23,7 +23,7 @@ export async function kill(run: Run, members: readonly Member[]): Promise<void> 
 }
 
 /** Waits for the restart, because a pod's status may still predate the fault. */
-export async function untilRestarted(run: Run, members: readonly Member[]): Promise<void> {
+export async function untilRestarted(run: Run, members: readonly CheckedMember[]): Promise<void> {
   for (const { pod } of members) {
     await run.confirm(`the containers of ${nameOf(pod)} did not end`, async () => {
       const current = await run.reread(pod);

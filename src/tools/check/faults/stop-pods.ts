@@ -5,7 +5,7 @@ import { monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { logOf } from '../observe/diagnose.ts';
 import { errorsLoggedDuringStop } from '../observe/follow-log.ts';
 import { GRACE_MS_MAX } from '../observe/until-ready.ts';
-import type { Member } from '../plan/subject.ts';
+import type { CheckedMember } from '../plan/subject.ts';
 import type { Run } from '../run/run.ts';
 import { cordon } from './drain.ts';
 import type { Fault } from './fault.ts';
@@ -25,13 +25,13 @@ export const restart: Fault = async (run, { members, names, begin }) => {
   return undefined;
 };
 
-export async function stopMember(run: Run, member: Member): Promise<void> {
+export async function stopMember(run: Run, member: CheckedMember): Promise<void> {
   const { name, pod, group } = member;
   const lines = await errorsLoggedDuringStop(run.application, pod, () => deleteMember(run, member));
   if (lines.length > 0) run.record({ kind: 'logged-errors', member: name, group, lines });
 }
 
-async function deleteMember(run: Run, { pod, group }: Member): Promise<void> {
+async function deleteMember(run: Run, { pod, group }: CheckedMember): Promise<void> {
   const isStateless = run.setting.layout.groups.some(
     (one) => one.object === group && !one.isTarget,
   );

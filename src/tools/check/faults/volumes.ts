@@ -8,13 +8,13 @@ import { listStoredFiles } from '../observe/member-files.ts';
 import { allMembers } from '../plan/application-state.ts';
 import { filesToDamage } from '../plan/file-changes.ts';
 import { lastSnapshotsOf } from '../plan/run-state.ts';
-import { CLIENT_LABELS, claimsOf, type Member } from '../plan/subject.ts';
+import { CLIENT_LABELS, claimsOf, type CheckedMember } from '../plan/subject.ts';
 import { RunSkippedError, type Run } from '../run/run.ts';
 import { breakAll, NotApplicable, podTarget, type Fault } from './fault.ts';
 import { skipForMissingSandbox } from './machine-limits.ts';
 import { kill } from './processes.ts';
 
-function withVolumes(members: readonly Member[], names: string): readonly Member[] {
+function withVolumes(members: readonly CheckedMember[], names: string): readonly CheckedMember[] {
   if (members.some(({ pod }) => claimsOf(pod).length === 0))
     throw new NotApplicable(`${names} has no PVC`);
   return members;
@@ -22,7 +22,7 @@ function withVolumes(members: readonly Member[], names: string): readonly Member
 
 async function replace(
   run: Run,
-  { pod }: Member,
+  { pod }: CheckedMember,
   snapshots?: ReadonlyMap<string, string>,
 ): Promise<void> {
   // The member is frozen, because a real disk failure leaves it no time to hand over. Where
@@ -79,7 +79,8 @@ export const snapshot: Fault = async (run, { members, names }) => {
 /** Targets the members of the last `snapshot`, whatever their roles are by now. */
 export const staleDiskFault: Fault = async (run, { begin }) => {
   const snapshots = lastSnapshotsOf(run);
-  const hasSnapshot = ({ pod }: Member) => claimsOf(pod).some((claim) => snapshots.has(claim));
+  const hasSnapshot = ({ pod }: CheckedMember) =>
+    claimsOf(pod).some((claim) => snapshots.has(claim));
   const members = allMembers(await run.application.read()).filter(hasSnapshot);
   if (members.length === 0) throw new NotApplicable('no snapshot was taken');
   const names = members.map(({ name }) => name).join(', ');

@@ -10,7 +10,7 @@ import { allMembers } from '../plan/application-state.ts';
 import { mentionsPath } from '../plan/data-files.ts';
 import type { ClaimMount, MemberFiles } from '../plan/history.ts';
 import { withUnchangedTablesOnly } from '../plan/sqlite-rows.ts';
-import type { Member } from '../plan/subject.ts';
+import type { CheckedMember } from '../plan/subject.ts';
 import type { Application } from './application.ts';
 
 /**
@@ -53,7 +53,7 @@ export async function listStoredFiles(application: Application) {
 
 async function filesOf(
   application: Application,
-  { name, group, pod }: Member,
+  { name, group, pod }: CheckedMember,
   claims: readonly PersistentVolumeClaim[],
 ): Promise<MemberFiles> {
   const mounts = mountsOf(pod, claims);

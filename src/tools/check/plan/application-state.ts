@@ -19,7 +19,7 @@ import {
   claimsOf,
   isSet,
   kindAndNameOf,
-  type Member,
+  type CheckedMember,
   type PodGroup,
   type CheckedApplication,
 } from './subject.ts';
@@ -37,7 +37,7 @@ export interface ApplicationState extends CheckedApplication {
   readonly pods: readonly Pod[];
 }
 
-export const allMembers = ({ groups }: CheckedApplication): Member[] =>
+export const allMembers = ({ groups }: CheckedApplication): CheckedMember[] =>
   groups.flatMap(({ members }) => members);
 
 export const isUnschedulable = (pod: Pod): boolean =>

@@ -14,7 +14,7 @@ import { isTerminal } from '../../../core/workload/plan/pod-state.ts';
 /** The label of the objects that the check itself creates. */
 export const CLIENT_LABELS = { 'check.ordinal.dev/client': 'true' };
 
-export interface Member {
+export interface CheckedMember {
   /** A name that outlives the pod: the members of a Deployment are `web#0`, `web#1` and so on. */
   readonly name: string;
   /** The `object` of its group. */
@@ -38,7 +38,7 @@ export interface PodGroup {
   /** The set or Deployment. Pods that an operator creates directly have none. */
   readonly controller?: AnySet | Deployment;
   /** Empty if the group was computed from manifests. */
-  readonly members: readonly Member[];
+  readonly members: readonly CheckedMember[];
 }
 
 export interface CheckedApplication {

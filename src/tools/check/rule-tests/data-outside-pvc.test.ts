@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { judgeHistory } from '../plan/judge.ts';
 import { expectedEvidenceGaps } from '../plan/unverified.ts';
-import { file, historyOf, listings } from './histories.fixture.ts';
+import { file, buildHistory, listings } from './histories.fixture.ts';
 
 const events = listings({ files: [{ ...file('/srv/dump.rdb'), storage: 'emptyDir' }] });
 
 test('the restart scenario fails if a database file is on an emptyDir', () => {
-  expect(judgeHistory(historyOf(events, { name: 'restart' }), '').failures).toMatchObject([
+  expect(judgeHistory(buildHistory(events, { name: 'restart' }), '').failures).toMatchObject([
     {
       reason: 'data-outside-pvc',
       evidence: [expect.stringMatching(/dump.rdb .* emptyDir/), expect.any(String)],
@@ -15,8 +15,8 @@ test('the restart scenario fails if a database file is on an emptyDir', () => {
 });
 
 test('other scenarios are unverified, not failed, if a database file is outside the PVC', () => {
-  expect(judgeHistory(historyOf(events), '').result).toBe('unverified');
-  expect(expectedEvidenceGaps(historyOf(events))).toMatchObject([
+  expect(judgeHistory(buildHistory(events), '').result).toBe('unverified');
+  expect(expectedEvidenceGaps(buildHistory(events))).toMatchObject([
     { nextStep: 'Mount the PVC where it keeps /srv/dump.rdb.' },
   ]);
 });

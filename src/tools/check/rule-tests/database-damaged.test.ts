@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { History, SqliteState } from '../plan/history.ts';
 import { judgeHistory } from '../plan/judge.ts';
 import { withUnchangedTablesOnly } from '../plan/sqlite-rows.ts';
-import { historyOf, listings } from './histories.fixture.ts';
+import { buildHistory, listings } from './histories.fixture.ts';
 
 /** Each letter is a row. */
 const state = (rows: string, table = 'users'): SqliteState => ({
@@ -11,7 +11,7 @@ const state = (rows: string, table = 'users'): SqliteState => ({
   rows: rows === '' ? {} : { [table]: { count: rows.length, digests: rows.split('') } },
 });
 const verdict = (old: SqliteState, now: SqliteState, more: Partial<History> = {}) =>
-  judgeHistory(historyOf(listings({ sqlite: [old] }, { sqlite: [now] }), more), '');
+  judgeHistory(buildHistory(listings({ sqlite: [old] }, { sqlite: [now] }), more), '');
 
 test.each([
   [{ tables: {} }, 'has lost 2 of its 2 tables'],

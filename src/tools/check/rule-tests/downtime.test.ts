@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { History, HistoryEvent } from '../plan/history.ts';
 import { judgeHistory } from '../plan/judge.ts';
 import type { WriteRun } from '../plan/traffic.ts';
-import { database, group, historyOf, layoutOf, leader } from './histories.fixture.ts';
+import { database, group, buildHistory, layoutOf, leader } from './histories.fixture.ts';
 
 const members = ['db-0', 'db-1', 'db-2'];
 
@@ -22,7 +22,7 @@ function rollingRestart(backMs: number, more: Partial<History> = {}, further: Hi
     { kind: 'writes', atMs: backMs, database: 'db', runs },
   ];
   const layout = layoutOf([group], [{ ...database, members }]);
-  return judgeHistory(historyOf(events, { name: 'upgrade', ...layout, ...more }), '');
+  return judgeHistory(buildHistory(events, { name: 'upgrade', ...layout, ...more }), '');
 }
 
 test('a rolling restart that stops all writes to replicas gets a note', () => {

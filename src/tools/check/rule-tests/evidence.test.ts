@@ -10,7 +10,7 @@ import { conclusionOf, nextStepLines, summaryRows } from '../report/text.ts';
 import {
   database,
   group,
-  historyOf,
+  buildHistory,
   layoutOf,
   leader,
   listings,
@@ -28,7 +28,7 @@ test('a passing result reports which writes or files were compared', () => {
     verified: 'writes',
     compared: expect.arrayContaining([{ what: 'writes', count: 400, store: group.object }]),
   });
-  const files = report(historyOf(listings({})));
+  const files = report(buildHistory(listings({})));
   expect(files.stores).toMatchObject([
     { verified: 'files', detail: 'the presence of 2 files (20 B)' },
   ]);
@@ -36,14 +36,17 @@ test('a passing result reports which writes or files were compared', () => {
 });
 
 test.each<[string, History]>([
-  ['has stored no files', historyOf(idle)],
+  ['has stored no files', buildHistory(idle)],
   [
     'has no PVC',
-    historyOf(listings({ files: [], mounts: [] }), layoutOf([{ ...web, isTarget: true }])),
+    buildHistory(listings({ files: [], mounts: [] }), layoutOf([{ ...web, isTarget: true }])),
   ],
-  ['cannot list', historyOf(listings({ files: undefined }))],
-  ['not all of its files', historyOf(listings({ isTruncated: true }))],
-  ['has no PVC', historyOf(listings({}), layoutOf([group, { ...web, hasDataOnEmptyDir: true }]))],
+  ['cannot list', buildHistory(listings({ files: undefined }))],
+  ['not all of its files', buildHistory(listings({ isTruncated: true }))],
+  [
+    'has no PVC',
+    buildHistory(listings({}), layoutOf([group, { ...web, hasDataOnEmptyDir: true }])),
+  ],
 ])('a store is not verified if it %s, which is known before the first fault', (cause, history) => {
   const found = report(history);
   expect(found.scenarios).toMatchObject([{ result: 'unverified', verified: 'nothing' }]);
@@ -59,24 +62,26 @@ test.each<[string, History]>([
 });
 
 test('a pass that compared only files explains how to supply writes', () => {
-  expect(nextStepLines(report(historyOf(listings({}))))).toEqual([
+  expect(nextStepLines(report(buildHistory(listings({}))))).toEqual([
     expect.stringMatching(/statefulset\/db.*Supply writes/),
   ]);
 });
 
 test('--workload none is suggested only if it would not disable any comparison', () => {
   const advice = (history: History) => nextStepLines(report(history)).join('\n');
-  expect(advice(historyOf(idle))).toContain('--workload none');
-  const mixed = historyOf(listings({}), layoutOf([group, { ...web, hasDataOnEmptyDir: true }]));
+  expect(advice(buildHistory(idle))).toContain('--workload none');
+  const mixed = buildHistory(listings({}), layoutOf([group, { ...web, hasDataOnEmptyDir: true }]));
   expect(advice(mixed)).toMatch(
     /^accept: \[{ rule: nothing-verified, object: deployment\/web, [^{]*$/m,
   );
   expect(advice(mixed)).not.toContain('--workload none');
-  expect(advice(historyOf(idle, layoutOf([group], [database])))).not.toContain('--workload none');
+  expect(advice(buildHistory(idle, layoutOf([group], [database])))).not.toContain(
+    '--workload none',
+  );
 });
 
 test('a stateless workload next to a store does not prevent a pass, and is listed as not verified', () => {
-  const found = report(historyOf(listings({}), layoutOf([group, web])));
+  const found = report(buildHistory(listings({}), layoutOf([group, web])));
   expect(exitCodeOf(found)).toBe(0);
   expect(conclusionOf(found)).toMatch(
     /^Checked statefulset\/db in .*not verified: deployment\/web/,
@@ -90,11 +95,11 @@ test('writes that have survived are no evidence if the application has no PVC at
 });
 
 test('a run without any pod group cannot pass', () => {
-  expect(judgeHistory(historyOf([], layoutOf([])), '').result).toBe('unverified');
+  expect(judgeHistory(buildHistory([], layoutOf([])), '').result).toBe('unverified');
 });
 
 test('one scenario that verifies nothing gives exit code 2, even if another scenario verifies data', () => {
-  const found = report(historyOf(listings({})), historyOf(idle, { name: 'crash' }));
+  const found = report(buildHistory(listings({})), buildHistory(idle, { name: 'crash' }));
   expect(found.stores).toMatchObject([
     { verified: 'nothing', detail: expect.stringContaining('(in crash)') },
   ]);
@@ -121,15 +126,15 @@ test.each<[Partial<History>, number]>([
     2,
   ],
 ])('with %j, check reports a store without data as unverified, and exits with %i', (more, code) => {
-  const found = report(historyOf(idle, more));
+  const found = report(buildHistory(idle, more));
   expect([exitCodeOf(found), found.stores[0]?.verified]).toEqual([code, 'nothing']);
 });
 
 const cut = { kind: 'step', atMs: 5, text: 'cut the power', fault: 'power-loss' } as const;
 
 test('comparing files leaves a power loss unverified, but still verifies the other scenarios', () => {
-  const power = historyOf([cut, ...listings({})]);
-  const found = report(historyOf(listings({}), { name: 'crash' }), power);
+  const power = buildHistory([cut, ...listings({})]);
+  const found = report(buildHistory(listings({}), { name: 'crash' }), power);
   expect(found.scenarios).toMatchObject([{ result: 'passed' }, { result: 'unverified' }]);
   expect(summaryRows(found)[2]?.at(-1)).toMatch(/^not tested, because nothing was written/);
   expect(found.stores).toMatchObject([
@@ -148,7 +153,7 @@ test('each report repeats the findings of lint', () => {
     { severity: 'warning', rule: 'data-not-on-pvc', object: 'db', message: 'Its <log>', fix: '' },
   ];
   const found = reportOf(
-    { histories: [historyOf(listings({}))], notes: [], seconds: 1, findings },
+    { histories: [buildHistory(listings({}))], notes: [], seconds: 1, findings },
     () => '',
   );
   for (const page of [junitReport(found), htmlReport(found)])

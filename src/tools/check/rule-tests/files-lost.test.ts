@@ -2,10 +2,10 @@ import { expect, test } from 'vitest';
 import { summarizeUnchangedFiles } from '../plan/fold-files.ts';
 import type { MemberFiles } from '../plan/history.ts';
 import { judgeHistory } from '../plan/judge.ts';
-import { file, historyOf, listings, mount, reasonsOf } from './histories.fixture.ts';
+import { file, buildHistory, listings, mount, reasonsOf } from './histories.fixture.ts';
 
 const after = (first: Partial<MemberFiles>, change: Partial<MemberFiles>) =>
-  reasonsOf(historyOf(listings(first, change)));
+  reasonsOf(buildHistory(listings(first, change)));
 
 test.each([
   ['nothing has changed', [file('/data/app.db'), file('/data/segments/0001')], []],
@@ -51,7 +51,7 @@ test.each([
 
 test('a history with unchanged files summarized gives the same verdict as the full history', () => {
   const files = Array.from({ length: 3000 }, (_, n) => file(`/data/thumbnails/${n}`));
-  const whole = historyOf(listings({ files: [...files, file('/data/zoo.jpg')] }, { files }));
+  const whole = buildHistory(listings({ files: [...files, file('/data/zoo.jpg')] }, { files }));
   const folded = summarizeUnchangedFiles(whole);
   expect(JSON.stringify(folded).length).toBeLessThan(0.7 * JSON.stringify(whole).length);
   expect(judgeHistory(folded, '')).toEqual(judgeHistory(whole, ''));
@@ -69,7 +69,7 @@ test.each([
     const filesOf = (createdMs: number) => ({
       files: ['a', 'b', 'c', 'd'].map((name) => file(`/data/${name}`, createdMs)),
     });
-    const history = historyOf([
+    const history = buildHistory([
       { kind: 'roles', atMs: 0, database: 'db', roles: { 'db-0': role } },
       ...listings(filesOf(-900), filesOf(50)),
     ]);

@@ -28,7 +28,7 @@ export const layoutOf = (groups = [group], databases: DatabaseLayout[] = []) => 
   layout: { groups, databases, refused: [] },
 });
 
-export function historyOf(events: HistoryEvent[], more: Partial<History> = {}): History {
+export function buildHistory(events: HistoryEvent[], more: Partial<History> = {}): History {
   const history: History = {
     format: 2,
     name: 'power-loss',
@@ -66,7 +66,7 @@ export function outage(
     { kind: 'writes', atMs: 5000, database: 'db', runs },
     { kind: 'reads', atMs: 5000, database: 'db', members: reads, isFinal: true },
   ];
-  return judgeHistory(historyOf(events, more), '');
+  return judgeHistory(buildHistory(events, more), '');
 }
 
 export const firstReads = (members: MemberRead[], awaited: IdRange, name = 'db'): HistoryEvent => {
@@ -107,7 +107,7 @@ export function listings(
 }
 
 export const crashLoop = (line: string) =>
-  historyOf([
+  buildHistory([
     { kind: 'step', atMs: 0, text: 'kill db-0', fault: 'crash' },
     { kind: 'recovery', atMs: 9, after: 'the kill', waitedMs: 9, waits: ['db-0 is not ready'] },
     { kind: 'diagnosis', atMs: 9, why: '', logs: [{ member: 'db-0', lines: [line] }] },

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { HistoryEvent } from '../plan/history.ts';
 import { judgeHistory } from '../plan/judge.ts';
 import type { IdRange, WriteRun } from '../plan/traffic.ts';
-import { database, group, historyOf, layoutOf, leader, outage } from './histories.fixture.ts';
+import { database, group, buildHistory, layoutOf, leader, outage } from './histories.fixture.ts';
 
 test('a missing write that was never acknowledged does not count as lost', () => {
   expect(outage([leader([1, 300], [302, 401])])).toMatchObject({
@@ -65,7 +65,7 @@ test('a loss that spans two overlapping faults is measured as a whole', () => {
       isFinal: true,
     },
   ];
-  const { failures } = judgeHistory(historyOf(events, { limits: { maxLossMs: 1000 } }), '');
+  const { failures } = judgeHistory(buildHistory(events, { limits: { maxLossMs: 1000 } }), '');
   expect(failures[0]?.message).toContain('the last 2.9s before the step "cut the power"');
 });
 
@@ -81,7 +81,7 @@ test.each([
     { kind: 'reads', atMs: 5000, database: 'db', members: [leader([1, 100])], isFinal: true },
   ];
   expect(
-    judgeHistory(historyOf(events, { limits: { maxLossMs: 10_000 } }), '').failures,
+    judgeHistory(buildHistory(events, { limits: { maxLossMs: 10_000 } }), '').failures,
   ).toMatchObject([
     { message: '200 of 300 acknowledged writes were lost.', fix: expect.stringContaining(advice) },
   ]);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { redactHistory, type HistoryEvent } from '../plan/history.ts';
 import { judgeHistory } from '../plan/judge.ts';
-import { crashLoop, group, historyOf, layoutOf } from './histories.fixture.ts';
+import { crashLoop, group, buildHistory, layoutOf } from './histories.fixture.ts';
 
 test('a probe is blamed only if it has killed the container', () => {
   const fixFor = (line: string) => judgeHistory(crashLoop(line), '').failures[0]?.fix;
@@ -29,7 +29,7 @@ test('passwords in logs are hidden', () => {
 function afterUpgrade(events: HistoryEvent[], line: string, image = 'etcd:3.5') {
   const members = ['db-0', 'db-1', 'db-2'].map((name) => ({ name, node: '' }));
   const waits = [`${group.object} has 0 of 1 members ready`];
-  const history = historyOf(
+  const history = buildHistory(
     [
       { kind: 'step', atMs: 0, text: 'upgrade', fault: 'upgrade' },
       ...events,

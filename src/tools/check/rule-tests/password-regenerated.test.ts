@@ -1,21 +1,21 @@
 import { expect, test } from 'vitest';
 import type { HistoryEvent } from '../plan/history.ts';
 import { judgeHistory } from '../plan/judge.ts';
-import { historyOf } from './histories.fixture.ts';
+import { buildHistory } from './histories.fixture.ts';
 
 test('a password-regenerated failure omits the unrelated diagnosis of a pod that is still starting', () => {
   const events: HistoryEvent[] = [
     { kind: 'passwords', atMs: 100, changed: ['secret/db'] },
     { kind: 'diagnosis', atMs: 200, why: 'wait for the node', logs: [] },
   ];
-  expect(judgeHistory(historyOf(events), '').failures).toMatchObject([
+  expect(judgeHistory(buildHistory(events), '').failures).toMatchObject([
     { reason: 'password-regenerated', why: '' },
   ]);
 });
 
 test('a password that changes in an upgrade from the previous version gives a note, not a failure', () => {
   const events: HistoryEvent[] = [{ kind: 'passwords', atMs: 100, changed: ['secret/db'] }];
-  expect(judgeHistory(historyOf(events, { isFromPrevious: true }), '')).toMatchObject({
+  expect(judgeHistory(buildHistory(events, { isFromPrevious: true }), '')).toMatchObject({
     failures: [],
     notes: ['The upgrade changed a password: secret/db.'],
   });

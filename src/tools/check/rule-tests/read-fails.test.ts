@@ -3,7 +3,7 @@ import { reportOf } from '../plan/check-report.ts';
 import type { History, HistoryEvent } from '../plan/history.ts';
 import { exitCodeOf } from '../plan/report.ts';
 import type { MemberRead, WriteRun } from '../plan/traffic.ts';
-import { database, group, historyOf, leader, outage } from './histories.fixture.ts';
+import { database, group, buildHistory, leader, outage } from './histories.fixture.ts';
 
 test('the check fails with read-fails if the database cannot be read after the fault', () => {
   expect(outage([{ member: 'db-0', error: 'LOADING' }])).toMatchObject({
@@ -27,7 +27,7 @@ test('a member that could never be read leaves the check incomplete', () => {
         isFinal: true,
       },
     ];
-    return historyOf(events, { layout });
+    return buildHistory(events, { layout });
   };
   const report = (...histories: History[]) =>
     reportOf({ histories, notes: [], seconds: 1 }, () => '');

@@ -6,7 +6,7 @@ import {
   database,
   firstReads,
   group,
-  historyOf,
+  buildHistory,
   layoutOf,
   outage,
   reasonsOf,
@@ -22,7 +22,7 @@ function leaders(sharedService?: string, more: Partial<History> = {}) {
     firstReads([read('db-0', [1, 9])], [1, 9], 'db-0'),
     firstReads([read('db-1', [501, 509])], [501, 509], 'db-1'),
   ];
-  return historyOf(events, { ...layoutOf([group], databases), ...more });
+  return buildHistory(events, { ...layoutOf([group], databases), ...more });
 }
 
 test("the check fails if leaders behind one Service lack each other's writes", () => {

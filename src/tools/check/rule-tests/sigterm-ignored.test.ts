@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { HistoryEvent } from '../plan/history.ts';
 import { judgeHistory } from '../plan/judge.ts';
-import { group, historyOf } from './histories.fixture.ts';
+import { group, buildHistory } from './histories.fixture.ts';
 
 test('the advice for a server that ignores SIGTERM explains how to shut its database down', () => {
   const fixFor = (image: string) => {
@@ -14,7 +14,7 @@ test('the advice for a server that ignores SIGTERM explains how to shut its data
       killed: ['db'],
     };
     const layout = { groups: [{ ...group, images: [image] }], databases: [], refused: [] };
-    return judgeHistory(historyOf([stopped as HistoryEvent], { name: 'restart', layout }), '')
+    return judgeHistory(buildHistory([stopped as HistoryEvent], { name: 'restart', layout }), '')
       .failures[0]?.fix;
   };
   expect(fixFor('postgres:17')).toMatch(/^After SIGTERM, PostgreSQL waits/);
@@ -34,7 +34,7 @@ test.each([
       killed: ['db'],
       lines: [line],
     };
-    const history = historyOf([{ kind: 'stopped', atMs: 0, ...late }], { name: 'restart' });
+    const history = buildHistory([{ kind: 'stopped', atMs: 0, ...late }], { name: 'restart' });
     const [failure] = judgeHistory(history, '').failures;
     expect(failure?.fix).toMatch(advice);
     expect(failure?.fix).not.toContain('`exec`');

@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
 import type { HistoryEvent } from '../plan/history.ts';
 import { judgeHistory } from '../plan/judge.ts';
-import { group, historyOf, listings, reasonsOf } from './histories.fixture.ts';
+import { group, buildHistory, listings, reasonsOf } from './histories.fixture.ts';
 
 const started = (member: string, hasRecovered: boolean, wasLeader = false): HistoryEvent => {
   const lines = hasRecovered ? ['automatic recovery in progress'] : [];
   return { kind: 'started', atMs: 9, member, group: group.object, wasLeader, lines };
 };
 const restart = (...events: HistoryEvent[]) =>
-  historyOf([...listings({}), ...events], { name: 'restart' });
+  buildHistory([...listings({}), ...events], { name: 'restart' });
 
 test.each([
   ['no member', [started('db-0', false)], []],

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { groupLayouts } from '../plan/layout.ts';
 import { checkedApplicationOf } from '../plan/subject.ts';
-import { file, historyOf, layoutOf, listings, reasonsOf } from './histories.fixture.ts';
+import { file, buildHistory, layoutOf, listings, reasonsOf } from './histories.fixture.ts';
 
 function reasonsWith(image: string, path: string) {
   const volumeMounts = [
@@ -29,7 +29,7 @@ function reasonsWith(image: string, path: string) {
   };
   const files = [file('/data/snapshot.1'), { ...file(path), storage: 'emptyDir' as const }];
   const layout = layoutOf(groupLayouts(checkedApplicationOf([set, pod]), []));
-  return reasonsOf(historyOf(listings({ files }), { name: 'restart', ...layout }));
+  return reasonsOf(buildHistory(listings({ files }), { name: 'restart', ...layout }));
 }
 
 test.each([

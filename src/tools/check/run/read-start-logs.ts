@@ -4,7 +4,7 @@ import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { crashRecoveryIn } from '../../catalog/plan/log-signs.ts';
 import { faultStepsOf } from '../plan/history.ts';
 import { wasLeader } from '../plan/run-state.ts';
-import { isSet, type Member } from '../plan/subject.ts';
+import { isSet, type CheckedMember } from '../plan/subject.ts';
 import type { Run } from './run.ts';
 
 /**
@@ -15,7 +15,7 @@ const START_BYTES = 512 * 1024;
 const LOG_MS_MAX = 5000;
 const LINE_LENGTH_MAX = 300;
 
-const createdAt = ({ pod }: Member) => pod.metadata.creationTimestamp ?? '';
+const createdAt = ({ pod }: CheckedMember) => pod.metadata.creationTimestamp ?? '';
 
 export async function readStartLogs(run: Run): Promise<void> {
   const { fault, members: [name] = [], atMs = 0 } = faultStepsOf(run).at(-1) ?? {};

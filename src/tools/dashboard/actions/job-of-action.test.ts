@@ -5,7 +5,7 @@ import { kubectl } from '../../explain/plan/command.ts';
 import { makeReason } from '../../explain/plan/reason.ts';
 import { commandText } from '../../explain/written.ts';
 import { refOf } from '../cluster/workloads.ts';
-import type { Action } from '../protocol.ts';
+import type { DashboardAction } from '../protocol.ts';
 import { yamlOf } from '../views/revision-views.ts';
 import { workloadOf } from '../views/workloads.fixture.ts';
 import { jobOfAction } from './job-of-action.ts';
@@ -20,7 +20,7 @@ const pod = assertDefined(workload.pods[1], 'a pod');
 const claim = assertDefined(workload.claims[1], 'a claim');
 const advised = [kubectl('delete', pod), kubectl('delete', claim), kubectl('edit', set)];
 
-function jobOf(object: KubernetesObject, action: Omit<Action, 'target'>) {
+function jobOf(object: KubernetesObject, action: Omit<DashboardAction, 'target'>) {
   const reasons = () => [makeReason('Any', { message: '', opens: 'do it:', commands: advised })];
   const situation = {
     object,
@@ -70,7 +70,7 @@ test('a suggested command runs only if it is still recommended, needs no termina
 const before = yamlOf(set);
 const older = before.replace('generation: 1', 'generation: 0');
 
-test.each<[KubernetesObject, Omit<Action, 'target'>, string]>([
+test.each<[KubernetesObject, Omit<DashboardAction, 'target'>, string]>([
   [set, { type: 'scale', value: '-1' }, 'whole number'],
   [set, { type: 'undo' }, 'no earlier revision'],
   [set, { type: 'restore', value: 'b/', other: 'db' }, 'a different name'],

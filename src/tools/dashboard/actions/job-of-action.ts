@@ -30,7 +30,7 @@ import {
 } from '../../../statefulset/rollout/plan/rollout-changes.ts';
 import { amountOf } from '../cluster/usage-history.ts';
 import type { Workload } from '../cluster/workloads.ts';
-import type { Action, ActionType } from '../protocol.ts';
+import type { DashboardAction, ActionType } from '../protocol.ts';
 import { canRun } from '../views/diagnosis.ts';
 import { revisionsOf, yamlOf } from '../views/revision-views.ts';
 import { snapshotProblem } from '../views/snapshot-rows.ts';
@@ -51,7 +51,7 @@ type Maker = (situation: ActionContext, value: string, other: string) => ActionJ
 
 /** Throws an error with a user-facing message if the input is invalid. */
 export function jobOfAction(
-  { type, value = '', other = '' }: Action,
+  { type, value = '', other = '' }: DashboardAction,
   situation: ActionContext,
 ): ActionJob {
   const make = Object.hasOwn(MAKERS, type) ? MAKERS[type] : undefined;

@@ -11,7 +11,7 @@ import { monotonicMs, type Clock } from '../../../core/base/clock.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { namesResource } from '../../../core/client/object-words.ts';
 import type { Command } from '../../explain/plan/command.ts';
-import type { Action } from '../protocol.ts';
+import type { DashboardAction } from '../protocol.ts';
 
 export type RequiredPermission = ResourceAttributes;
 
@@ -20,7 +20,7 @@ export type RequiredPermission = ResourceAttributes;
  * server's dry run.
  */
 export function requiredPermissions(
-  { type, target }: Action,
+  { type, target }: DashboardAction,
   own: ResourceDefinition | undefined,
 ): RequiredPermission[] {
   const { namespace, name } = target;
@@ -68,7 +68,7 @@ export function requiredPermissions(
   }
 }
 
-const ADVISED: Readonly<Record<string, Action['type']>> = {
+const ADVISED: Readonly<Record<string, DashboardAction['type']>> = {
   delete: 'discard',
   scale: 'scale',
   logs: 'logs',

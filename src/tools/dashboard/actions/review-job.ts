@@ -4,7 +4,7 @@ import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { namesResource } from '../../../core/client/object-words.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import {
-  historyOf,
+  revisionHistoryOf,
   previousRevision,
   restartPatch,
   resumePatch,
@@ -99,7 +99,9 @@ function patchOf(
   if (verb !== 'rollout' || !/^(undo|restart|resume)$/.test(action ?? '')) return undefined;
   const set = asSet(live);
   if (set && action === 'resume') return resumePatch(set);
-  const history = set ? historyOf(set, state.cache.kinds.revisions.list(namespaceOf(set))) : [];
+  const history = set
+    ? revisionHistoryOf(set, state.cache.kinds.revisions.list(namespaceOf(set)))
+    : [];
   const number = optionOf(command, '--to-revision');
   const revision = number
     ? history.find((one) => `${one.revision}` === number)

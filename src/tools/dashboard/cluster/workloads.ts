@@ -4,7 +4,7 @@ import { controllerOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { membersOf } from '../../../statefulset/controller/plan/observed-set.ts';
+import { memberPodsOf } from '../../../statefulset/controller/plan/observed-set.ts';
 import type { ClusterFacts } from '../../explain/plan/facts.ts';
 import { withSetDefaults } from '../../../statefulset/controller/plan/observed-set.ts';
 import type { Ref } from '../protocol.ts';
@@ -93,7 +93,7 @@ function podsOf(cache: ClusterCache, object: KubernetesObject, set: AnySet | und
   if (object.kind === 'CronJob') return jobs.lister.byIndex('owner', uidOf(object)).flatMap(owned);
   if (!set) return owned(object);
   const orphans = pods.lister.byIndex('owner', `none/${namespaceOf(set)}`);
-  return [...owned(set), ...membersOf(set, orphans)];
+  return [...owned(set), ...memberPodsOf(set, orphans)];
 }
 
 function claimsOf(

@@ -37,7 +37,7 @@ import { PortForwards } from '../actions/port-forwards.ts';
 import { reviewJob } from '../actions/review-job.ts';
 import type { ClusterState } from '../cluster/cluster-state.ts';
 import { factsIn, workloadRefOf } from '../cluster/workloads.ts';
-import type { Action, Ref } from '../protocol.ts';
+import type { DashboardAction, Ref } from '../protocol.ts';
 import { diagnose } from '../views/diagnosis.ts';
 import { plannedObject } from '../views/planned-object.ts';
 import { yamlOf } from '../views/revision-views.ts';
@@ -68,7 +68,7 @@ export function actionTopics(tools: ActionTools): Handlers<Names> {
   state.cache.kinds.pods.listen(({ object, isGone }) => {
     if (isGone) forwards.forgetPod(uidOf(object));
   });
-  const refusalOf = async (action: Action) =>
+  const refusalOf = async (action: DashboardAction) =>
     (action.type === 'break' && !state.cache.server.isOrdinal ? NOT_OURS : undefined) ??
     (needsKubectl(action) ? programs.missing('kubectl') : undefined) ??
     (await rights.refusal(needsOf(action, tools)));
@@ -109,7 +109,10 @@ export function actionTopics(tools: ActionTools): Handlers<Names> {
 }
 
 /** The cluster may have changed since the preview, so the commands are reviewed again. */
-async function confirmedCommands(action: Action, tools: ActionTools): Promise<Invocation[]> {
+async function confirmedCommands(
+  action: DashboardAction,
+  tools: ActionTools,
+): Promise<Invocation[]> {
   const job = jobOf(action, tools);
   const { losses } = await reviewJob(job, tools);
   const unconfirmed = losses.filter((loss) => !action.confirmed?.includes(loss));
@@ -129,7 +132,7 @@ const NOT_OURS = 'Faults can be injected only into clusters started with ordinal
 const BY_OURSELVES =
   /^(apply|backup|restore|break|mend|shell|logs|scale|restart|replace|edit|grow)$/;
 
-const needsKubectl = ({ type, target }: Action) =>
+const needsKubectl = ({ type, target }: DashboardAction) =>
   type === 'undo' ? !/^(Stateful|Ordinal)Set$/.test(target.kind) : !BY_OURSELVES.test(type);
 
 /** Resolves with the line that reports the change. Throws StatusError. */
@@ -153,7 +156,7 @@ async function send(request: DirectRequest, { state, cluster }: ActionTools): Pr
   return `${object.kind.toLowerCase()}/${nameOf(object)} ${done}\n`;
 }
 
-function needsOf(action: Action, tools: ActionTools): RequiredPermission[] {
+function needsOf(action: DashboardAction, tools: ActionTools): RequiredPermission[] {
   const { cache } = tools.state;
   if (action.type !== 'advice')
     return requiredPermissions(action, cache.kindOf(action.target.kind)?.resource);
@@ -177,7 +180,7 @@ function podsBehind(state: ClusterState, ref: Ref): string[] {
 }
 
 function jobOf(
-  action: Action,
+  action: DashboardAction,
   { state, cluster, programs, isOneNamespace }: ActionTools,
 ): ActionJob {
   if (action.type === 'apply') {
@@ -203,7 +206,7 @@ function jobOf(
 
 const cleaned = (text = '') => text.replace(/^\uFEFF/, '').replaceAll('\r\n', '\n');
 
-async function checkManifests({ value }: Action, tools: ActionTools): Promise<Forecast[]> {
+async function checkManifests({ value }: DashboardAction, tools: ActionTools): Promise<Forecast[]> {
   const { cluster, state, write } = tools;
   const manifests = objectsOf(cleaned(value), 'the manifest');
   if (manifests.length === 0) throw new Error('There is no object in the manifest.');
@@ -227,7 +230,7 @@ async function checkManifests({ value }: Action, tools: ActionTools): Promise<Fo
 }
 
 /** Dry-runs exactly the patch that would be sent. */
-async function checkEdit(action: Action, tools: ActionTools): Promise<Forecast[]> {
+async function checkEdit(action: DashboardAction, tools: ActionTools): Promise<Forecast[]> {
   const { state, cluster, write } = tools;
   const { target, value = '', other = '' } = action;
   const live = objectOf(state, target);

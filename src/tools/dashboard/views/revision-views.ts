@@ -5,13 +5,13 @@ import { nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { templateAtRevision } from '../../../statefulset/controller/plan/revisions.ts';
 import type { ClusterFacts } from '../../explain/plan/facts.ts';
-import { historyOf } from '../../../statefulset/rollout/plan/rollout-changes.ts';
+import { revisionHistoryOf } from '../../../statefulset/rollout/plan/rollout-changes.ts';
 import type { RevisionMark, RevisionView } from '../protocol.ts';
 import { updateRevisionOf } from './diagnosis.ts';
 
 /** The oldest first. */
 export function revisionsOf(set: AnySet, { revisions = [] }: ClusterFacts): ControllerRevision[] {
-  return historyOf(set, revisions);
+  return revisionHistoryOf(set, revisions);
 }
 
 /**

@@ -9,7 +9,7 @@ import type {
 import { findAffected } from './find-affected.ts';
 import { findApplicationTree } from './find-roots.ts';
 import { isWithin } from './git/file-tree.ts';
-import { historyOf } from './git/read-history.ts';
+import { gitHistoryOf } from './git/read-history.ts';
 import { changedPaths, commitEntries, storedTree } from './git/read-trees.ts';
 import type { Git } from './git/run-git.ts';
 import { ancestorsOf, type ApplicationNode } from './node.ts';
@@ -61,7 +61,7 @@ export async function withLastBuilds(
 ): Promise<ApplicationsByRevision> {
   let { revisions } = first;
   let repairs = repairsIn(first);
-  let history = repairs.length > 0 ? await historyOf(past.commit, past.git) : [];
+  let history = repairs.length > 0 ? await gitHistoryOf(past.commit, past.git) : [];
   for (let attempt = 0; attempt < ATTEMPTS_MAX && repairs.length > 0; attempt++) {
     // The files of the repair are watched too, because they usually include the one that broke the
     // build, even outside the application's folder.

@@ -58,7 +58,7 @@ export function dataOf(object: KubernetesObject): Map<string, string> {
   ]);
 }
 
-export const isEncrypted = (value: unknown) => isJsonObject(jsonValueAt(value, 'sops'));
+export const isSopsEncrypted = (value: unknown) => isJsonObject(jsonValueAt(value, 'sops'));
 
 /** Replaces what SOPS has encrypted. `where` names the file or the object. */
 export function withoutCiphertext(value: JsonObject, where: string, workspace: Workspace) {
@@ -73,7 +73,7 @@ export function withPlaceholdersForEncrypted(
   object: KubernetesObject,
   workspace: Workspace,
 ): KubernetesObject {
-  if (!isEncrypted(object)) return object;
+  if (!isSopsEncrypted(object)) return object;
   const where = `${object.kind.toLowerCase()}/${nameOf(object)}`;
   const plain = withoutCiphertext(object as unknown as JsonObject, where, workspace);
   const encode = (text: string, isName: boolean): Json =>

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Pod } from '../../../core/api/generated/types.ts';
-import { assertKeepsData } from './invariants.ts';
+import { assertStepKeepsData } from './invariants.ts';
 import { specForRunning } from './shape.ts';
 import type { MoveStep, MoveView } from './view.ts';
 import { pod, setWith, sideOf } from './views.fixture.ts';
@@ -13,7 +13,7 @@ function check(step: MoveStep, { home = [], away = [] }: { home?: Pod[]; away?: 
     home: sideOf(setWith(running([0, 1])), { pods: home }),
     away: sideOf(setWith(running([])), { pods: away }),
   } as MoveView;
-  return () => assertKeepsData(view, step);
+  return () => assertStepKeepsData(view, step);
 }
 
 const transfer = { from: 'home', ordinals: [2] } as const;

@@ -10,7 +10,7 @@ import type { SideView, MoveStep, MoveView } from './view.ts';
 const hasPod = ({ set, pods }: SideView, ordinal: number) =>
   pods.some((pod) => nameOf(pod) === podNameOf(set, ordinal));
 
-export function assertKeepsData(view: MoveView, step: MoveStep): void {
+export function assertStepKeepsData(view: MoveView, step: MoveStep): void {
   if (step.type === 'shape') {
     const { whenDeleted, whenScaled } = step.shape.persistentVolumeClaimRetentionPolicy ?? {};
     assert(whenDeleted === 'Retain' && whenScaled === 'Retain', 'PVCs are retained during a move');

@@ -1,7 +1,7 @@
 // The rules that the simulation of moves seldom or never meets.
 import { expect, test } from 'vitest';
 import type { Node, Pod } from '../../../core/api/generated/types.ts';
-import { nextStep } from './next-step.ts';
+import { nextMoveStep } from './next-step.ts';
 import type { CopyProgress, SideView, MoveView } from './view.ts';
 import {
   runningOnSide,
@@ -46,7 +46,7 @@ function viewOf(
 
 const copiedClaims = ['data-web-0', 'data-web-1', 'data-web-2'];
 const stepOf = (view: MoveView, goal: MoveSide = 'away', copy: CopyProgress['copy'] = 'close') =>
-  nextStep(view, goal, { copy, copiedClaims });
+  nextMoveStep(view, goal, { copy, copiedClaims });
 const stopped = { ordinals: [2], nodes: ['n'] };
 const node = (status: string, taints: object[] = []) =>
   ({
@@ -94,7 +94,7 @@ test('a ReadWriteOncePod PVC is copied only after its member has stopped', () =>
   expect(stepOf(viewOf(), 'away', 'none').type).toBe('open-copy');
   expect(stepOf(viewOf({}, { home: { claims } }), 'away', 'none').type).toBe('try-out');
   const triedOut = { copy: 'none', copiedClaims: [], isTriedOut: true } as const;
-  expect(nextStep(viewOf({}, { home: { claims } }), 'away', triedOut).type).toBe('stop');
+  expect(nextMoveStep(viewOf({}, { home: { claims } }), 'away', triedOut).type).toBe('stop');
   expect(stepOf(viewOf({ stopped }, { home: { claims } }), 'away', 'none').type).toBe('open-copy');
 });
 
@@ -120,7 +120,7 @@ test("PVCs that the set's original retention policy would delete are protected b
   const kept = claims.map((one) => ({ ...one, metadata: { ...one.metadata, ownerReferences } }));
   expect(stepOf(viewOf({ own, atHome: 2 }, { home: { claims: kept } })).type).toBe('stop');
   const refused = { copy: 'close', copiedClaims, cannotKeepClaims: true } as const;
-  expect(nextStep(view, 'away', refused).type).toBe('stop');
+  expect(nextMoveStep(view, 'away', refused).type).toBe('stop');
 });
 
 test('the user is warned of a PVC that was deleted before its last copy', () => {
@@ -159,7 +159,11 @@ test('a member that is unready at the target blocks the move, but not --back', (
 test("a placeholder pod reserves a stopped member's name before the final copy, and is deleted on return", () => {
   const open = viewOf({ stopped }, { home: { placeholders: [] } });
   expect(stepOf(open)).toEqual({ type: 'create-placeholder', side: 'home', ordinal: 2 });
-  const refused = nextStep(open, 'away', { copy: 'close', copiedClaims, refusedPlaceholders: [2] });
+  const refused = nextMoveStep(open, 'away', {
+    copy: 'close',
+    copiedClaims,
+    refusedPlaceholders: [2],
+  });
   expect(refused).toMatchObject({ type: 'copy', isLast: true });
   const back = viewOf({}, { home: { placeholders: [pod(2)] } });
   expect(stepOf(back)).toMatchObject({ type: 'delete-pod', side: 'home' });

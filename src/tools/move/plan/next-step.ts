@@ -24,7 +24,7 @@ import {
 } from '../../../core/api/ordinal/move-record.ts';
 import { runningOrdinalsOf, podNameOf } from '../../../core/api/ordinal/members.ts';
 import { runningOnSide, type MoveSide } from '../../../core/api/ordinal/move-record.ts';
-import { assertKeepsData } from './invariants.ts';
+import { assertStepKeepsData } from './invariants.ts';
 import { claimsToKeep } from './kept-claims.ts';
 import { hasOverriddenFields, specForRunning } from './shape.ts';
 import { nextSpecUpdateStep, mayHaveOutdatedSpec, isRollingOut } from './updates.ts';
@@ -35,13 +35,13 @@ const SIDES = ['home', 'away'] as const;
 const wait = (what: string): MoveStep => ({ type: 'wait', what });
 
 /** With an undefined `goal`, no member moves, and stopped members are restarted. */
-export function nextStep(
+export function nextMoveStep(
   view: MoveView,
   goal: MoveSide | undefined,
   progress: CopyProgress,
 ): MoveStep {
   const step = chooseStep(view, goal, progress);
-  assertKeepsData(view, step);
+  assertStepKeepsData(view, step);
   return step;
 }
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { hasMovedGate } from '../../../core/api/ordinal/move-record.ts';
-import { schedulingGatePatch, isPlaceholder, placeholderFor } from './placeholders.ts';
+import { schedulingGatePatch, isPlaceholder, placeholderPodFor } from './placeholders.ts';
 import { setWith } from './views.fixture.ts';
 
 const withGates = (...names: string[]) =>
@@ -15,7 +15,7 @@ test("a placeholder has the member's name, but never runs, mounts nothing and jo
     volumeMounts: [{ name: 'data', mountPath: '/d' }],
   };
   const template = { metadata: { labels: { app: 'web' } }, spec: { containers: [container] } };
-  const placeholder = placeholderFor(setWith({ template }), 2);
+  const placeholder = placeholderPodFor(setWith({ template }), 2);
   expect(placeholder.metadata.name).toBe('web-2');
   expect([isPlaceholder(placeholder), hasMovedGate(placeholder.spec)]).toEqual([true, true]);
   expect(placeholder.metadata.labels).not.toHaveProperty('app');

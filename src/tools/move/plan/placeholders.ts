@@ -16,7 +16,7 @@ export const isPlaceholder = ({ metadata }: Pod) => metadata.labels?.[PLACEHOLDE
  * A pod that never runs and takes the name of a member, so that the set cannot create that member.
  * It has the member's images, resources and security context, which the namespace has admitted.
  */
-export function placeholderFor(set: AnySet, ordinal: number): Pod {
+export function placeholderPodFor(set: AnySet, ordinal: number): Pod {
   const {
     containers = [],
     securityContext,

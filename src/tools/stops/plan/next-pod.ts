@@ -16,7 +16,7 @@ import {
 } from '../../../core/workload/plan/working-pods.ts';
 import { revisionOf } from '../../../statefulset/controller/plan/identity.ts';
 import { staysUnready } from './other-members.ts';
-import type { Objection, StopCheck, StopFacts } from './stop-facts.ts';
+import type { StopObjection, StopCheck, StopFacts } from './stop-facts.ts';
 
 /** For a command whose next pod always gets the set's template. */
 export const outdatedTemplate: StopCheck = ({ pod, set }) => {
@@ -70,7 +70,7 @@ function rollbackAdvice(set: AnySet, { pod, revisions }: StopFacts): string {
   return `roll back first, with ${undo} or in the tool that manages the set`;
 }
 
-const cannotStart = (pod: Pod, { message, action }: Objection): Objection => ({
+const cannotStart = (pod: Pod, { message, action }: StopObjection): StopObjection => ({
   message: `${nameOf(pod)} could not start again if it were stopped: ${message}`,
   action,
 });
@@ -109,7 +109,7 @@ export const noNode: StopCheck = ({ pod, nodes = [], volumes }) => {
 const CORDON = { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' } as const;
 
 /** Why the scheduler would not put a pod like this one on the node. */
-export function nodeObstacle({ spec }: Pod, node: Node): Objection | undefined {
+export function nodeObstacle({ spec }: Pod, node: Node): StopObjection | undefined {
   // The taint follows a cordon only after a moment.
   const taints = [...(node.spec?.unschedulable ? [CORDON] : []), ...(node.spec?.taints ?? [])];
   const taint = taints

@@ -6,7 +6,7 @@ import { quorumSize } from '../../../core/api/meta/share.ts';
 import { ordinalsOf, podNameOf, runningOrdinalsOf } from '../../../core/api/ordinal/members.ts';
 import { parsedSelector } from '../../../core/workload/plan/selector.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
-import type { Objection, StopCheck, StopFacts } from './stop-facts.ts';
+import type { StopObjection, StopCheck, StopFacts } from './stop-facts.ts';
 
 export function selectsPod({ spec }: Deployment | PodDisruptionBudget, { metadata }: Pod): boolean {
   const selector = parsedSelector(spec?.selector);
@@ -23,7 +23,7 @@ export function othersOf({ set, pod, pods = [] }: StopFacts) {
   return { unready, unreadyBefore, readyCount: others.length - unready.length };
 }
 
-const awaiting = (names: readonly string[]): Objection => ({
+const awaiting = (names: readonly string[]): StopObjection => ({
   message: `${names.join(', ')} must be ready first`,
   action: 'run `ordinal why` for the unready member',
 });

@@ -32,7 +32,7 @@ export interface StopFacts extends Partial<ObservedObjects> {
   readonly outside?: DataOutside | undefined;
 }
 
-export interface Objection {
+export interface StopObjection {
   /** A clause that names the pod. */
   readonly message: string;
   /** What the user can do about it. */
@@ -43,4 +43,4 @@ export interface Objection {
   readonly isGuess?: boolean;
 }
 
-export type StopCheck = (facts: StopFacts) => Objection | undefined;
+export type StopCheck = (facts: StopFacts) => StopObjection | undefined;

@@ -2,7 +2,7 @@
 import { claimsBeingDeleted, dataNotOnPvc } from './lost-data.ts';
 import { missingConfig, noNode, outdatedTemplate, unprovenTemplate } from './next-pod.ts';
 import { otherMembers } from './other-members.ts';
-import type { Objection, StopCheck, StopFacts } from './stop-facts.ts';
+import type { StopObjection, StopCheck, StopFacts } from './stop-facts.ts';
 
 const CHECKS = {
   // The stop would lose data.
@@ -19,7 +19,7 @@ const CHECKS = {
 
 export type StopConcern = keyof typeof CHECKS;
 
-export interface StopReason extends Objection {
+export interface StopReason extends StopObjection {
   readonly concern: StopConcern;
 }
 

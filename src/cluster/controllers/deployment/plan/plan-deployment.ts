@@ -32,7 +32,7 @@ import {
   byCreation,
   findNewAndOldReplicaSets,
   HASH_LABEL,
-  revisionOf,
+  replicaSetRevisionOf,
   sizeOf,
   sumOverReplicaSets,
 } from './replica-sets.ts';
@@ -131,7 +131,7 @@ function withNewSet(
 }
 
 function nextRevision({ oldSets }: DeploymentReplicaSets): bigint {
-  const revisions = oldSets.map((set) => revisionOf(set) ?? 0n);
+  const revisions = oldSets.map((set) => replicaSetRevisionOf(set) ?? 0n);
   return revisions.reduce((last, own) => (own > last ? own : last), 0n) + 1n;
 }
 
@@ -198,8 +198,8 @@ function outdated({ spec }: Deployment, { oldSets }: DeploymentReplicaSets): Rep
   const living = oldSets.filter((set) => !isTerminating(set));
   const tooMany = Math.max(living.length - (spec?.revisionHistoryLimit ?? living.length), 0);
   const ordered = living.toSorted((left, right) => {
-    const a = revisionOf(left);
-    const b = revisionOf(right);
+    const a = replicaSetRevisionOf(left);
+    const b = replicaSetRevisionOf(right);
     if (a === undefined || b === undefined || a === b) return byCreation(left, right);
     return a < b ? -1 : 1;
   });

@@ -51,7 +51,7 @@ export function sumOverReplicaSets(
 }
 
 /** The revision annotation as a bigint; 0 if it is missing, and undefined if it is invalid. */
-export function revisionOf({ metadata }: ReplicaSet): bigint | undefined {
+export function replicaSetRevisionOf({ metadata }: ReplicaSet): bigint | undefined {
   const text = metadata.annotations?.[REVISION];
   if (text === undefined) return 0n;
   return /^[+-]?[0-9]+$/.test(text) ? BigInt(text.replace('+', '')) : undefined;

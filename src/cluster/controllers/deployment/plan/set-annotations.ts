@@ -2,7 +2,7 @@
 // for proportional scaling.
 import type { Deployment, ReplicaSet } from '../../../../core/api/generated/types.ts';
 import { maxSurge, replicasOf } from './fenceposts.ts';
-import { REVISION, revisionOf } from './replica-sets.ts';
+import { REVISION, replicaSetRevisionOf } from './replica-sets.ts';
 
 const HISTORY = 'deployment.kubernetes.io/revision-history';
 export const DESIRED_REPLICAS = 'deployment.kubernetes.io/desired-replicas';
@@ -49,7 +49,7 @@ export function asNewestRevision(
 ): ReplicaSet {
   const given = Object.entries(deployment.metadata.annotations ?? {});
   const copied = Object.fromEntries(given.filter(([name]) => !OWN.has(name)));
-  const before = revisionOf(set);
+  const before = replicaSetRevisionOf(set);
   const isRaised = before !== undefined && before < revision;
   return withAnnotations(set, {
     ...copied,

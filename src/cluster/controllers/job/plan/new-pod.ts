@@ -15,13 +15,13 @@ const INDEX_VARIABLE = 'JOB_COMPLETION_INDEX';
 /** The maximum length of a generateName prefix. */
 const PREFIX_LENGTH_MAX = 58;
 
-export interface PodIndex {
+export interface JobPodIndex {
   readonly index: number;
   /** The failed pod that the new pod replaces. */
   readonly previous: Pod | undefined;
 }
 
-export function newPod(job: Job, indexed?: PodIndex): Pod {
+export function newPod(job: Job, indexed?: JobPodIndex): Pod {
   const pod = podFromTemplate(job.spec?.template, job);
   const others = (pod.metadata.finalizers ?? []).filter((one) => one !== TRACKING_FINALIZER);
   const metadata = { ...pod.metadata, finalizers: [...others, TRACKING_FINALIZER] };
@@ -56,7 +56,7 @@ function withIndex<C extends Container>(container: C): C {
 }
 
 /** The failure count annotations, for a Job with `backoffLimitPerIndex`. */
-function failuresOf({ spec }: Job, { previous }: PodIndex): Record<string, string> {
+function failuresOf({ spec }: Job, { previous }: JobPodIndex): Record<string, string> {
   if (spec?.backoffLimitPerIndex === undefined) return {};
   if (!previous) return { [FAILURE_COUNT_ANNOTATION]: '0' };
   const { counted, ignored } = earlierFailures(previous);

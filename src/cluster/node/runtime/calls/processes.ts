@@ -163,7 +163,7 @@ export interface UserAndGroups {
 }
 
 /** Switches to the user and groups, irreversibly. */
-export function setIdentity(
+export function setUserAndGroups(
   list: SyscallList,
   { uid, gid, supplementalGroups }: UserAndGroups,
 ): void {

@@ -16,7 +16,7 @@ import { addressPlan } from '../cluster-network.ts';
 import { connectTo } from '../connect-to.ts';
 import { installSyscallRunner } from '../caller-file.ts';
 import type { SyscallList } from '../calls/call-list.ts';
-import { setIdentity } from '../calls/processes.ts';
+import { setUserAndGroups } from '../calls/processes.ts';
 import { commandRunner } from '../command-runner.ts';
 import { environmentOf, searchPath } from '../environment.ts';
 import { findExecutable } from '../find-executable.ts';
@@ -223,7 +223,7 @@ function planProcess(abilities: RuntimeAbilities, { workingDir = '/', user }: Co
     pidNamespace: undefined,
     setUp: (list: SyscallList) => list.call('chdir', [list.text(workingDir)]),
     become(list: SyscallList) {
-      if (abilities.runAsUser) setIdentity(list, user);
+      if (abilities.runAsUser) setUserAndGroups(list, user);
     },
   };
 }

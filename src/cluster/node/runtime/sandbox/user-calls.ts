@@ -3,7 +3,7 @@
 import { readTextOrEmpty } from '../../../../core/base/read-or-empty.ts';
 import type { SyscallList } from '../calls/call-list.ts';
 import { CLONE, PRCTL, RLIMIT_NOFILE, SIGKILL } from '../calls/linux-calls.ts';
-import { setIdentity, writeText } from '../calls/processes.ts';
+import { setUserAndGroups, writeText } from '../calls/processes.ts';
 import type { ContainerConfig } from '../runtime.ts';
 import { CAPABILITY_NAMES, containerCapabilities } from './capabilities.ts';
 import type { SandboxAbilities } from './probe-sandbox.ts';
@@ -48,7 +48,8 @@ export function becomeUser(list: SyscallList, options: BecomeUserOptions): void 
     dropCapabilities(list, containerCapabilities(config.capabilities, available));
     loadSeccompFilter(list, config.seccomp ?? 'Unconfined');
   }
-  if (!abilities.rootless || (config.layers && abilities.ids === 'all')) setIdentity(list, user);
+  if (!abilities.rootless || (config.layers && abilities.ids === 'all'))
+    setUserAndGroups(list, user);
   if (!privileged && !allowPrivilegeEscalation) {
     list.call('prctl', [PRCTL.SET_NO_NEW_PRIVS, 1, 0, 0, 0]);
   }

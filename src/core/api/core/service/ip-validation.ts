@@ -146,7 +146,7 @@ export function validateInterfaceAddress(text: string, path: FieldPath): Causes 
 }
 
 /** True if the CIDR `inner` is a strict subset of `outer`. Both must be well-formed. */
-export function isWithin(inner: string, outer: string): boolean {
+export function isStrictSubnet(inner: string, outer: string): boolean {
   const [innerIp = '', innerBits] = inner.split('/');
   const [outerIp = '', outerBits] = outer.split('/');
   const address = parseIp(innerIp);

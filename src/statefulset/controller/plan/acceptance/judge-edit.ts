@@ -11,7 +11,7 @@ import {
 import { overrideMark } from '../../../../core/api/ordinal/overrides.ts';
 import { withGuard } from '../fencing/fence.ts';
 import { ordinalOf } from '../identity.ts';
-import { buildPod } from '../new-pod.ts';
+import { buildMemberPod } from '../new-pod.ts';
 import {
   claimName,
   desiredOrdinals,
@@ -84,7 +84,7 @@ export function replacementsToCheck(
   );
   return [...distinct.values()].map((old) => ({
     old,
-    successor: withGuard({ set, options }, buildPod(set, ordinalOf(old), revision)),
+    successor: withGuard({ set, options }, buildMemberPod(set, ordinalOf(old), revision)),
   }));
 }
 

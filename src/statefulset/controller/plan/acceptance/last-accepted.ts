@@ -17,7 +17,7 @@ import { undeclaredVolumes } from '../claims.ts';
 import { guardContainerOf } from '../fencing/guard-container.ts';
 import { ordinalOf } from '../identity.ts';
 import { claimName, ordinalStart } from '../../../../core/api/ordinal/members.ts';
-import { isSmallerSize, sizeOf } from '../volumes/claim-size.ts';
+import { isSmallerSize, requestedSizeOf } from '../volumes/claim-size.ts';
 
 /** What a set has in its cluster, and how its specs are read and checked. */
 export interface SpecAcceptanceContext {
@@ -152,7 +152,7 @@ function recoveredClaims(
     const { accessModes, storageClassName, volumeMode } = first;
     // The smallest size expands no PVC.
     const { resources } = specs.reduce((a, b) =>
-      isSmallerSize(sizeOf({ spec: b }), sizeOf({ spec: a })) ? b : a,
+      isSmallerSize(requestedSizeOf({ spec: b }), requestedSizeOf({ spec: a })) ? b : a,
     );
     return { metadata: { name }, spec: { accessModes, storageClassName, volumeMode, resources } };
   });

@@ -8,7 +8,7 @@ import {
   type ListChanges,
 } from '../../../../core/base/pure/list-memory.ts';
 import { isAvailableSince } from '../../../../core/workload/plan/pod-state.ts';
-import { memberOf, effectiveRevisionOf, type Member } from '../member.ts';
+import { memberFromPod, effectiveRevisionOf, type Member } from '../member.ts';
 import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { podSummaryOf, specKeyOf, type PodSummary } from './pod-facts.ts';
@@ -128,7 +128,7 @@ function addPods(index: PodIndex, pods: readonly PodSummary[], snapshot: Snapsho
       continue;
     }
     if (index.members[position]) index.hasDuplicateOrdinal = true;
-    const member = memberOf(snapshot, facts, { specKey, isAvailable, revision });
+    const member = memberFromPod(snapshot, facts, { specKey, isAvailable, revision });
     index.members[position] = member;
     index.revisions[position] = member.isDeleting ? undefined : revision;
     index.idleWith[position] = undefined;

@@ -13,7 +13,7 @@ import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { ordinalsOf } from '../../../../core/api/ordinal/members.ts';
 import type { ResourceDefinition } from '../../../../core/api/resource-definition.ts';
 import { configMaps, secrets, serviceAccounts, services } from '../../../../core/api/resources.ts';
-import { buildPod } from '../new-pod.ts';
+import { buildMemberPod } from '../new-pod.ts';
 
 /**
  * On a copied object: the name of the home cluster. Objects without it are local and left alone.
@@ -37,7 +37,7 @@ export function memberDependenciesOf(
   add(services, set.spec?.serviceName);
   for (const revision of revisions) {
     for (const ordinal of ordinalsOf(set)) {
-      const pod = buildPod(set, ordinal, revision);
+      const pod = buildMemberPod(set, ordinal, revision);
       const referred = podReferences(pod);
       const account = pod.spec?.serviceAccountName;
       if (account !== 'default') add(serviceAccounts, account);

@@ -12,7 +12,7 @@ import { ordinalOf } from '../identity.ts';
 import { type BudgetReport, otherBudgets } from '../membership/other-budgets.ts';
 
 /** One cluster's objects, read directly from its API server. */
-export interface ObservedObjects {
+export interface ObjectsInCluster {
   /** The stored set of this name, if the cluster has one. */
   readonly set: AnySet | undefined;
   /** All pods with a member's name, regardless of owner. */
@@ -38,7 +38,7 @@ export interface ClusterObservation {
   /** The local set, with defaults. */
   readonly set: AnySet;
   /** The reachable clusters by name, including the local one. */
-  readonly seen: ReadonlyMap<string, ObservedObjects>;
+  readonly seen: ReadonlyMap<string, ObjectsInCluster>;
   readonly silent: ReadonlyMap<string, UnreachableCluster>;
   /** Clusters for which the hook `fence` has succeeded since they last answered. */
   readonly fencedByHook: ReadonlySet<string>;

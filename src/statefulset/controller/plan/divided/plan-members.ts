@@ -6,7 +6,7 @@ import type { ClusterAssignment } from '../../../../core/api/ordinal/any-set.ts'
 import { isReady } from '../../../../core/workload/plan/pod-state.ts';
 import { withAcceptance } from '../acceptance/stalled-set.ts';
 import { ordinalOf, OVERRIDE_ANNOTATION, parsePodName } from '../identity.ts';
-import { buildPod } from '../new-pod.ts';
+import { buildMemberPod } from '../new-pod.ts';
 import { allowsEviction } from '../membership/other-budgets.ts';
 import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import { plan } from '../plan.ts';
@@ -156,7 +156,7 @@ function unionOf(
     .filter((ordinal) => answeringHolder(placement, ordinal) === undefined)
     .filter((ordinal) => indexOf(ordinal) >= 0 || !isMember(ordinal))
     .map((ordinal): Pod => {
-      const pod = buildPod(set, ordinal, revisions.current);
+      const pod = buildMemberPod(set, ordinal, revisions.current);
       const metadata = { ...pod.metadata, uid: `unseen-${ordinal}` };
       return { ...pod, metadata, status: { phase: 'Unknown' } };
     });

@@ -10,7 +10,7 @@ import { internedNameOf } from '../cache/pod-facts.ts';
 import type { FoundMembers } from '../find-members.ts';
 import type { Member } from '../member.ts';
 import { isBuiltBySet } from '../membership/hook-target.ts';
-import { isLeaving, runHook } from '../membership/hooks.ts';
+import { isLeaving, hookAction } from '../membership/hooks.ts';
 import { budgetsSelectingPod, otherBudgets } from '../membership/other-budgets.ts';
 import { isInUpdateRange } from '../rollout/reach.ts';
 import type { Snapshot, PlanStage } from '../snapshot.ts';
@@ -81,7 +81,7 @@ export function planDrain(
     mark: 'hand-over for a drain',
     done: { [HANDED_OVER_ANNOTATION]: formatTime(nowMs) },
   };
-  const tasks = [{ ordinal, actions: [runHook(snapshot, pod, call)] }];
+  const tasks = [{ ordinal, actions: [hookAction(snapshot, pod, call)] }];
   return { stage: { ...NOTHING.stage, tasks }, ...protection };
 }
 

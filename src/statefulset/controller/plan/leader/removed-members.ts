@@ -5,7 +5,7 @@
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { claimsOf } from '../claim-changes.ts';
+import { claimsOfOrdinal } from '../claim-changes.ts';
 import { ordinalOf, parsePodName } from '../identity.ts';
 import { hasLeft, hasYetToLeave, isLeaving } from '../membership/hooks.ts';
 import { pendingLeaves } from '../membership/restart-to-leave.ts';
@@ -45,7 +45,7 @@ const isDataElsewhere = (snapshot: Snapshot) =>
 function hasItsData(snapshot: Snapshot, member: RemovedMember): boolean {
   const ordinal = ordinalIn(member);
   const owner = { name: member.name, uid: '', ordinal };
-  const usable = claimsOf(snapshot, ordinal).filter(
+  const usable = claimsOfOrdinal(snapshot, ordinal).filter(
     (claim) => !isTerminating(claim) && !blocksCreation(snapshot.set, claim, owner),
   );
   return usable.length === claimNames(snapshot.set, ordinal).length;
@@ -74,7 +74,10 @@ export function ordinalsNeededForLeader(snapshot: Snapshot): number[] {
  * the member's PVCs, so that the garbage collector deletes them and no new pod uses them in the
  * meantime (SS-258).
  */
-export function releaseOf(snapshot: Snapshot, member: RemovedMember): MemberTask | undefined {
+export function claimReleaseTaskOf(
+  snapshot: Snapshot,
+  member: RemovedMember,
+): MemberTask | undefined {
   const { set } = snapshot;
   const { name, uid, deleteClaims } = member;
   if (!deleteClaims || uid === undefined || retentionPolicy(set).whenScaled !== 'Delete') {
@@ -87,7 +90,7 @@ export function releaseOf(snapshot: Snapshot, member: RemovedMember): MemberTask
   if (!member.left && pendingLeaves(snapshot).some((owed) => owed.ordinal === ordinal))
     return undefined;
   const owner = { name, uid, ordinal, goesForGood: true };
-  const update = claimsOf(snapshot, ordinal)
+  const update = claimsOfOrdinal(snapshot, ordinal)
     .filter((claim) => !isTerminating(claim) && !claimMatchesPolicy(set, claim, owner))
     .map((claim) => claimWithPolicy(set, claim, owner));
   if (update.length === 0) return undefined;
@@ -99,7 +102,7 @@ export function releaseOf(snapshot: Snapshot, member: RemovedMember): MemberTask
 export function planReleasedClaims(snapshot: Snapshot): MemberTask[] {
   const gone = vanished(snapshot);
   if (gone.length === 0 || !isDataElsewhere(snapshot)) return [];
-  return gone.flatMap((member) => releaseOf(snapshot, member) ?? []);
+  return gone.flatMap((member) => claimReleaseTaskOf(snapshot, member) ?? []);
 }
 
 /** The plan with `status.leader.departing`. */
@@ -145,7 +148,7 @@ function removedMembers(
   };
   const present = pods.filter((pod) => isLeaving(set, pod) || !isWanted(ordinalOf(pod)));
   const stillPending = (member: RemovedMember): RemovedMember[] => {
-    if (isDataElsewhere(asked)) return releaseOf(asked, member) ? [member] : [];
+    if (isDataElsewhere(asked)) return claimReleaseTaskOf(asked, member) ? [member] : [];
     if (!hasItsData(asked, member)) return [];
     // A member that is back in the spec keeps its PVCs. Its name stays in the record, because it
     // may be scaled down again before it has a pod.

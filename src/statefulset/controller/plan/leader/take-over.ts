@@ -13,7 +13,7 @@ import { awaitsHandOver, hasYetToLeave, isLeaving } from '../membership/hooks.ts
 import { desiredOrdinals, podNameOf } from '../../../../core/api/ordinal/members.ts';
 import type { Snapshot, Wait } from '../snapshot.ts';
 import { GATES } from '../waits/gates.ts';
-import { podWaitKey, targetOf } from '../waits/waits.ts';
+import { podWaitKey, waitTargetOf } from '../waits/waits.ts';
 import { isLeaderPod } from './leader-record.ts';
 
 /** How long a set that has lost its leader gets to elect a new one. */
@@ -36,7 +36,7 @@ export function takeOverWait(
   const { set, pods } = snapshot;
   if (!needsTakeOver(set, pod)) return undefined;
   const wait = (gate: 'HeirMissing' | 'LeaderBroken', name: string): Wait => {
-    const waitsFor = targetOf(gate, podWaitKey(name));
+    const waitsFor = waitTargetOf(gate, podWaitKey(name));
     return { object: podWaitKey(nameOf(pod)), gate, waitsFor, sinceMs: undefined };
   };
   const isLeader = isLeaderPod(set, pod);

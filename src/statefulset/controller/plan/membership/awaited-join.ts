@@ -9,7 +9,7 @@ import type { Member } from '../member.ts';
 import { listedOrdinals } from '../ordinals.ts';
 import { brokenFromMs, cannotRun } from '../rollout/pod-health.ts';
 import type { Snapshot, Wait } from '../snapshot.ts';
-import { podWaitKey, targetOf } from '../waits/waits.ts';
+import { podWaitKey, waitTargetOf } from '../waits/waits.ts';
 import { isLeaving } from './hooks.ts';
 import { joinedMembers } from './join.ts';
 
@@ -30,6 +30,6 @@ export function joinFirstWait(
   const voters = [...joined].filter(desiredOrdinals(set).isMember).length;
   const online = members.filter(({ ordinal }) => joined.has(ordinal)).length;
   if (online === voters || online > voters / 2) return undefined;
-  const waitsFor = targetOf('JoinFirst', podWaitKey(newcomer.podName));
+  const waitsFor = waitTargetOf('JoinFirst', podWaitKey(newcomer.podName));
   return { object: podWaitKey(nameOf(pod)), gate: 'JoinFirst', waitsFor, sinceMs: undefined };
 }

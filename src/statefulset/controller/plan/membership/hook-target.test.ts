@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
-import { buildPod } from '../new-pod.ts';
+import { buildMemberPod } from '../new-pod.ts';
 import { buildRevision } from '../revisions.ts';
 import { actionsOf, buildOrdinalSet, planForPods } from '../testing/rules-test-kit.ts';
 
@@ -21,7 +21,7 @@ function containerOfHook(spec: Partial<AnySetSpec>, injected: string[] = []) {
   const before = buildOrdinalSet({ ...set.spec, template: templateOf('main', 'exporter') });
   const current = buildRevision(before, { revision: 1, collisionCount: 0 });
   const update = buildRevision(set, { revision: 2, collisionCount: 0 });
-  const built = buildPod(before, 0, current);
+  const built = buildMemberPod(before, 0, current);
   const containers = [
     ...templateOf(...injected).spec.containers,
     ...(built.spec?.containers ?? []),

@@ -76,7 +76,7 @@ type Why = 'condemned' | 'update';
 /** The deletion of a pod, or the hook that has to come before it. */
 export function deletionOrHookAction(snapshot: Snapshot, pod: Pod, why: Why): Action {
   if (isLeaveCancelled(snapshot.set, pod) && pod.status?.phase === 'Running') {
-    return runHook(snapshot, pod, stayCall(snapshot.set));
+    return hookAction(snapshot, pod, stayCall(snapshot.set));
   }
   const calls = callsBefore(snapshot, pod, why);
   // For a leader, a successful `leave` stays valid only as long as the hand-over before it.
@@ -84,11 +84,11 @@ export function deletionOrHookAction(snapshot: Snapshot, pod: Pod, why: Why): Ac
   const done = calls.findLastIndex(({ mark }) => isDone(snapshot, pod, { mark, expires }));
   const call = calls[done + 1];
   return call
-    ? runHook(snapshot, pod, call)
+    ? hookAction(snapshot, pod, call)
     : { type: 'delete-pod', name: nameOf(pod), uid: uidOf(pod), why };
 }
 
-export function runHook(snapshot: Snapshot, pod: Pod, call: HookCall): Action {
+export function hookAction(snapshot: Snapshot, pod: Pod, call: HookCall): Action {
   const hook = withDefaultHookContainer(snapshot, pod, call.hook);
   const refusal = 'hooks run only in pods that were built from a revision of the set';
   return {

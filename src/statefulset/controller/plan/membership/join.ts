@@ -17,7 +17,7 @@ import type { HookCall, Snapshot } from '../snapshot.ts';
 import { volumeReplacementStepOf } from '../volumes/replacement.ts';
 import { waitForSelf, podWaitKey } from '../waits/waits.ts';
 import { isBuiltBySet } from './hook-target.ts';
-import { HOOK_DONE, isLeaving, runHook } from './hooks.ts';
+import { HOOK_DONE, isLeaving, hookAction } from './hooks.ts';
 
 const knownMembers = memoized(({ status }: AnySet) => parseRanges(status?.members?.split(',')));
 
@@ -59,5 +59,5 @@ export function joinedMembers(snapshot: Snapshot, members: readonly Member[]): s
 /** OS-313: in an ordered set, the next member waits until this one has joined. */
 export function planJoining(snapshot: Snapshot, pod: Pod, call: HookCall): MemberDecision {
   const wait = waitForSelf('MemberJoins', podWaitKey(nameOf(pod)));
-  return { actions: [runHook(snapshot, pod, call)], blocksNextMembers: true, wait };
+  return { actions: [hookAction(snapshot, pod, call)], blocksNextMembers: true, wait };
 }

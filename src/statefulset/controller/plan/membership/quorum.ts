@@ -15,7 +15,7 @@ import { spareBesideOffline } from '../ordinals.ts';
 import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import { brokenFromMs } from '../rollout/pod-health.ts';
 import type { Action, Plan, Snapshot, PlanContribution, MemberTask, Wait } from '../snapshot.ts';
-import { podWaitKey, targetOf } from '../waits/waits.ts';
+import { podWaitKey, waitTargetOf } from '../waits/waits.ts';
 import { deletionOrHookAction, hasLeft, isLeaving } from './hooks.ts';
 import { allowsEviction, otherBudgets, countNotBeingEvicted } from './other-budgets.ts';
 import { removalWait } from './removal-order.ts';
@@ -204,10 +204,10 @@ function quorumWait(
   if (noSpareMemberMessage(set) !== undefined && !outgoing.includes(pod)) {
     const first = ordinalOf(pod);
     const last = ordinalOf(pod);
-    const waitsFor = targetOf('QuorumOfAll', `${set.kind}/${nameOf(set)}`);
+    const waitsFor = waitTargetOf('QuorumOfAll', `${set.kind}/${nameOf(set)}`);
     return { object, ordinals: { first, last }, gate: 'QuorumOfAll', waitsFor, sinceMs };
   }
   const budget = `PodDisruptionBudget/${nameOf(otherBudgets(snapshot)[0] ?? set)}`;
-  const waitsFor = targetOf('QuorumNeeded', budget, `at least ${healthy}`);
+  const waitsFor = waitTargetOf('QuorumNeeded', budget, `at least ${healthy}`);
   return { object, gate: 'QuorumNeeded', waitsFor, sinceMs };
 }

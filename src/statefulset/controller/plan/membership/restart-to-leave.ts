@@ -6,11 +6,11 @@ import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.t
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { isPending, isRunningReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { memoized } from '../../../../core/base/pure/memoize.ts';
-import { claimChanges, claimsOf } from '../claim-changes.ts';
+import { claimChanges, claimsOfOrdinal } from '../claim-changes.ts';
 import { withGuard } from '../fencing/fence.ts';
 import { ordinalOf, revisionOf } from '../identity.ts';
 import type { Member } from '../member.ts';
-import { buildPod, matchesOverridesAndVolumes } from '../new-pod.ts';
+import { buildMemberPod, matchesOverridesAndVolumes } from '../new-pod.ts';
 import {
   claimNames,
   desiredOrdinals,
@@ -74,7 +74,7 @@ export const pendingLeaves = memoized((snapshot: Snapshot): readonly PendingLeav
 function obstacleOf(snapshot: Snapshot, ordinal: number): string | undefined {
   const { set } = snapshot;
   if (desiredOrdinals(set).isMember(ordinal)) return 'ordinals.offline still lists it';
-  const claims = claimsOf(snapshot, ordinal);
+  const claims = claimsOfOrdinal(snapshot, ordinal);
   const isLost =
     claims.some(({ metadata }) => metadata.deletionTimestamp) ||
     (claims.length === 0 && claimNames(set, ordinal).length > 0);
@@ -171,7 +171,7 @@ function creationOf(
   const revision = revisionNamed(snapshot, historyOf(snapshot).revisions.get(ordinal)) ?? working;
   const pod = withGuard(
     snapshot,
-    withLeavingMark(snapshot, buildPod(snapshot.set, ordinal, revision)),
+    withLeavingMark(snapshot, buildMemberPod(snapshot.set, ordinal, revision)),
   );
   return {
     type: 'create-pod',

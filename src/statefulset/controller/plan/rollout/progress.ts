@@ -28,7 +28,7 @@ import { MEMBER_REPLACEMENT_WORK, type PendingWork } from './pending-work.ts';
 import { progressDeadlineSeconds } from './pending-pods.ts';
 import { isInUpdateRange } from './reach.ts';
 import { isResizable } from './resize.ts';
-import type { Verification } from './verify.ts';
+import type { VerifyHookState } from './verify.ts';
 
 export interface UpdateProgress {
   readonly status: AnySetStatus;
@@ -40,7 +40,7 @@ type Progress = Pick<AnySetCondition, 'status' | 'reason' | 'message' | 'lastUpd
 
 export interface ProgressInput {
   readonly counted: AnySetStatus;
-  readonly verification: Verification;
+  readonly verification: VerifyHookState;
   readonly isGrowing: boolean;
   /** Why a leader that is to be removed stays. */
   readonly held: string | undefined;

@@ -4,7 +4,7 @@ import type { AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
 import { formatOrdinals } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
-import { claimsOf } from '../claim-changes.ts';
+import { claimsOfOrdinal } from '../claim-changes.ts';
 import type { FoundMembers } from '../find-members.ts';
 import { ordinalOf, revisionOf } from '../identity.ts';
 import { startedMembersOf } from '../membership/started-members.ts';
@@ -42,7 +42,7 @@ export function rolloutRecord(
     desiredOrdinals(set).isMember(ordinal) ||
     started.has(ordinal) ||
     ((isPaused || revision === nameOf(snapshot.revisions.update)) &&
-      claimsOf(snapshot, ordinal).length > 0);
+      claimsOfOrdinal(snapshot, ordinal).length > 0);
   const revisions = new Map([...history.revisions].filter(mayReturn));
   const working: number[] = [];
   for (const { pod, ordinal } of members) {
@@ -66,7 +66,12 @@ export function rolloutRecord(
       revisions.delete(ordinal);
   }
   const starting = startingMembers(snapshot, members);
-  const rollout = rolloutOf(snapshot, { updated: [...updated], working, starting, revisions });
+  const rollout = rolloutStatusOf(snapshot, {
+    updated: [...updated],
+    working,
+    starting,
+    revisions,
+  });
   const lostMs = quorumLostMs(downMembers.trial);
   return lostMs === undefined ? rollout : { ...rollout, quorumLostTime: formatTime(lostMs) };
 }
@@ -76,7 +81,7 @@ interface RolloutMembers extends Record<'updated' | 'working' | 'starting', numb
   readonly revisions: ReadonlyMap<number, string>;
 }
 
-export function rolloutOf(
+export function rolloutStatusOf(
   snapshot: Snapshot,
   { updated, working, starting, revisions }: RolloutMembers,
 ): NonNullable<AnySetStatus['rollout']> {

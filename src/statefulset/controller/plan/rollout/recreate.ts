@@ -17,7 +17,7 @@ import {
   podWaitKey,
   podWait,
   setWaitKey,
-  targetOf,
+  waitTargetOf,
   waitsOfBlockedRanges,
 } from '../waits/waits.ts';
 import { SYNC_FAILED } from './conditions.ts';
@@ -68,7 +68,7 @@ function refuse(snapshot: Snapshot, status: AnySetStatus): Plan {
 
 function recreateWaits(snapshot: Snapshot, { members }: FoundMembers, old: Pod): Wait[] {
   const going = snapshot.pods.filter(isTerminating).map((pod) => podWait(snapshot, pod));
-  const waitsFor = targetOf('RecreateOldPods', podWaitKey(nameOf(old)));
+  const waitsFor = waitTargetOf('RecreateOldPods', podWaitKey(nameOf(old)));
   const blocker = { waitsFor, sinceMs: undefined };
   const missing = members.flatMap(({ pod }, index) => (pod ? [] : index));
   const later = waitsOfBlockedRanges({ members }, missing, { gate: 'RecreateOldPods', blocker });

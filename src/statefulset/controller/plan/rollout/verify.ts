@@ -13,7 +13,7 @@ import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { internedNameOf } from '../cache/pod-facts.ts';
 import { revisionOf } from '../identity.ts';
 import type { Member } from '../member.ts';
-import { runHook } from '../membership/hooks.ts';
+import { hookAction } from '../membership/hooks.ts';
 import { joinCall } from '../membership/join.ts';
 import type { Snapshot, PlanStage } from '../snapshot.ts';
 
@@ -25,7 +25,7 @@ const VERIFIED = 'apps.ordinal.dev/verified';
 /** On a pod: the revision and the first failure. */
 const VERIFY_FAILED = 'apps.ordinal.dev/verify-failed';
 
-export interface Verification {
+export interface VerifyHookState {
   /** The members in which the `verify` hook has yet to succeed, whether or not they have a pod. */
   readonly pending: ReadonlySet<Member>;
   /** The pending members in which the hook runs now. */
@@ -34,7 +34,7 @@ export interface Verification {
   readonly failure: string | undefined;
 }
 
-const NONE: Verification = { pending: new Set(), due: [], failure: undefined };
+const NONE: VerifyHookState = { pending: new Set(), due: [], failure: undefined };
 
 /**
  * The `verify` hook, unless the update is being rolled back, because that returns to a revision
@@ -43,7 +43,7 @@ const NONE: Verification = { pending: new Set(), due: [], failure: undefined };
 const hookOf = ({ set, revisions }: Snapshot) =>
   revisions.failed === undefined ? set.spec?.hooks?.verify : undefined;
 
-export function verificationOf(snapshot: Snapshot, members: readonly Member[]): Verification {
+export function verificationOf(snapshot: Snapshot, members: readonly Member[]): VerifyHookState {
   if (!hookOf(snapshot)) return NONE;
   const { set, revisions } = snapshot;
   const update = internedNameOf(revisions.update);
@@ -71,14 +71,14 @@ export function verifyFailureOf(pod: Pod): string | undefined {
   return `hooks.verify failed in ${nameOf(pod)}: ${failure.slice(prefixOf(pod).length)}`;
 }
 
-export function planVerify(snapshot: Snapshot, { due }: Verification): PlanStage {
+export function planVerify(snapshot: Snapshot, { due }: VerifyHookState): PlanStage {
   const hook = hookOf(snapshot);
   const tasks = due.flatMap(({ pod, ordinal }) => {
     if (!hook || !pod || joinCall(snapshot, pod)) return [];
     const done = { [VERIFIED]: revisionOf(pod) };
     const failure = { key: VERIFY_FAILED, prefix: prefixOf(pod) };
     return [
-      { ordinal, actions: [runHook(snapshot, pod, { hook, mark: 'verify', done, failure })] },
+      { ordinal, actions: [hookAction(snapshot, pod, { hook, mark: 'verify', done, failure })] },
     ];
   });
   return { step: 'verify', order: 'serial', tasks };
@@ -91,7 +91,7 @@ export function planVerify(snapshot: Snapshot, { due }: Verification): PlanStage
 export function withUnverifiedMembers(
   status: AnySetStatus,
   snapshot: Snapshot,
-  { pending, stages }: Pick<Verification, 'pending'> & { stages: readonly PlanStage[] },
+  { pending, stages }: Pick<VerifyHookState, 'pending'> & { stages: readonly PlanStage[] },
 ): AnySetStatus {
   if (!hookOf(snapshot)) return status;
   const taken = stages

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { StatefulSet } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { identityMatches, isMemberOf, parsePodName } from '../identity.ts';
-import { buildPod } from '../new-pod.ts';
+import { buildMemberPod } from '../new-pod.ts';
 import {
   buildSetWithClaims,
   createdPods,
@@ -20,7 +20,7 @@ const POD_INDEX = 'apps.kubernetes.io/pod-index';
 /** A revision with this template, and the pod 0 built from it. */
 function podFrom(template: object, spec: Partial<StatefulSet['spec']> = {}) {
   const data = { spec: { template: { $patch: 'replace', ...template } } };
-  return buildPod(buildSet(spec), 0, { ...NEW_REVISION, data });
+  return buildMemberPod(buildSet(spec), 0, { ...NEW_REVISION, data });
 }
 
 describe('a new pod', () => {
@@ -67,7 +67,7 @@ describe('a new pod', () => {
     const generated = (name: string) => {
       const set = buildSet();
       set.metadata.name = name;
-      return buildPod(set, 0, NEW_REVISION).metadata.generateName;
+      return buildMemberPod(set, 0, NEW_REVISION).metadata.generateName;
     };
     expect(generated('web')).toBe('web-');
     expect(generated('a'.repeat(253))).toBe('a'.repeat(253));

@@ -4,7 +4,7 @@ import type { ControllerRevision, StatefulSet } from '../../../../core/api/gener
 import { templateDefaults } from '../../../../core/api/core/pod/pod-defaults.ts';
 import { selectorFromObject } from '../../../../core/api/meta/labels.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
-import { buildPod } from '../new-pod.ts';
+import { buildMemberPod } from '../new-pod.ts';
 import {
   dataText,
   revisionHash,
@@ -160,7 +160,7 @@ describe('a revision applied', () => {
     const applied = setAtRevision(live, old);
     expect(applied.spec).toMatchObject({ serviceName: 'now', replicas: 5 });
     expect(applied.spec?.template).toEqual(withImage('a').spec?.template);
-    expect(buildPod(live, 0, old).spec).toMatchObject({
+    expect(buildMemberPod(live, 0, old).spec).toMatchObject({
       subdomain: 'now',
       containers: [{ name: 'c', image: 'a' }],
     });

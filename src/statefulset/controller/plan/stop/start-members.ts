@@ -7,16 +7,16 @@ import type { AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
 import { claimNames, ordinalState, podNameOf } from '../../../../core/api/ordinal/members.ts';
 import { formatTime, isFutureTime, parseTime } from '../../../../core/base/pure/time.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
-import { claimChanges, claimsOf } from '../claim-changes.ts';
+import { claimChanges, claimsOfOrdinal } from '../claim-changes.ts';
 import { withGuard } from '../fencing/fence.ts';
 import { ordinalOf, revisionOf } from '../identity.ts';
 import { noLeaderDueMs } from '../leader/no-leader.ts';
-import { releaseOf } from '../leader/removed-members.ts';
+import { claimReleaseTaskOf } from '../leader/removed-members.ts';
 import { hasWorkingLeader } from '../leader/take-over.ts';
 import { joinCall } from '../membership/join.ts';
 import { withLeavingMark } from '../membership/leave.ts';
 import { terminationLeftMs } from '../membership/removal-order.ts';
-import { buildPod } from '../new-pod.ts';
+import { buildMemberPod } from '../new-pod.ts';
 import { failsToStart } from '../rollout/failed-revision.ts';
 import { withHeldBackMark } from '../rollout/held-back.ts';
 import {
@@ -85,7 +85,7 @@ function startTimeOf({ set, nowMs }: Snapshot): string | undefined {
 
 /** A member without its data cannot come back. It is created after the start, like a new one. */
 function hasItsVolumes(snapshot: Snapshot, ordinal: number): boolean {
-  const claims = claimsOf(snapshot, ordinal);
+  const claims = claimsOfOrdinal(snapshot, ordinal);
   const isDeleted = ({ metadata }: (typeof claims)[number]) =>
     metadata.deletionTimestamp !== undefined ||
     metadata.ownerReferences?.some(
@@ -102,7 +102,11 @@ function creation(
   ordinal: number,
   revision: ControllerRevision,
 ): MemberTask {
-  const built = withHeldBackMark(snapshot, buildPod(earlier.set, ordinal, revision), revision);
+  const built = withHeldBackMark(
+    snapshot,
+    buildMemberPod(earlier.set, ordinal, revision),
+    revision,
+  );
   const pod = withGuard(earlier, withLeavingMark(earlier, built));
   const claims = claimChanges(earlier, ordinal, undefined);
   return { ordinal, actions: [{ type: 'create-pod', pod, claims }] };
@@ -146,6 +150,6 @@ function mayBecomeReady(
 function releasesOfLeft(snapshot: Snapshot, { left = [] }: StopRecord): MemberTask[] {
   if (snapshot.leader && !hasWorkingLeader(snapshot)) return [];
   return left.flatMap(
-    (one) => releaseOf(snapshot, { ...one, deleteClaims: true, left: true }) ?? [],
+    (one) => claimReleaseTaskOf(snapshot, { ...one, deleteClaims: true, left: true }) ?? [],
   );
 }

@@ -7,7 +7,7 @@ import { isLeaderPod } from '../leader/leader-record.ts';
 import { terminationLeftMs } from '../membership/removal-order.ts';
 import { isOrdered } from '../ordinals.ts';
 import type { MemberTask, PlanContribution, Snapshot, Wait } from '../snapshot.ts';
-import { podWait, podWaitKey, targetOf } from '../waits/waits.ts';
+import { podWait, podWaitKey, waitTargetOf } from '../waits/waits.ts';
 
 export function planStop(snapshot: Snapshot): PlanContribution {
   const { pods, nowMs } = snapshot;
@@ -48,6 +48,6 @@ const deletion = (pod: Pod): MemberTask => ({
 const waitFor = (first: Pod, pod: Pod): Wait => ({
   object: podWaitKey(nameOf(pod)),
   gate: 'StopOrder',
-  waitsFor: targetOf('StopOrder', podWaitKey(nameOf(first))),
+  waitsFor: waitTargetOf('StopOrder', podWaitKey(nameOf(first))),
   sinceMs: undefined,
 });

@@ -18,7 +18,7 @@ import { revisionForNewPod } from '../new-pod.ts';
 import { listedOrdinals } from '../ordinals.ts';
 import { retentionPolicy } from '../retention.ts';
 import { historyOf, lastRevisionOf, revisionNamed } from '../rollout/history.ts';
-import { rolloutOf } from '../rollout/record.ts';
+import { rolloutStatusOf } from '../rollout/record.ts';
 import type { Snapshot } from '../snapshot.ts';
 
 export type StopRecord = NonNullable<AnySetStatus['stop']>;
@@ -125,5 +125,10 @@ function rolloutRecord(
   if (revisions.size === 0) return undefined;
   const updated = [...history.updated].filter((ordinal) => revisions.get(ordinal) === update);
   for (const ordinal of updated) revisions.delete(ordinal);
-  return rolloutOf(snapshot, { updated, working: [...history.working], starting: [], revisions });
+  return rolloutStatusOf(snapshot, {
+    updated,
+    working: [...history.working],
+    starting: [],
+    revisions,
+  });
 }

@@ -28,7 +28,7 @@ import { isSmallerSize } from './claim-size.ts';
 
 type Template = ReturnType<typeof memberClaims>[number];
 
-export type ClaimFacts = Pick<Snapshot, 'set' | 'claim' | 'namedClaims'>;
+export type ClaimEditInput = Pick<Snapshot, 'set' | 'claim' | 'namedClaims'>;
 
 /** The edited fields that one PVC does not have. */
 export interface ClaimEdit {
@@ -41,7 +41,7 @@ export interface ClaimEdit {
 }
 
 /** The edits that the status has recorded, and those since the last accepted spec. */
-export function claimEditsOf({ set, claim, namedClaims = [] }: ClaimFacts): ClaimEdit[] {
+export function claimEditsOf({ set, claim, namedClaims = [] }: ClaimEditInput): ClaimEdit[] {
   if (set.kind !== 'OrdinalSet') return [];
   const before = setBeforeEdit(set);
   const records = (set.status?.claimEdits ?? []).map((record) => ({
@@ -70,7 +70,7 @@ export function claimEditsOf({ set, claim, namedClaims = [] }: ClaimFacts): Clai
 }
 
 /** The edits for the sync that carries out `plan`. Those of a stopped set wait for its start. */
-export const dueClaimEdits = (facts: ClaimFacts, plan: Plan): ClaimEdit[] =>
+export const dueClaimEdits = (facts: ClaimEditInput, plan: Plan): ClaimEdit[] =>
   (plan.status.stop ?? facts.set.status?.stop) ? [] : claimEditsOf(facts);
 
 /** The set with its last accepted spec, if that gave its PVCs other fields. */

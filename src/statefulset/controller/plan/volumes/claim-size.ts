@@ -5,10 +5,11 @@ import { compareQuantities, parseQuantity } from '../../../../core/api/meta/quan
 type ClaimShape = Pick<PersistentVolumeClaim, 'spec'>;
 
 /** The requested size. */
-export const sizeOf = ({ spec }: ClaimShape) => spec?.resources?.requests?.['storage'];
+export const requestedSizeOf = ({ spec }: ClaimShape) => spec?.resources?.requests?.['storage'];
 
 /** The actual capacity. */
-export const capacityOf = ({ status }: PersistentVolumeClaim) => status?.capacity?.['storage'];
+export const statusCapacityOf = ({ status }: PersistentVolumeClaim) =>
+  status?.capacity?.['storage'];
 
 /** False if either size is unknown. */
 export function isSmallerSize(size: string | undefined, other: string | undefined): boolean {
@@ -31,7 +32,7 @@ export function withAtLeastSizeOf(
   found: PersistentVolumeClaim | undefined,
 ): PersistentVolumeClaim {
   if (!found) return wanted;
-  const sizes = [sizeOf(wanted), sizeOf(found), capacityOf(found)];
+  const sizes = [requestedSizeOf(wanted), requestedSizeOf(found), statusCapacityOf(found)];
   const largest = sizes.reduce((most, size) => (isSmallerSize(most, size) ? size : (most ?? size)));
-  return largest === sizeOf(wanted) ? wanted : withRequestedSize(wanted, largest);
+  return largest === requestedSizeOf(wanted) ? wanted : withRequestedSize(wanted, largest);
 }

@@ -5,7 +5,7 @@ import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { isLeftByMigration } from '../claims.ts';
 import type { ClaimEdit } from './claim-edits.ts';
 import { ANNOTATION, ATTRIBUTES_CLASS, isPassedOn, LABEL } from './claim-fields.ts';
-import { isSmallerSize, sizeOf } from './claim-size.ts';
+import { isSmallerSize, requestedSizeOf } from './claim-size.ts';
 
 /** The reason of the set's event for a write that the API server has refused. */
 export const CLAIM_EDIT_REFUSED = 'FailedClaimEdit';
@@ -43,7 +43,7 @@ export function claimWritesOf(set: AnySet, edits: readonly ClaimEdit[]): ClaimWr
       labels: under(LABEL),
       annotations: under(ANNOTATION),
       attributesClass: passed.get(ATTRIBUTES_CLASS),
-      awaitsSize: isSmallerSize(sizeOf(claim), sizeOf(template)),
+      awaitsSize: isSmallerSize(requestedSizeOf(claim), requestedSizeOf(template)),
     };
   });
 }

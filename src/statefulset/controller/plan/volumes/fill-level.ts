@@ -2,7 +2,7 @@
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { parseQuantityToNumber } from '../../../../core/api/meta/quantity.ts';
 import type { VolumeGrowth } from '../../../../core/api/ordinal/any-set.ts';
-import { sizeOf } from './claim-size.ts';
+import { requestedSizeOf } from './claim-size.ts';
 
 /** `used` and `free` have the same unit. As in `df`, blocks reserved for root count as neither. */
 export interface FillLevel {
@@ -33,7 +33,7 @@ export function expandedSizeFor(
   level: FillLevel,
   { threshold = THRESHOLD, increase = INCREASE, limit }: VolumeGrowth,
 ): string | undefined {
-  const size = sizeOf(claim);
+  const size = requestedSizeOf(claim);
   const isGrowing =
     parseQuantityToNumber(claim.status?.capacity?.['storage'] ?? 0) <
     parseQuantityToNumber(size ?? 0);

@@ -8,7 +8,7 @@ import {
   storedClaim,
 } from '../testing/rules-test-kit.ts';
 import { buildSnapshot } from '../testing/set-builder.ts';
-import { withRequestedSize, sizeOf } from './claim-size.ts';
+import { withRequestedSize, requestedSizeOf } from './claim-size.ts';
 
 const sized = (name: string, size: string) => withRequestedSize(storedClaim(name), size);
 const volumeGrowth = { limit: '100Gi' };
@@ -30,5 +30,5 @@ it.each([
   const set = buildOrdinalSet({ volumeClaimTemplates: [claimTemplate('data')], ...spec });
   const claim = claimsIn([sized('data-web-0', '50Gi'), sized('data-web-1', '20Gi')]);
   const { create } = claimChanges(buildSnapshot(set, [], { claim }), 2, undefined);
-  expect(create.map(sizeOf)).toEqual([size]);
+  expect(create.map(requestedSizeOf)).toEqual([size]);
 });

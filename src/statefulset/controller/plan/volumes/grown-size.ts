@@ -7,7 +7,7 @@ import { memoized } from '../../../../core/base/pure/memoize.ts';
 import { ordinalOf } from '../identity.ts';
 import { claimName, ordinalsWithOffline } from '../../../../core/api/ordinal/members.ts';
 import type { Snapshot } from '../snapshot.ts';
-import { isSmallerSize, withRequestedSize, sizeOf } from './claim-size.ts';
+import { isSmallerSize, withRequestedSize, requestedSizeOf } from './claim-size.ts';
 
 /**
  * The largest size to which a PVC has grown, by claim template name. A size that an override
@@ -23,8 +23,8 @@ const grownSizes = memoized(({ set, pods, claim }: Snapshot) => {
   for (const ordinal of ordinals) {
     for (const template of memberClaims(set, ordinal)) {
       const name = nameOf(template);
-      const size = sizeOf(claim(claimName(name, set, ordinal)) ?? {});
-      if (isSmallerSize(sizeOf(template), size) && !isSmallerSize(size, sizes.get(name)))
+      const size = requestedSizeOf(claim(claimName(name, set, ordinal)) ?? {});
+      if (isSmallerSize(requestedSizeOf(template), size) && !isSmallerSize(size, sizes.get(name)))
         sizes.set(name, size);
     }
   }
@@ -43,5 +43,5 @@ export function withGrownSize(
     [...grownSizes(snapshot)].find(([name]) => claimName(name, set, ordinal) === nameOf(wanted)) ??
     [];
   const size = isSmallerSize(limit, grown) ? limit : grown;
-  return isSmallerSize(sizeOf(wanted), size) ? withRequestedSize(wanted, size) : wanted;
+  return isSmallerSize(requestedSizeOf(wanted), size) ? withRequestedSize(wanted, size) : wanted;
 }

@@ -9,8 +9,13 @@ import type { Member } from '../member.ts';
 import { isBroken } from '../rollout/pod-health.ts';
 import { isInUpdateRange } from '../rollout/reach.ts';
 import type { Action, Snapshot, MemberTask, Wait } from '../snapshot.ts';
-import { claimWaitKey, targetOf } from '../waits/waits.ts';
-import { capacityOf, isSmallerSize, withRequestedSize, sizeOf } from './claim-size.ts';
+import { claimWaitKey, waitTargetOf } from '../waits/waits.ts';
+import {
+  statusCapacityOf,
+  isSmallerSize,
+  withRequestedSize,
+  requestedSizeOf,
+} from './claim-size.ts';
 import { awaitsRestart, isFileSystemResizePending, nextRestartMs } from './held-growth.ts';
 
 export interface ExpansionPlan {
@@ -43,8 +48,12 @@ export function planGrowth(
   for (const member of members) {
     const { ordinal, podName, pod } = member;
     const claims = claimsToExpand(snapshot, member);
-    const small = claims.filter(({ found, wanted }) => isSmallerSize(sizeOf(found), wanted));
-    const growing = claims.filter(({ found }) => isSmallerSize(capacityOf(found), sizeOf(found)));
+    const small = claims.filter(({ found, wanted }) =>
+      isSmallerSize(requestedSizeOf(found), wanted),
+    );
+    const growing = claims.filter(({ found }) =>
+      isSmallerSize(statusCapacityOf(found), requestedSizeOf(found)),
+    );
     const awaited = new Map(growing.map(({ found }) => [nameOf(found), found]));
     if (small.length > 0 && (!isHeldUp || member.unavailable)) {
       const update = small.map(({ found, wanted }) => withRequestedSize(found, wanted));
@@ -75,7 +84,7 @@ function claimsToExpand({ set, claim, nowMs }: Snapshot, { ordinal, pod, isDelet
     const found = claim(claimName(nameOf(template), set, ordinal));
     if (found?.status?.phase !== 'Bound') return [];
     if (mayMigrate && isLeftByMigration(set, found, template)) return [];
-    return [{ found, wanted: sizeOf(template) }];
+    return [{ found, wanted: requestedSizeOf(template) }];
   });
 }
 
@@ -88,7 +97,7 @@ function growthOf(podName: string, update: readonly PersistentVolumeClaim[]): Ac
 
 function growthWait(claim: PersistentVolumeClaim): Wait {
   const object = claimWaitKey(nameOf(claim));
-  const waitsFor = targetOf('VolumeGrows', object, sizeOf(claim));
+  const waitsFor = waitTargetOf('VolumeGrows', object, requestedSizeOf(claim));
   return { object, gate: 'VolumeGrows', waitsFor, sinceMs: undefined };
 }
 

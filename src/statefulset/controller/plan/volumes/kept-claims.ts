@@ -1,7 +1,7 @@
 // Cancels the pending deletion of PVCs that are needed again (OS-324).
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { uidOf } from '../../../../core/api/meta/object.ts';
-import { claimChanges, claimsOf } from '../claim-changes.ts';
+import { claimChanges, claimsOfOrdinal } from '../claim-changes.ts';
 import type { FoundMembers } from '../find-members.ts';
 import { ordinalOf } from '../identity.ts';
 import { mayHoldOnlyCopy } from '../leader/take-over.ts';
@@ -19,7 +19,7 @@ export function planClaimDisowning(snapshot: Snapshot, { members }: FoundMembers
     const ordinal = ordinalOf(pod);
     const isOwned = ({ metadata }: PersistentVolumeClaim) =>
       metadata.ownerReferences?.some(({ uid }) => uid === uidOf(pod)) === true;
-    if (!claimsOf(snapshot, ordinal).some(isOwned)) return [];
+    if (!claimsOfOrdinal(snapshot, ordinal).some(isOwned)) return [];
     const isNeeded = mayHoldOnlyCopy(snapshot, members, pod);
     const changes = claimChanges(snapshot, ordinal, pod, { isNeeded });
     const update = changes.update.filter((claim) => !isOwned(claim));

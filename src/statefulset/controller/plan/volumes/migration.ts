@@ -18,8 +18,8 @@ import {
   podNameOf,
 } from '../../../../core/api/ordinal/members.ts';
 import type { ClaimMigration, Snapshot, PlanStage, MemberTask, Wait } from '../snapshot.ts';
-import { podWaitKey, targetOf } from '../waits/waits.ts';
-import { isSmallerSize, sizeOf, withAtLeastSizeOf } from './claim-size.ts';
+import { podWaitKey, waitTargetOf } from '../waits/waits.ts';
+import { isSmallerSize, requestedSizeOf, withAtLeastSizeOf } from './claim-size.ts';
 import { isStable } from './stable-members.ts';
 
 /** On the new claim, when all data is in it: the names of the old volume and the new one. */
@@ -106,7 +106,8 @@ function stepOf(
   const copied = copiedVolumes(next);
   if (!copied) {
     const isOfClass = classOf(next) === wanted.spec?.storageClassName;
-    const isWanted = isAsked && isOfClass && !isSmallerSize(sizeOf(next), sizeOf(wanted));
+    const isWanted =
+      isAsked && isOfClass && !isSmallerSize(requestedSizeOf(next), requestedSizeOf(wanted));
     if (!isWanted || isTerminating(next)) return 'abandon';
     return pod || isUnchecked(next) ? undefined : 'copy';
   }
@@ -166,7 +167,7 @@ export function migrationOf(snapshot: Snapshot, member: Member): ClaimMigration 
 
 /** The wait of a member during its migration. */
 function migrationWait(podName: string, { claim }: ClaimMigration): Wait {
-  const waitsFor = targetOf('VolumeMigrates', podWaitKey(migrationClaimName(nameOf(claim))));
+  const waitsFor = waitTargetOf('VolumeMigrates', podWaitKey(migrationClaimName(nameOf(claim))));
   return { object: podWaitKey(podName), gate: 'VolumeMigrates', waitsFor, sinceMs: undefined };
 }
 

@@ -26,7 +26,7 @@ export function nameCollisionsOf(set: AnySet): NameCollision[] {
 }
 
 /** Returns the error if `other` is the colliding set and is older. */
-export function sharedClaims(
+export function claimCollisionMessage(
   set: AnySet,
   collision: NameCollision,
   other: AnySet,

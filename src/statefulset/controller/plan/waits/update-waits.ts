@@ -10,7 +10,7 @@ import type { Snapshot, Wait, WaitTarget } from '../snapshot.ts';
 import type { GateName } from './gates.ts';
 import {
   setWaitKey,
-  targetOf,
+  waitTargetOf,
   waitsOfBlockedRanges,
   type WaitCause,
   type MemberRange,
@@ -31,7 +31,7 @@ export function outdatedWaits(
   const { members } = row;
   const update = internedNameOf(snapshot.revisions.update);
   const behind = (gate: 'OnDelete' | 'Partition' | 'Paused') => {
-    const blocker = { waitsFor: targetOf(gate, setWaitKey(snapshot)), sinceMs: undefined };
+    const blocker = { waitsFor: waitTargetOf(gate, setWaitKey(snapshot)), sinceMs: undefined };
     return { gate, blocker };
   };
   if (set.spec?.updateStrategy?.type === 'OnDelete') {
@@ -77,7 +77,7 @@ export function completionWait(snapshot: Snapshot, status: AnySetStatus): Wait |
   const wait = (gate: GateName, target: Partial<WaitTarget> = {}): Wait => ({
     object,
     gate,
-    waitsFor: { ...targetOf(gate, object), ...target },
+    waitsFor: { ...waitTargetOf(gate, object), ...target },
     sinceMs: undefined,
   });
   const type = set.spec?.updateStrategy?.type;

@@ -32,14 +32,14 @@ export const setWaitKey = ({ set }: Snapshot) => `${set.kind}/${nameOf(set)}`;
  * Returns the field of `object` that the gate waits for, and the value that opens the gate.
  * `wanted` replaces the gate's default value with a more specific one.
  */
-export function targetOf(gate: GateName, object: string, wanted?: string): WaitTarget {
+export function waitTargetOf(gate: GateName, object: string, wanted?: string): WaitTarget {
   const { field, wanted: usual } = GATES[gate];
   return { object, field, wanted: wanted ?? usual };
 }
 
 /** Builds a wait in which `object` waits for its own state to change. */
 export function waitForSelf(gate: GateName, object: string, sinceMs?: number): Wait {
-  return { object, gate, waitsFor: targetOf(gate, object), sinceMs };
+  return { object, gate, waitsFor: waitTargetOf(gate, object), sinceMs };
 }
 
 /**
@@ -106,7 +106,7 @@ function deletedMs({ metadata }: Pod): number | undefined {
 /** The blocker that other members report while this member's pod is not settled. */
 export function memberBlocker(member: Member, own: Wait | undefined): Blocker {
   if (own && member.pod) return own;
-  const waitsFor = targetOf('EarlierSlot', podWaitKey(member.podName));
+  const waitsFor = waitTargetOf('EarlierSlot', podWaitKey(member.podName));
   return { waitsFor, sinceMs: own?.sinceMs };
 }
 
@@ -161,7 +161,7 @@ export function claimWait(
   gate: 'ClaimStale' | 'ClaimTerminating',
   claim: string,
 ): Wait {
-  const waitsFor = targetOf(gate, claimWaitKey(claim));
+  const waitsFor = waitTargetOf(gate, claimWaitKey(claim));
   return { object: podWaitKey(member.podName), gate, waitsFor, sinceMs: undefined };
 }
 

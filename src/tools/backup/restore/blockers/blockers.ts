@@ -26,7 +26,7 @@ import type { LiveAndStoredWorkloads, ClaimWorkload } from './claim-workloads.ts
 import { blockerNameOf, isUsedByOtherRestore, patchPod, createBlocker } from './blocker.ts';
 import { removeBlocker, replacePendingPods } from './blocker.ts';
 import { stopPodsUsingClaims } from './stop-pods-using-claims.ts';
-import { ownersOf, stopUnblockableWorkloads } from './unblocked-workloads.ts';
+import { readWorkloadOwners, stopUnblockableWorkloads } from './unblocked-workloads.ts';
 
 export interface BlockerOptions {
   /** Suspend the owners of workloads that cannot be blocked, instead of refusing. */
@@ -193,7 +193,10 @@ export class Blockers {
 
   async #resume(isSafe: boolean): Promise<void> {
     const { namespace, claims } = this.#scope;
-    const all = await ownersOf(this.#client, claimWorkloads(claims, await this.#candidates()));
+    const all = await readWorkloadOwners(
+      this.#client,
+      claimWorkloads(claims, await this.#candidates()),
+    );
     const purpose = { command: 'restore', namespace, claims } as const;
     const owners = all.filter((owner) => isSuspendedFor(owner, purpose));
     const report = this.#work.warn;

@@ -11,7 +11,7 @@ import {
   type OperationContext,
 } from '../../../../core/volume-copy/operation-context.ts';
 import { listPods } from '../../objects/list-pods.ts';
-import { usersOf } from '../claims/claim-facts.ts';
+import { activePodsUsing } from '../claims/claim-facts.ts';
 import { assertNodeResponds } from '../in-place/lost-claims.ts';
 
 /**
@@ -39,7 +39,7 @@ export async function stopPodsUsingClaims(
   let users: Pod[] = [];
   const look = async () => {
     const all = await listPods(client, namespace);
-    users = usersOf(claims, all);
+    users = activePodsUsing(claims, all);
     for (const pod of users.filter((one) => !isTerminating(one))) {
       if (!canBeStopped(pod)) {
         const message = `pod ${nameOf(pod)} uses one of the PVCs, and would not come back if it were stopped`;

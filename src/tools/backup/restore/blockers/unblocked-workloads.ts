@@ -15,7 +15,7 @@ import type { ClaimWorkload } from './claim-workloads.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
 
 /** The owners of the workloads, and then the workloads themselves, which own their pods. */
-export async function ownersOf(
+export async function readWorkloadOwners(
   client: Client,
   workloads: readonly ClaimWorkload[],
 ): Promise<Owner[]> {
@@ -52,7 +52,7 @@ export async function stopUnblockableWorkloads(
   // Messages name a workload that exists, if there is one.
   const named = workloads.find(({ isLive }) => isLive) ?? workloads[0];
   if (!named) return;
-  const owners = await ownersOf(client, workloads);
+  const owners = await readWorkloadOwners(client, workloads);
   refuseBarePods(unblockable, owners);
   const active = owners.filter((one) => !isSuspended(one));
   for (const parent of fluxParentWarnings(owners)) work.warn(`warning: ${parent}`);

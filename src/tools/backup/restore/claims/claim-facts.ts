@@ -26,7 +26,7 @@ export async function viewNamespace(client: Client, namespace: string): Promise<
 }
 
 /** The application's pods that are scheduled, have not ended, and use one of the PVCs. */
-export const usersOf = (claims: readonly string[], pods: readonly Pod[]) =>
+export const activePodsUsing = (claims: readonly string[], pods: readonly Pod[]) =>
   pods.filter(
     (pod) =>
       occupiesNode(pod) &&

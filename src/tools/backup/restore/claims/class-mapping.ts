@@ -2,7 +2,7 @@
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
-import { withMetadata } from '../../objects/renamed-objects.ts';
+import { withCopyMetadata } from '../../objects/renamed-objects.ts';
 import { isSet } from '../../objects/set-objects.ts';
 import { isClaim, isVolume } from '../../objects/stored-objects.ts';
 
@@ -51,7 +51,7 @@ export function withMappedClasses(
   const spec = JSON.parse(JSON.stringify(object.spec ?? {}), mapField) as object;
   const volumeClaimTemplates = isSet(object) && object.spec?.volumeClaimTemplates?.map(mapClaim);
   const mapped = isClaim(object)
-    ? mapClaim(withMetadata(object, {}) as PersistentVolumeClaim)
+    ? mapClaim(withCopyMetadata(object, {}) as PersistentVolumeClaim)
     : { ...object, spec: { ...spec, ...(volumeClaimTemplates && { volumeClaimTemplates }) } };
   return isChanged ? mapped : object;
 }

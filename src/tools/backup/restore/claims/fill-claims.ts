@@ -24,7 +24,7 @@ import {
   type Helper,
 } from '../../../../core/volume-copy/helper-job.ts';
 import type { HelperRequest } from '../../../../core/volume-copy/helper-job.ts';
-import type { Member } from '../../../../core/volume-copy/plan/member.ts';
+import type { MemberBlueprint } from '../../../../core/volume-copy/plan/member.ts';
 import { withoutPlacement } from '../../../../core/volume-copy/plan/placement.ts';
 import {
   timeoutOf,
@@ -44,9 +44,9 @@ import {
   deletedWith,
 } from '../../../../core/volume-guard/plan/reason.ts';
 import { transferAll } from '../../all-or-first-error.ts';
-import type { VolumeFiles } from '../../format/backup-format.ts';
+import type { StoredVolumeFiles } from '../../format/backup-format.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
-import { claimUsers, mountsOf, type ClaimUser } from '../../objects/claim-users.ts';
+import { claimUsers, mountRequestsOf, type ClaimUser } from '../../objects/claim-users.ts';
 import { claimState } from '../plan/claim-state.ts';
 import { existingClaimsError, viewNamespace } from './claim-facts.ts';
 import { assertOnlyHelpersUse, patchClaim, rereadClaim } from './claim-identity.ts';
@@ -85,7 +85,7 @@ export interface ClaimsRestore {
    * their volumes.
    */
   readonly beside?: readonly PersistentVolumeClaim[];
-  readonly volumes: ReadonlyMap<PersistentVolumeClaim, VolumeFiles>;
+  readonly volumes: ReadonlyMap<PersistentVolumeClaim, StoredVolumeFiles>;
   readonly blockers: Blockers;
   readonly ignorePlacement: boolean;
   readonly volumeUse: ExistingVolumePolicy;
@@ -93,7 +93,7 @@ export interface ClaimsRestore {
    * For a PVC that is restored without its workload: the member whose user and placement the helper
    * pod takes.
    */
-  readonly member?: Member | undefined;
+  readonly member?: MemberBlueprint | undefined;
   /** Receives each PVC as soon as its data is complete. */
   readonly filled: Set<PersistentVolumeClaim>;
   /** Receives the error of each PVC whose data could not be written. */
@@ -238,7 +238,7 @@ function requestFor(
     // The pod affinity of a member that will not run may be impossible to satisfy.
     placement: isActive ? 'as-member' : 'near-member',
     volumes: [
-      ...mountAll(mountsOf(missing), { readOnly: false }),
+      ...mountAll(mountRequestsOf(missing), { readOnly: false }),
       ...complete.map((claim, index) => ({ name: `complete-${index}`, claim: nameOf(claim) })),
     ],
     findUser: async () => volume && (await backup.reader.ownerOf(volume, fsGroup)),

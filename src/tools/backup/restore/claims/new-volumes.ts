@@ -140,7 +140,7 @@ export async function setUnfinishedCopyAnnotation(
 
 const OWN_COPY = { is: 'own-copy', of: 'an interrupted restore' } as const;
 
-export interface MountedClaim {
+export interface MountedTargetClaim {
   readonly claim: PersistentVolumeClaim;
   readonly shell: Shell;
   readonly path: string;
@@ -157,7 +157,7 @@ export interface MountedClaim {
  */
 export async function checkVolumeWritable(
   client: Client,
-  { claim, shell, path, mayKeep }: MountedClaim,
+  { claim, shell, path, mayKeep }: MountedTargetClaim,
 ): Promise<LossReason | undefined> {
   const look = await examineVolumeAt(shell, claim, path);
   if (look.is === 'empty') return look;

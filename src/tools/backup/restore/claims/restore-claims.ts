@@ -1,4 +1,4 @@
-// Restores the PVCs of one namespace: it looks at the cluster, asks `nextStep`, and does that.
+// Restores the PVCs of one namespace: it looks at the cluster, asks `nextRestoreStep`, and does that.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { keyOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
@@ -7,7 +7,7 @@ import { pollUntilDefined } from '../../../../core/client/poll.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { existingClaimsError, viewNamespace } from './claim-facts.ts';
 import { fillClaims, type ClaimsRestore } from './fill-claims.ts';
-import { nextStep, type ClaimProgress } from '../plan/next-step.ts';
+import { nextRestoreStep, type ClaimProgress } from '../plan/next-step.ts';
 
 /** How long to wait for another command that is filling a PVC. The volume may be large. */
 const FILLING_MS_MAX = 24 * 3600 * 1000;
@@ -31,7 +31,7 @@ export async function restoreClaims(
       name,
       fills: fills.get(name) ?? 0,
     }));
-    return { progress, pods: view.pods, step: nextStep(progress, backup.name) };
+    return { progress, pods: view.pods, step: nextRestoreStep(progress, backup.name) };
   };
   for (;;) {
     work.signal.throwIfAborted();

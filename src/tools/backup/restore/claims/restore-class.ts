@@ -111,7 +111,10 @@ async function chooseVolume(
   const lack = named
     ? `its PersistentVolume ${named} is not available`
     : `no volume of class "${name}" is available`;
-  if (named && (await provisionsVolumes(client, (await defaultClassOf(client)) ?? '')) === false) {
+  if (
+    named &&
+    (await provisionsVolumes(client, (await readDefaultClassName(client)) ?? '')) === false
+  ) {
     const action = `create that volume, or reserve another one with ${quoted(reserveCommand(claim))}`;
     throw new OrdinalError('ORD_RESTORE', `PVC ${keyOf(claim)} cannot be created: ${lack}`, {
       action,
@@ -180,7 +183,7 @@ export async function withExistingClasses(
     const names = !wanted.skipped && hasTemplates(object) ? classesIn(object) : [];
     for (const name of names.filter((one) => !restored.includes(one))) {
       if (await isUsable(client, name, object)) continue;
-      const other = await defaultClassOf(client);
+      const other = await readDefaultClassName(client);
       object = withClass(object, name, other);
       earlier = earlier?.map((one) => withClass(one, name, other));
       warn(
@@ -234,7 +237,7 @@ async function isUsable(client: Client, name: string, set?: KubernetesObject): P
   return (await listVolumes(client))?.some(isInUse) ?? false;
 }
 
-export async function defaultClassOf(client: Client): Promise<string | undefined> {
+export async function readDefaultClassName(client: Client): Promise<string | undefined> {
   const list = await client.resource(storageClasses).list().catch(ignoring(isForbidden));
   return defaultAmong(list?.items ?? [])?.metadata.name;
 }

@@ -22,7 +22,7 @@ import { isSet, ordinalInName } from '../../objects/set-objects.ts';
 import { groupKindOf, isClaim } from '../../objects/stored-objects.ts';
 import { claimWorkloads } from '../blockers/claim-workloads.ts';
 import { workloadKeyOf } from '../claims/unmounted-claims.ts';
-import { databaseOf } from '../operators/own-databases.ts';
+import { owningDatabaseOf } from '../operators/own-databases.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { isCoordinationRecord } from '../in-place/coordination-records.ts';
 import { synchronousMembersIn } from './patroni.ts';
@@ -74,7 +74,8 @@ export function partsOfCopy(stored: readonly KubernetesObject[], copy: PresentCo
  * members of the backup, except that of MongoDB, whose data names only the original's members.
  */
 function isSpare(claim: string, live: KubernetesObject): boolean {
-  if (!isSet(live) || (dataRecordsOf(live) && databaseOf(live)?.kind !== 'MongoDB')) return false;
+  if (!isSet(live) || (dataRecordsOf(live) && owningDatabaseOf(live)?.kind !== 'MongoDB'))
+    return false;
   const parts = memberClaimParts(claim, live);
   return !!parts && isBeyondReplicas(live, Number(parts.ordinal));
 }

@@ -31,7 +31,7 @@ import { coordinationRecords } from '../in-place/coordination-records.ts';
 import { storedSubject } from '../in-place/in-place-plan.ts';
 import { liveSet } from '../in-place/restored-members.ts';
 import { readMongodb } from '../operators/check-own-databases.ts';
-import { databaseOf } from '../operators/own-databases.ts';
+import { owningDatabaseOf } from '../operators/own-databases.ts';
 import { serversUsing } from './backup-for-copy.ts';
 import { blockingPatch, blocksHosts, hostsOfMongodb } from './mongodb-hosts.ts';
 import { isConfigurationRecord, runsPatroni, WITHOUT_DATABASE } from './patroni.ts';
@@ -63,7 +63,7 @@ export async function checkCopiedDatabases(
   const claims = subjectObjects(backup.objects, storedSubject(backup, subject)).filter(isClaim);
   const users = serversUsing(claims.map(nameOf), workloads).map(({ object }) => object);
   for (const set of users.filter(isSet)) {
-    const { kind } = databaseOf(set) ?? {};
+    const { kind } = owningDatabaseOf(set) ?? {};
     if (kind === 'MongoDB' && !mayReach && !copy.keepsNames)
       await checkMongodb(client, { ...copy, live: set }, work);
     if (kind === 'Cassandra' && !mayReach && !isCutOff) throw cassandraError(set, copy.again);
@@ -123,7 +123,7 @@ async function checkMongodb(
 }
 
 function cassandraError(set: AnySet, again: Command): OrdinalError {
-  const message = `with the original's data, the nodes of Cassandra ${namespaceOf(set)}/${databaseOf(set)?.name} would try to connect to those of the original, so nothing was changed`;
+  const message = `with the original's data, the nodes of Cassandra ${namespaceOf(set)}/${owningDatabaseOf(set)?.name} would try to connect to those of the original, so nothing was changed`;
   const anyway = { ...again, args: [...again.args, '--may-reach-original'] };
   const action = `only a copy from --isolated makes no attempt. The original rejects these connections, because the copy has other TLS keys; to accept them, run ${quoted(anyway)}`;
   return new OrdinalError('ORD_RESTORE_REACH', message, { action });

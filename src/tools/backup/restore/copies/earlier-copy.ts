@@ -13,10 +13,10 @@ import { restoredFromOf } from '../../../../core/api/ordinal/restore-marks.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import { commandOf, quoted } from '../../../../core/base/pure/command.ts';
 import type { Client } from '../../../../core/client/client.ts';
-import { scopeOf } from '../../format/backup-format.ts';
+import { backupScopeOf } from '../../format/backup-format.ts';
 import { byNamespace } from '../../objects/claim-users.ts';
 import { isMemberClaim, isSet } from '../../objects/set-objects.ts';
-import { groupOf } from '../../objects/stored-objects.ts';
+import { apiGroupOf } from '../../objects/stored-objects.ts';
 import { REPLACED_DATA } from '../../plan/restore-record.ts';
 import { listWorkloads } from '../blockers/claim-workloads.ts';
 import { viewNamespace } from '../claims/claim-facts.ts';
@@ -143,7 +143,7 @@ function adviceFor(
     return `the backup is of a copy, and the target is its original; ${DIRECTION_HINT}`;
   if (target?.name === undefined) return toRefresh;
   const isOfCopy = (claim: PersistentVolumeClaim) =>
-    wasStarted(claim) || scopeOf(restoredFromOf(claim) ?? '') === scopeOf(backup.name);
+    wasStarted(claim) || backupScopeOf(restoredFromOf(claim) ?? '') === backupScopeOf(backup.name);
   if (present.some(isOfCopy)) return deletionAdvice(present, workloads);
   // The name may be that of another application, whose deletion nobody should be told.
   const isElsewhere = to.namespace !== from.namespace || origin === 'other';
@@ -160,7 +160,7 @@ function deletionAdvice(
   const namespace = ['-n', namespaceOf(claims[0]!)];
   const owners = serversUsing(claims.map(nameOf), workloads).map(({ object }) => {
     const { apiVersion, kind, name } = controllerOf(object) ?? { ...object, name: nameOf(object) };
-    return `${kind.toLowerCase()}.${groupOf({ ...object, apiVersion })}/${name}`;
+    return `${kind.toLowerCase()}.${apiGroupOf({ ...object, apiVersion })}/${name}`;
   });
   const commands = [
     ...[...new Set(owners)].map((one) => ['delete', one, ...namespace, '--cascade=foreground']),

@@ -11,7 +11,7 @@ import {
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { ordinalsOf, podNameOf } from '../../../../core/api/ordinal/members.ts';
 import { isSet } from '../../objects/set-objects.ts';
-import { databaseOf } from '../operators/own-databases.ts';
+import { owningDatabaseOf } from '../operators/own-databases.ts';
 
 /** A TCP connection to the broadcast address fails at once, and sends no packet. */
 const NOWHERE = '255.255.255.255';
@@ -27,7 +27,7 @@ export const isBlockingAlias = (value: unknown) => isJsonObject(value) && value[
 
 /** The names of the members of a MongoDB in a backup. `objects` are those of that backup. */
 export function hostsOfMongodb(name: string, objects: readonly KubernetesObject[]): string[] {
-  const isOwn = (set: AnySet) => databaseOf(set)?.kind === 'MongoDB' && nameOf(set) === name;
+  const isOwn = (set: AnySet) => owningDatabaseOf(set)?.kind === 'MongoDB' && nameOf(set) === name;
   const owner = objects.find(
     (one): one is MongoDB => one.kind === 'MongoDB' && nameOf(one) === name,
   );

@@ -32,7 +32,7 @@ import { CLAIM_SUBJECT, withOtherSetKind, type SetName } from '../../objects/set
 import { isMemberClaim, isSet } from '../../objects/set-objects.ts';
 import { groupKindOf, isClaim } from '../../objects/stored-objects.ts';
 import { replacedDataOf } from '../../plan/unfinished-restore.ts';
-import { usersOf, viewNamespace, type NamespaceView } from '../claims/claim-facts.ts';
+import { activePodsUsing, viewNamespace, type NamespaceView } from '../claims/claim-facts.ts';
 import { claimWorkloads, isPodOf, listWorkloads } from '../blockers/claim-workloads.ts';
 import { canBeStopped, stopAdvice } from '../blockers/stop-pods-using-claims.ts';
 import { mountsOtherPart, sharedVolumeAdvice } from './foreign-entries.ts';
@@ -275,14 +275,14 @@ function refuseOtherPods(plan: PlanCheckContext, stored: readonly KubernetesObje
     own.some((one) => !!controllerOf(pod) && isPodOf(one, pod));
   // Stopping such a pod would not help, because its files are refused next.
   for (const claim of subject.kind === CLAIM_SUBJECT ? [] : claims) {
-    const sharer = usersOf([claim], view.pods).find(
+    const sharer = activePodsUsing([claim], view.pods).find(
       (pod) => !isOwn(pod) && mountsOtherPart(pod, { claim, workloads }),
     );
     if (!sharer) continue;
     const reason = `it mounts only a subPath of PVC ${claim}, but the restore would replace the whole volume, which pod ${nameOf(sharer)} uses too`;
     throw refuse(reason, sharedVolumeAdvice(claim));
   }
-  for (const pod of usersOf(claims, view.pods)) {
+  for (const pod of activePodsUsing(claims, view.pods)) {
     if (isOwn(pod) && canBeStopped(pod) && !manualStopOf(pod)?.isAlwaysNeeded) continue;
     const advice = manualStopAdvice(pod) ?? stopAdvice(pod);
     throw refuse(`pod ${nameOf(pod)} uses one of its PVCs`, advice);

@@ -25,7 +25,7 @@ import {
 } from '../../../../core/volume-copy/operation-context.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import { listPods } from '../../objects/list-pods.ts';
-import { usersOf } from '../claims/claim-facts.ts';
+import { activePodsUsing } from '../claims/claim-facts.ts';
 
 /**
  * Matches the scheduler's message for a volume's node affinity conflict, whose wording depends on
@@ -105,13 +105,13 @@ export async function awaitPodsOfDeletedNodes(
       (error: unknown) => isNotFound(error) || ignoring(isForbidden)(error),
     );
   };
-  for (const pod of usersOf(claims, await listPods(client, namespace))) {
+  for (const pod of activePodsUsing(claims, await listPods(client, namespace))) {
     const node = pod.spec?.nodeName ?? '';
     if (!(await isDeleted(node))) continue;
     const what = `Kubernetes has removed pod ${nameOf(pod)} of the deleted node ${node}`;
     work.warn(`waiting until ${what}`);
     const look = async () =>
-      !usersOf(claims, await listPods(client, namespace)).some(
+      !activePodsUsing(claims, await listPods(client, namespace)).some(
         (one) => uidOf(one) === uidOf(pod),
       ) || undefined;
     await pollUntilDefined(look, { what, timeoutMs: timeoutOf(work), signal: work.signal });

@@ -10,12 +10,12 @@ import {
   type OperationContext,
 } from '../../../../core/volume-copy/operation-context.ts';
 import { describeBackups, isReplacedDataOfCopy } from '../../format/backup-description.ts';
-import { scopeName, scopeOf } from '../../format/backup-format.ts';
+import { scopeName, backupScopeOf } from '../../format/backup-format.ts';
 import { backupObjects } from '../../create/backup-objects.ts';
 import { type RestoreRecord, undoArguments } from '../../plan/restore-record.ts';
 import { replacedDataOf } from '../../plan/unfinished-restore.ts';
 import type { BackupLocation } from '../../storage/backup-location.ts';
-import { identityOf, originOf } from '../../format/cluster-id.ts';
+import { readClusterIdentity, clusterOriginOf } from '../../format/cluster-id.ts';
 import { coordinationRecords } from './coordination-records.ts';
 import { isClaim } from '../../objects/stored-objects.ts';
 import { isFolder, isRemote, openLocation } from '../../storage/open-location.ts';
@@ -30,7 +30,7 @@ import type { RestoredMember } from './restored-members.ts';
 import { systemClock } from '../../../../core/base/clock.ts';
 import { removeBackups } from '../../retention/remove-old.ts';
 import { expiredDataOfCopy } from '../../retention/retention.ts';
-import { restoreRecordFor, sourceOf, type DecidedRestore } from '../restore-command.ts';
+import { restoreRecordFor, backupPathOf, type DecidedRestore } from '../restore-command.ts';
 import type { ReplacedData } from '../restore-options.ts';
 import { isRefreshOfCopy } from '../plan/decide-restore.ts';
 
@@ -87,7 +87,7 @@ export async function previousData(
         const action = 'name another location with --previous-to, or add --discard-previous';
         throw new OrdinalError('ORD_RESTORE', message, { action, cause });
       });
-      saved = sourceOf(target, name);
+      saved = backupPathOf(target, name);
       work.warn(`the previous data is stored as ${saved}`);
       return saved;
     },
@@ -104,7 +104,7 @@ export async function previousData(
         .filter(
           ({ name, info }) => info?.previous?.replacedBy === backup.name && !source?.endsWith(name),
         )
-        .map(({ name }) => sourceOf(target, name));
+        .map(({ name }) => backupPathOf(target, name));
       if (earlier.length > 0)
         work.warn(
           `the data from before an earlier restore of this backup is in ${abbreviatedList(earlier)}`,
@@ -140,11 +140,11 @@ async function storedFor(
   { place, subject }: { place: BackupLocation; subject: SetName },
 ) {
   const names = (await place.list()).filter(
-    (name) => scopeOf(name) === scopeName(setKeyOf(subject)),
+    (name) => backupScopeOf(name) === scopeName(setKeyOf(subject)),
   );
-  const here = await identityOf(client, subject.namespace);
+  const here = await readClusterIdentity(client, subject.namespace);
   return (await describeBackups(place, names)).filter(
-    ({ info }) => info?.previous && originOf(info, here) === 'own',
+    ({ info }) => info?.previous && clusterOriginOf(info, here) === 'own',
   );
 }
 

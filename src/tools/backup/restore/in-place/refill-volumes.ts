@@ -13,7 +13,7 @@ import type { Helper, HelperRequest, Shell } from '../../../../core/volume-copy/
 import { trySecondMount } from '../../../../core/volume-copy/second-mount.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import type { LossReason } from '../../../../core/volume-guard/plan/reason.ts';
-import { mountsOf } from '../../objects/claim-users.ts';
+import { mountRequestsOf } from '../../objects/claim-users.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import type { RestoredMember, RestoredVolume } from './restored-members.ts';
 import type { BackupOutput } from '../../create/part-writer.ts';
@@ -102,7 +102,7 @@ export class VolumeRefill {
       });
     }
     if (this.mounted.length === 0) return;
-    const volumes = mountAll(mountsOf(this.mounted), { readOnly: false });
+    const volumes = mountAll(mountRequestsOf(this.mounted), { readOnly: false });
     this.#helper = await createHelper(cluster, { ...request, ...job, volumes }, this.#work);
     if (!isExclusive) await this.check();
   }

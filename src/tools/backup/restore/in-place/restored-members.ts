@@ -16,8 +16,8 @@ import { isBlock } from '../../../../core/api/storage/volume-disk.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { withAcceptedSpec } from '../../../../core/workload/accepted-set.ts';
-import type { Member } from '../../../../core/volume-copy/plan/member.ts';
-import type { VolumeFiles } from '../../format/backup-format.ts';
+import type { MemberBlueprint } from '../../../../core/volume-copy/plan/member.ts';
+import type { StoredVolumeFiles } from '../../format/backup-format.ts';
 import { claimUsers } from '../../objects/claim-users.ts';
 import { backupBeingWritten } from '../../plan/unfinished-restore.ts';
 import {
@@ -35,7 +35,7 @@ import { listVolumes } from '../../../../core/volume-guard/guard.ts';
 import { refuseTwoReservations } from '../claims/restore-class.ts';
 
 export interface RestoredVolume extends ClassifiedClaim {
-  readonly files: VolumeFiles;
+  readonly files: StoredVolumeFiles;
   readonly loss: ClaimRecreationReason | undefined;
 }
 
@@ -44,7 +44,7 @@ export interface RestoredMember extends ClassifiedMember {
   readonly set: AnySet | undefined;
   /** The workloads of the whole application, as they are now. */
   readonly workloads: readonly KubernetesObject[];
-  readonly member: Member;
+  readonly member: MemberBlueprint;
   readonly volumes: readonly RestoredVolume[];
   /**
    * The PVCs of a member that is not in the backup. Their data is backed up, and then they are
@@ -68,7 +68,7 @@ export async function liveSet(
   return await client.resource(statefulSets).get(name).catch(unlessHidden);
 }
 
-export interface Application {
+export interface RestoredApplication {
   readonly namespace: string;
   readonly workloads: readonly KubernetesObject[];
   readonly isWanted: (claim: string) => boolean;
@@ -78,7 +78,7 @@ export interface Application {
 export async function restoredMembers(
   client: Client,
   backup: ReadBackup,
-  { namespace, workloads, isWanted }: Application,
+  { namespace, workloads, isWanted }: RestoredApplication,
 ): Promise<RestoredMember[]> {
   const filesOf = (claim: KubernetesObject) =>
     backup.volumes.find((one) => `${one.namespace}/${one.claim}` === keyOf(claim));

@@ -20,7 +20,7 @@ import type { Client } from '../../../../core/client/client.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { keepVolume } from '../../../../core/volume-guard/guard.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
-import { usersOf, viewNamespace } from '../claims/claim-facts.ts';
+import { activePodsUsing, viewNamespace } from '../claims/claim-facts.ts';
 import type { RestoredVolume } from './restored-members.ts';
 
 export class TerminatingClaimVolumes {
@@ -44,7 +44,7 @@ export class TerminatingClaimVolumes {
     if (this.#volumes.length === 0) return;
     const view = await viewNamespace(this.#client, namespaceOf(this.#volumes[0]!.stored));
     const restored = this.#volumes.map(({ stored }) => nameOf(stored));
-    const names = [...restored, ...usersOf(restored, view.pods).flatMap(claimNames)];
+    const names = [...restored, ...activePodsUsing(restored, view.pods).flatMap(claimNames)];
     for (const claim of view.claims.filter((one) => names.includes(nameOf(one)))) {
       const planned = this.#volumes.find(({ live }) => live && uidOf(live) === uidOf(claim));
       if (this.#kept.has(uidOf(claim)) || planned?.loss === 'empty') continue;

@@ -22,7 +22,12 @@ import { podTemplateOf } from '../../objects/claim-users.ts';
 import { listPods } from '../../objects/list-pods.ts';
 import { workloadObjects, isSet } from '../../objects/set-objects.ts';
 import { podSpecsOf, sharedVolumesOf, volumeText } from '../../objects/shared-volumes.ts';
-import { isTemporaryObject, titleOf, groupKindOf, groupOf } from '../../objects/stored-objects.ts';
+import {
+  isTemporaryObject,
+  titleOf,
+  groupKindOf,
+  apiGroupOf,
+} from '../../objects/stored-objects.ts';
 import { isolate, isolateAndCheck, labelFetchingHelpers } from '../../verify/isolation.ts';
 import { listWorkloads } from '../blockers/claim-workloads.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
@@ -245,7 +250,7 @@ function cleanUpCommands({ namespace, wanted }: IsolatedCopy): Command[] {
     ...objects.filter(({ kind }) => kind === 'OrdinalSet'),
   ];
   const kinds = [
-    ...new Set(custom.map((one) => `${one.kind.toLowerCase()}.${groupOf(one)}`)),
+    ...new Set(custom.map((one) => `${one.kind.toLowerCase()}.${apiGroupOf(one)}`)),
     'cronjobs,jobs,deployments,replicasets,statefulsets,daemonsets',
   ];
   return [

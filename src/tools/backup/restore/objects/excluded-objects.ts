@@ -2,7 +2,7 @@
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { homeNamespaceOf } from '../../objects/home-namespace.ts';
-import { groupKindOf, groupOf, isVolume, titleOf } from '../../objects/stored-objects.ts';
+import { groupKindOf, apiGroupOf, isVolume, titleOf } from '../../objects/stored-objects.ts';
 import { isPattern, matchesNamespace } from '../../plan/namespace-patterns.ts';
 
 export interface Exclusions {
@@ -60,7 +60,7 @@ function isOfKind(object: KubernetesObject, word: string): boolean {
   const [name = '', ...group] = word.toLowerCase().split('.');
   const kind = object.kind.toLowerCase();
   const spellings = [kind, `${kind}s`, `${kind}es`, kind.replace(/y$/, 'ies')];
-  return spellings.includes(name) && (group.length === 0 || group.join('.') === groupOf(object));
+  return spellings.includes(name) && (group.length === 0 || group.join('.') === apiGroupOf(object));
 }
 
 interface Served {
@@ -73,7 +73,7 @@ interface Served {
  */
 function namespacesBehind(object: KubernetesObject): (string | undefined)[] {
   if (isVolume(object)) return [object.spec?.claimRef?.namespace];
-  if (!/^(admission|api)registration\.k8s\.io$/.test(groupOf(object))) return [];
+  if (!/^(admission|api)registration\.k8s\.io$/.test(apiGroupOf(object))) return [];
   const { spec, webhooks = [] } = object as {
     spec?: Served;
     webhooks?: { clientConfig?: Served }[];

@@ -2,7 +2,7 @@
 // cluster, such objects would launch machines, lock nodes out, or describe disks that do not exist.
 // Pure.
 import { keyOf, uidOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { groupKindOf, groupOf, isClaim } from '../../objects/stored-objects.ts';
+import { groupKindOf, apiGroupOf, isClaim } from '../../objects/stored-objects.ts';
 
 /**
  * The machine-specific kinds, by API group. They are listed because their objects do not always
@@ -31,7 +31,7 @@ export function machineSpecificObjects(
   const ofMachines = new Set<string>();
   const isOfMachine = (object: KubernetesObject) => {
     if (isClaim(object)) return false;
-    if (MACHINE_KINDS.get(groupOf(object))?.test(object.kind)) return true;
+    if (MACHINE_KINDS.get(apiGroupOf(object))?.test(object.kind)) return true;
     if (groupKindOf(object) === '/Secret' && MACHINE_SECRETS.test(keyOf(object))) return true;
     const { ownerReferences: owners = [] } = object.metadata;
     return (

@@ -8,7 +8,7 @@ import {
 } from '../../objects/claim-users.ts';
 import { isClaim } from '../../objects/stored-objects.ts';
 import {
-  holdsData,
+  isDataObject,
   isDatabaseCustomResource,
   operatedObjects,
 } from '../../objects/operated-objects.ts';
@@ -26,7 +26,7 @@ export function dependsOnMissing(
 ): boolean {
   if (object === missing || namespaceOf(object) !== namespaceOf(missing)) return false;
   if (databaseKindOf(object)?.after === missing.kind) return true;
-  if (!holdsData(missing)) return false;
+  if (!isDataObject(missing)) return false;
   if (isDatabaseCustomResource(all, object)) return operatedObjects(all, object).includes(missing);
   if (!isClaim(missing)) return false;
   if (isSet(object) && isClaimOfActiveMember(missing, object)) return true;

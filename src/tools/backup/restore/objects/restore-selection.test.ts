@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import type { VolumeFiles } from '../../format/backup-format.ts';
-import { assertKeepsData } from './restore-selection.ts';
+import type { StoredVolumeFiles } from '../../format/backup-format.ts';
+import { assertSelectionKeepsData } from './restore-selection.ts';
 
 const claim = (name: string) => ({
   apiVersion: 'v1',
   kind: 'PersistentVolumeClaim',
   metadata: { namespace: 'shop', name },
 });
-const dataOf = (name: string) => ({ namespace: 'shop', claim: name }) as VolumeFiles;
+const dataOf = (name: string) => ({ namespace: 'shop', claim: name }) as StoredVolumeFiles;
 const originals = [claim('a'), claim('b')];
 
 test('renamed PVCs may get the data of their originals', () => {
@@ -15,15 +15,15 @@ test('renamed PVCs may get the data of their originals', () => {
     { object: claim('x'), volume: dataOf('a') },
     { object: claim('y'), volume: dataOf('b') },
   ];
-  expect(() => assertKeepsData(originals, wanted)).not.toThrow();
+  expect(() => assertSelectionKeepsData(originals, wanted)).not.toThrow();
 });
 
 test('a restore never gives a PVC the data of another PVC, or of two PVCs', () => {
-  expect(() => assertKeepsData(originals, [{ object: claim('a'), volume: dataOf('b') }])).toThrow(
-    'goes into the copy of that PVC',
-  );
+  expect(() =>
+    assertSelectionKeepsData(originals, [{ object: claim('a'), volume: dataOf('b') }]),
+  ).toThrow('goes into the copy of that PVC');
   const both = ['a', 'b'].map((name) => ({ object: claim('x'), volume: dataOf(name) }));
-  expect(() => assertKeepsData(originals, both)).toThrow('one volume only');
+  expect(() => assertSelectionKeepsData(originals, both)).toThrow('one volume only');
 });
 
 test('the original volume of a PVC that gets data is not restored', () => {
@@ -34,5 +34,7 @@ test('the original volume of a PVC that gets data is not restored', () => {
     spec: { claimRef: claim('a').metadata },
   };
   const wanted = [{ object: claim('a'), volume: dataOf('a') }, { object: volume }];
-  expect(() => assertKeepsData([claim('a'), volume], wanted)).toThrow('the original volume');
+  expect(() => assertSelectionKeepsData([claim('a'), volume], wanted)).toThrow(
+    'the original volume',
+  );
 });

@@ -8,10 +8,10 @@ import {
 import { AWAITS_RESTORE, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { assert } from '../../../../core/base/pure/assert.ts';
-import type { Member } from '../../../../core/volume-copy/plan/member.ts';
+import type { MemberBlueprint } from '../../../../core/volume-copy/plan/member.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import { claimUsers } from '../../objects/claim-users.ts';
-import type { VolumeFiles } from '../../format/backup-format.ts';
+import type { StoredVolumeFiles } from '../../format/backup-format.ts';
 import { isHelmRecord } from '../../objects/helm-release.ts';
 import { isClaim, isRecreatedByController, isVolume } from '../../objects/stored-objects.ts';
 import {
@@ -47,9 +47,9 @@ export interface ObjectToRestore {
   readonly object: KubernetesObject;
   /** The object as the backup has it. */
   readonly original?: KubernetesObject;
-  readonly volume?: VolumeFiles | undefined;
+  readonly volume?: StoredVolumeFiles | undefined;
   /** For a PVC that is restored by itself: the pod that used it. */
-  readonly member?: Member | undefined;
+  readonly member?: MemberBlueprint | undefined;
   /** A set with each older template of its rollout. The first is from before the rollout. */
   readonly earlier?: readonly AnySet[] | undefined;
   readonly memberRevisions?: MemberRevisions | undefined;
@@ -125,7 +125,7 @@ export function selectObjects(backup: ReadBackup, choice: RestoreSelection): Obj
       : (skippedCopy(original, objects[index]!) ?? skippedOf(original, { backup, owner, data })),
     obstacle: obstacleOf(original, backup),
   }));
-  assertKeepsData(originals, wanted);
+  assertSelectionKeepsData(originals, wanted);
   return wanted;
 }
 
@@ -157,7 +157,7 @@ function singleClaim(
  * Asserts the invariants that prevent data loss. A selection that violates one of them is not
  * restored.
  */
-export function assertKeepsData(
+export function assertSelectionKeepsData(
   originals: readonly KubernetesObject[],
   wanted: readonly ObjectToRestore[],
 ): void {
@@ -225,7 +225,7 @@ function refuseSeveral(count: number, option: string, what: string): void {
   throw new OrdinalError('ORD_RESTORE_NAME', message, { action });
 }
 
-function dataOf({ volumes, info }: ReadBackup): Map<string, VolumeFiles> {
+function dataOf({ volumes, info }: ReadBackup): Map<string, StoredVolumeFiles> {
   const data = new Map(volumes.map((volume) => [`${volume.namespace}/${volume.claim}`, volume]));
   for (const key of info.claimsWithoutData ?? []) data.delete(key);
   return data;
@@ -244,7 +244,7 @@ function awaitingOtherClusters(object: KubernetesObject): KubernetesObject {
 interface SelectionContext {
   readonly backup: ReadBackup;
   readonly owner: KubernetesObject | undefined;
-  readonly data: ReadonlyMap<string, VolumeFiles>;
+  readonly data: ReadonlyMap<string, StoredVolumeFiles>;
 }
 
 function skippedOf(

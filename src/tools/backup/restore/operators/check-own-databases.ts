@@ -18,7 +18,7 @@ import { isMemberClaim } from '../../objects/set-objects.ts';
 import { isClaim } from '../../objects/stored-objects.ts';
 import type { OperatedSet } from '../in-place/operated-sets.ts';
 import {
-  databaseOf,
+  owningDatabaseOf,
   fcvObstacle,
   identitiesIn,
   UNKNOWN_TERM,
@@ -28,7 +28,7 @@ import type { MongoDB } from '../copies/mongodb-hosts.ts';
 
 /** The owner of a MongoDB's set. Undefined if it is gone, or the user may not read it. */
 export async function readMongodb(client: Client, set: AnySet) {
-  const { apiVersion, name = '' } = databaseOf(set) ?? {};
+  const { apiVersion, name = '' } = owningDatabaseOf(set) ?? {};
   const path = `/apis/${apiVersion}/namespaces/${namespaceOf(set)}/mongodbs/${encodeURIComponent(name)}`;
   const reading = client.transport.request({ method: 'GET', path });
   return (await reading.catch(ignoring(isNotFoundOrForbidden))) as
@@ -48,7 +48,7 @@ export async function checkDatabase(
   { stored, live, objects }: OperatedSet,
   { warn }: OperationContext,
 ): Promise<void> {
-  const owner = databaseOf(live ?? stored);
+  const owner = owningDatabaseOf(live ?? stored);
   if (owner?.kind !== 'MongoDB') return;
   const claims = objects.filter(isClaim).filter((one) => isMemberClaim(one, stored));
   if (live) refuseFcv(live, claims);
@@ -62,7 +62,7 @@ export async function checkMember(
   set: AnySet,
   { backup, claims }: { backup: ReadBackup; claims: readonly KubernetesObject[] },
 ): Promise<void> {
-  const owner = databaseOf(set);
+  const owner = owningDatabaseOf(set);
   if (!owner) return;
   const namespace = namespaceOf(set);
   const ring = { metadata: { namespace, name: `${owner.name}-ring` } };

@@ -10,8 +10,8 @@ import {
   databaseKindOf,
 } from '../../../catalog/plan/judge-recovery.ts';
 import { pausePatchesOf } from '../../../owners/plan/suspension.ts';
-import { holdsData } from '../../objects/operated-objects.ts';
-import { groupKindOf, groupOf } from '../../objects/stored-objects.ts';
+import { isDataObject } from '../../objects/operated-objects.ts';
+import { groupKindOf, apiGroupOf } from '../../objects/stored-objects.ts';
 import type { SkipReason, ObjectToRestore } from '../objects/restore-selection.ts';
 
 export const withMergePatches = (object: KubernetesObject, ...patches: Json[]) =>
@@ -33,7 +33,7 @@ function actionsAmong(objects: readonly KubernetesObject[]): Map<string, SkipRea
   const own: SkipReason = { by: 'action', reason: 'it is a one-time action, and would run again' };
   const part: SkipReason = { by: 'action', reason: 'it is a part of a one-time action' };
   const found = new Map(objects.filter(isFinishedAction).map((one) => [uidOf(one), own]));
-  const owned = objects.filter((one) => controllerOf(one) && !holdsData(one));
+  const owned = objects.filter((one) => controllerOf(one) && !isDataObject(one));
   // The loop also visits the entries that it adds.
   for (const uid of found.keys()) {
     for (const one of owned) if (controllerOf(one)!.uid === uid) found.set(uidOf(one), part);
@@ -63,7 +63,7 @@ function withPrecautions(object: KubernetesObject): Pick<ObjectToRestore, 'objec
   const { identity, requests = [] } = databaseKindOf(object) ?? {};
   const pause = pausePatchesOf(object);
   if (identity && pause) {
-    const type = `${object.kind.toLowerCase()}.${groupOf(object)}`;
+    const type = `${object.kind.toLowerCase()}.${apiGroupOf(object)}`;
     const target = [type, nameOf(object), '-n', namespaceOf(object)];
     const patch = (body: Json, ...rest: string[]) =>
       commandOf(

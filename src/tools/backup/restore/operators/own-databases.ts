@@ -2,7 +2,7 @@
 import type { ConfigMap } from '../../../../core/api/generated/types.ts';
 import { controllerOf, nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { DATABASES_GROUP } from '../../../../core/api/ordinal/operator-names.ts';
-import { groupOf } from '../../objects/stored-objects.ts';
+import { apiGroupOf } from '../../objects/stored-objects.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
 
 // The operators write these annotations: the first on a set, and the others on its PVCs.
@@ -16,10 +16,10 @@ export interface OwnDatabase extends KubernetesObject {
 }
 
 const isOwnDatabase = (object: KubernetesObject): object is OwnDatabase =>
-  groupOf(object) === DATABASES_GROUP;
+  apiGroupOf(object) === DATABASES_GROUP;
 
 /** The MongoDB or Cassandra that controls the set. */
-export function databaseOf(set: KubernetesObject) {
+export function owningDatabaseOf(set: KubernetesObject) {
   const owner = controllerOf(set);
   return owner?.apiVersion.startsWith(`${DATABASES_GROUP}/`) ? owner : undefined;
 }

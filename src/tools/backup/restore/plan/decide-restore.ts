@@ -45,7 +45,7 @@ export interface RestoreFacts {
 }
 
 /** Why the data of the target may not be meant to be replaced. */
-export type Objection =
+export type RestoreObjection =
   /** The command names a copy, but that is the source itself. It is refused. */
   | 'target-is-source'
   /** Another application in the source's namespace is not known to be a copy. It is refused. */
@@ -67,7 +67,7 @@ export interface RestoreDecision extends RestoreRequest {
   readonly keepsNames: boolean;
   /** The data of a copy goes to its original, which does not become a copy by that. */
   readonly isPromotion: boolean;
-  readonly objection: Objection | undefined;
+  readonly objection: RestoreObjection | undefined;
   /** What each PVC records once it has its data, by `namespace/name`. */
   readonly originals: ReadonlyMap<string, readonly Original[]>;
 }
@@ -111,7 +111,7 @@ function isTarget(
   return compareClusters(original.cluster, route.to.cluster) !== 'other';
 }
 
-function objectionTo(route: Route, facts: RestoreFacts): Objection | undefined {
+function objectionTo(route: Route, facts: RestoreFacts): RestoreObjection | undefined {
   const { extent, purpose, target, from, to, origin } = route;
   if (extent.of === 'missing') return undefined;
   if (purpose === 'recover' && target) return 'target-is-source';

@@ -9,7 +9,7 @@ import {
   type ClaimState,
   treatmentOf,
 } from './claim-state.ts';
-import { nextStep, type ClaimProgress } from './next-step.ts';
+import { nextRestoreStep, type ClaimProgress } from './next-step.ts';
 
 const FROM = 'ordinal.dev/restored-from';
 const RESTORED = { [FROM]: 'nightly', 'ordinal.dev/restored-uid': 'a' };
@@ -156,7 +156,7 @@ test.for<[string, Partial<ClaimProgress>[], string, string[]?]>([
 ])(
   'nextStep() picks the right restore step for the state of the PVCs: the restore %s',
   ([, all, action, claims]) => {
-    const step = nextStep(
+    const step = nextRestoreStep(
       all.map((one, index) => facts({ ...one, name: `${index}` })),
       'nightly',
     );

@@ -20,7 +20,7 @@ export type RestoreStep =
  */
 const FILLS_MAX = 3;
 
-export function nextStep(claims: readonly ClaimProgress[], backup: string): RestoreStep {
+export function nextRestoreStep(claims: readonly ClaimProgress[], backup: string): RestoreStep {
   const stepOf = (claim: ClaimProgress) => treatmentOf(claimState(claim, backup)).step;
   const left = claims.filter((claim) => stepOf(claim) !== 'nothing');
   const step = (

@@ -15,7 +15,7 @@ import {
   volumeText,
   writtenVolumesOf,
 } from '../../objects/shared-volumes.ts';
-import { groupKindOf, groupOf, isClaim, titleOf } from '../../objects/stored-objects.ts';
+import { groupKindOf, apiGroupOf, isClaim, titleOf } from '../../objects/stored-objects.ts';
 import { isBlockingAlias } from '../copies/mongodb-hosts.ts';
 import { originalsOf } from '../plan/copy-record.ts';
 import type { RestoreDecision } from '../plan/decide-restore.ts';
@@ -32,7 +32,7 @@ const OWN_COMMAND = /(?:^|ordinal\S* )backup (?:verify |prune )?(?!list )([^\s-]
 /** True for an object that attracts traffic from outside the cluster. */
 export const isRoute = (object: KubernetesObject) =>
   groupKindOf(object) === 'networking.k8s.io/Ingress' ||
-  /^gateway\.networking\.(x-)?k8s\.io$/.test(groupOf(object)) ||
+  /^gateway\.networking\.(x-)?k8s\.io$/.test(apiGroupOf(object)) ||
   (isCustom(object) &&
     /^(Route|IngressRoute.*|VirtualService|VirtualServer|HTTPProxy)$/.test(object.kind));
 

@@ -12,7 +12,7 @@ import {
   ServerUnavailableError,
   type OutageOptions,
 } from '../../../../core/client/outage.ts';
-import { readUpTo } from '../bounded-read.ts';
+import { readStreamUpTo } from '../bounded-read.ts';
 import type { S3Settings } from './s3-settings.ts';
 import { encodeS3, signS3, type S3Credentials } from './s3-signature.ts';
 import { operationContextOf } from '../../../../core/volume-copy/operation-context.ts';
@@ -130,7 +130,7 @@ export function s3Client(bucket: string, settings: S3Settings, patience?: Outage
     const search = Object.entries(query).map(([name, value]) => `${name}=${encodeS3(value)}`);
     const url = new URL(`${endpoint}/${path}${search.length > 0 ? `?${search.join('&')}` : ''}`);
     const request = { method, url, headers, body: Buffer.alloc(0), digest };
-    dispatcher ??= createDispatcher(url, environment);
+    dispatcher ??= createS3Dispatcher(url, environment);
     const answer = await (
       await dispatcher
     ).request({
@@ -141,7 +141,7 @@ export function s3Client(bucket: string, settings: S3Settings, patience?: Outage
       body: body ? sendable(body) : null,
     });
     const bytesMax = (answer.statusCode === 200 && wanted.bytesMax) || RESPONSE_BYTES_MAX;
-    const content = await readUpTo(answer.body, bytesMax);
+    const content = await readStreamUpTo(answer.body, bytesMax);
     if (!content) throw new ResponseTooLarge(what, bytesMax);
     return { code: answer.statusCode, body: content, headers: answer.headers };
   };
@@ -342,7 +342,7 @@ function regionIn({ code, body, headers }: Answer): string | undefined {
   return /^[a-z0-9][a-z0-9-]{0,40}$/.exec(named ?? '')?.[0];
 }
 
-export async function createDispatcher(
+export async function createS3Dispatcher(
   url: URL,
   environment: Environment,
   tls: SecureContextOptions = {},

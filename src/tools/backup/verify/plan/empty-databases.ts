@@ -18,7 +18,7 @@ import {
 } from '../../../catalog/plan/data/workload.ts';
 import { EXCLUDE_ANNOTATION } from '../../plan/excluded-claims.ts';
 
-export interface StoredData {
+export interface BackedUpData {
   readonly known: KnownObjects;
   /** By the name of a PVC, how many files the backup has of it, if that was counted. */
   readonly fileCounts: ReadonlyMap<string, number | undefined>;
@@ -27,14 +27,17 @@ export interface StoredData {
 /** Why the verification of this workload is inconclusive, if the backup shows that. */
 export function emptyDatabaseText(
   object: KubernetesObject,
-  stored: StoredData,
+  stored: BackedUpData,
 ): string | undefined {
   const servers = serversIn(podWorkloadOf(object), stored.known).filter(hasKnownImage);
   return servers.flatMap((server) => emptyServerText(server, stored) ?? [])[0];
 }
 
 /** Whatever the program is, a copy that starts on empty PVCs has not shown any data. */
-export function emptyVolumesText(object: KubernetesObject, stored: StoredData): string | undefined {
+export function emptyVolumesText(
+  object: KubernetesObject,
+  stored: BackedUpData,
+): string | undefined {
   const workload = podWorkloadOf(object);
   const names = emptyClaimsText(workload.disks, workload, stored);
   return (
@@ -43,7 +46,7 @@ export function emptyVolumesText(object: KubernetesObject, stored: StoredData): 
   );
 }
 
-function emptyServerText(server: DatabaseContainer, stored: StoredData): string | undefined {
+function emptyServerText(server: DatabaseContainer, stored: BackedUpData): string | undefined {
   const { files, name } = server.database;
   if (!files?.alwaysWrites || files.noneIf?.test(settingsText(server))) return undefined;
   const names = emptyClaimsText(ownDisksOf(server), server.workload, stored);
@@ -54,7 +57,11 @@ function emptyServerText(server: DatabaseContainer, stored: StoredData): string 
 }
 
 /** The names of the PVCs, if all of them are known to be empty. */
-function emptyClaimsText(disks: readonly PvcVolume[], { namespace }: Workload, stored: StoredData) {
+function emptyClaimsText(
+  disks: readonly PvcVolume[],
+  { namespace }: Workload,
+  stored: BackedUpData,
+) {
   const claims = disks
     .flatMap((disk) => disk.claims)
     .flatMap(

@@ -30,7 +30,7 @@ export interface Observation extends ObservedCopy {
   readonly members: readonly MemberResult[];
 }
 
-export interface Verdict {
+export interface VerificationVerdict {
   readonly result: 'passed' | 'failed' | 'inconclusive';
   /**
    * The reason for a failure is stored unencrypted, so it quotes nothing that the pods have
@@ -49,7 +49,7 @@ const NOT_RUN = /^\S*sh: .*(not found|syntax error)|executable file .*not found/
 const ISOLATED = 'The copy is isolated, so it may lack a Service or a host that the original uses';
 
 /** `doubts` are the reasons why a copy that works does not prove that the backup has the data. */
-export function verdictOf(seen: Observation, doubts: readonly string[] = []): Verdict {
+export function verdictOf(seen: Observation, doubts: readonly string[] = []): VerificationVerdict {
   const crashes = seen.pods.flatMap((one) => lastCrashOf(one, seen) ?? []);
   const suspect = crashes.filter(({ excuse }) => !excuse);
   const proven = suspect.filter((crash) => crash.isExamined && isCurrent(crash, seen));
@@ -76,7 +76,7 @@ export function verdictOf(seen: Observation, doubts: readonly string[] = []): Ve
   return open.length > 0 ? inconclusive(open) : { result: 'passed' };
 }
 
-const inconclusive = (sentences: readonly string[]): Verdict => ({
+const inconclusive = (sentences: readonly string[]): VerificationVerdict => ({
   result: 'inconclusive',
   reason: sentences.join('. '),
 });

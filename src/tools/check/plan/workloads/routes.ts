@@ -2,7 +2,7 @@
 import type { HostAlias, Service } from '../../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { PROTOCOLS } from '../../../catalog/plan/catalog.ts';
-import type { Member, PodGroup, CheckedApplication } from '../subject.ts';
+import type { CheckedMember, PodGroup, CheckedApplication } from '../subject.ts';
 import type { Address, MemberAddress, WriteRoute, ServerRole } from './agent-messages.ts';
 import { refersToServiceOf, nameWithoutRole } from './related-groups.ts';
 import {
@@ -20,11 +20,12 @@ export interface ServicePortName {
   readonly port: number;
 }
 
-type Listener = Member & { readonly port: number };
+type Listener = CheckedMember & { readonly port: number };
 
 const isHeadless = ({ spec }: Service) => spec?.clusterIP === 'None';
 const domainOf = (name: string, namespace: string) => `${name}.${namespace}.svc.cluster.local`;
-const isSelected = (service: Service, { pod }: Member) => selects(service, pod.metadata.labels);
+const isSelected = (service: Service, { pod }: CheckedMember) =>
+  selects(service, pod.metadata.labels);
 const servicesAt = ({ subject, servers }: DatabaseState) =>
   servicesIn(subject, servers[0].group.namespace);
 
@@ -78,14 +79,14 @@ export function chooseService(
 ): ServicePortName | undefined {
   const members = membersOf(site);
   const { forwardsWrites } = PROTOCOLS[site.servers[0].workload];
-  const accepts = ({ name }: Member) =>
+  const accepts = ({ name }: CheckedMember) =>
     forwardsWrites || ['leader', 'peer'].includes(roles[name] ?? '');
   const everyone = site.servers.flatMap(({ group }) => group.members);
   const direct = servicesAt(site).flatMap((service) => {
     const selected = everyone.filter((member) => isSelected(service, member));
     const first = members.find(({ name }) => name === selected[0]?.name);
     const server = site.servers.find(({ group }) => group.object === first?.group);
-    const isOwn = ({ name }: Member) => members.some((member) => member.name === name);
+    const isOwn = ({ name }: CheckedMember) => members.some((member) => member.name === name);
     if (!server || !selected.every((member) => isOwn(member) && accepts(member))) return [];
     // A Service that is pinned to one pod, by its name or index, reaches the leader only by chance.
     // The same holds for a set's governing Service.

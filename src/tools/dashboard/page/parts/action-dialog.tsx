@@ -1,7 +1,7 @@
 // Every button that changes something asks first, and shows the command that it is going to run.
 import { signal } from '@preact/signals';
 import { useState } from 'preact/hooks';
-import type { Action } from '../../protocol.ts';
+import type { DashboardAction } from '../../protocol.ts';
 import { runAfterDelay } from '../browser/browser-clock.ts';
 import { subscribeToTopic, useTopic } from '../connection.ts';
 import { capitalize } from '../words.ts';
@@ -9,7 +9,7 @@ import { CommandLine, Failure } from './marks.tsx';
 import { Modal } from './modal.tsx';
 
 export interface ActionRequest {
-  readonly action: Action;
+  readonly action: DashboardAction;
   readonly title: string;
   /** The label of the confirming button. */
   readonly verb: string;
@@ -72,7 +72,7 @@ function useRun(request: ActionRequest, close: () => void) {
   const [state, set] = useState<{ output: string; isRunning?: boolean; error?: string }>({
     output: '',
   });
-  const run = (action: Action) => {
+  const run = (action: DashboardAction) => {
     let output = '';
     set({ output, isRunning: true });
     subscribeToTopic('run', action, {

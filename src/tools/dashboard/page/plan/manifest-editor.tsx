@@ -1,6 +1,6 @@
 // A manifest editor with a live forecast of its effect and a button that applies it.
 import { useEffect, useState } from 'preact/hooks';
-import type { Action, PlannedObject, StepView, StatusTone } from '../../protocol.ts';
+import type { DashboardAction, PlannedObject, StepView, StatusTone } from '../../protocol.ts';
 import { runAfterDelay } from '../browser/browser-clock.ts';
 import { useTopic } from '../connection.ts';
 import { ActionButton } from '../parts/action-dialog.tsx';
@@ -18,7 +18,7 @@ const CHECK_AFTER_MS = 400;
 interface Props {
   readonly initial: string;
   /** Undefined: there is nothing to check. */
-  readonly actionOf: (text: string) => Action | undefined;
+  readonly actionOf: (text: string) => DashboardAction | undefined;
   readonly hint: string;
   readonly verb: string;
   readonly onDone: (planned: readonly PlannedObject[]) => void;

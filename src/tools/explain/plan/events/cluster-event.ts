@@ -9,7 +9,7 @@ import {
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isClaimOfSet } from '../../../../core/api/ordinal/members.ts';
 import type { ClusterFacts } from '../facts.ts';
-import { workloadKeyOf } from '../pods/owned-pods.ts';
+import { owningWorkloadKeyOf } from '../pods/owned-pods.ts';
 
 export interface ClusterEvent {
   /** `Pod/web-1`. */
@@ -51,7 +51,7 @@ export function ownersOf(
   }
   const owner = controllerOf(object);
   if (!owner) return [];
-  const key = object.kind === 'Pod' ? workloadKeyOf(object as Pod) : owner.uid;
+  const key = object.kind === 'Pod' ? owningWorkloadKeyOf(object as Pod) : owner.uid;
   if (key !== owner.uid) return [key];
   const job = owner.kind === 'Job' ? jobs.find((one) => uidOf(one) === owner.uid) : undefined;
   const above = job && controllerOf(job);

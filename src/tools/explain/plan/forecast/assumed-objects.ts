@@ -5,10 +5,10 @@ import { buildClaims } from '../../../../statefulset/controller/plan/claims.ts';
 import { ordinalOf, revisionOf } from '../../../../statefulset/controller/plan/identity.ts';
 import { buildRevision } from '../../../../statefulset/controller/plan/revisions.ts';
 import type { ClusterFacts } from '../facts.ts';
-import { membersOf } from '../../../../statefulset/controller/plan/observed-set.ts';
+import { memberPodsOf } from '../../../../statefulset/controller/plan/observed-set.ts';
 
 export function withAssumedObjects(set: AnySet, facts: ClusterFacts): ClusterFacts {
-  const pods = membersOf(set, facts.pods);
+  const pods = memberPodsOf(set, facts.pods);
   return {
     ...facts,
     claims: facts.claims ?? assumedClaims(set, pods),

@@ -15,7 +15,7 @@ import { MEMBERS_MAX } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { claimNames as mountedClaimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
-import { claimsOf } from '../../../../statefulset/controller/plan/claim-changes.ts';
+import { claimsOfOrdinal } from '../../../../statefulset/controller/plan/claim-changes.ts';
 import { ordinalOf } from '../../../../statefulset/controller/plan/identity.ts';
 import { leftMembersWithClaims } from '../../../../statefulset/controller/plan/membership/started-members.ts';
 import { retentionPolicy } from '../../../../statefulset/controller/plan/retention.ts';
@@ -148,7 +148,7 @@ function returnsToOldData(snapshot: Snapshot, { steps, deletions }: RecoveredRol
     const isReplaced =
       own[0]?.does !== 'start' &&
       claimNames(snapshot.set, ordinal).some((name) => deleted.has(name));
-    const names = claimsOf(snapshot, ordinal)
+    const names = claimsOfOrdinal(snapshot, ordinal)
       .filter((claim) => !isTerminating(claim))
       .map(nameOf);
     if (!own.some(({ does }) => does === 'start') || isReplaced || names.length === 0) return [];

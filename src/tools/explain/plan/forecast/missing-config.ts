@@ -6,11 +6,11 @@ import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { parseRanges } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { memberTemplate } from '../../../../core/api/ordinal/overrides.ts';
 import { neededObjectKey, type ClusterFacts, type NeededObject } from '../facts.ts';
-import { missingConfig } from '../pods/explain-containers.ts';
+import { missingConfigReason } from '../pods/explain-containers.ts';
 import { overdue } from '../pods/first-minutes.ts';
 import { explainPod } from '../pods/explain-pod.ts';
 import type { Reason } from '../reason.ts';
-import { membersOf } from '../../../../statefulset/controller/plan/observed-set.ts';
+import { memberPodsOf } from '../../../../statefulset/controller/plan/observed-set.ts';
 import { hasStarted } from '../../../../statefulset/controller/plan/rollout/pod-health.ts';
 import { templateAtRevision } from '../../../../statefulset/controller/plan/revisions.ts';
 
@@ -26,7 +26,7 @@ export function objectsNeededBy(set: AnySet, facts: ClusterFacts): NeededObject[
   const earlier = (set.status?.stop ? (facts.revisions ?? []) : [])
     .filter((revision) => isControlledBy(revision, set))
     .map((revision) => templateAtRevision(set, revision));
-  const all = [set.spec?.template, ...ofOverrides, ...earlier, ...membersOf(set, facts.pods)];
+  const all = [set.spec?.template, ...ofOverrides, ...earlier, ...memberPodsOf(set, facts.pods)];
   return all.flatMap((one) => neededBy(one?.spec, namespaceOf(set)));
 }
 
@@ -35,7 +35,7 @@ export function missingConfigOf(pod: Pod, { exists }: ClusterFacts): Reason | un
   const missing = neededBy(pod.spec, namespaceOf(pod)).find(
     (one) => exists?.get(neededObjectKey(one)) === false,
   );
-  return missing && missingConfig(pod, missing);
+  return missing && missingConfigReason(pod, missing);
 }
 
 /** The kubelet mounts the volumes before it looks at the variables of a container. */

@@ -3,7 +3,7 @@ import type { Pod } from '../../../../core/api/generated/types.ts';
 import type { AnySet, AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
 import { changedFields, type FieldChange } from '../../../../core/api/meta/changed-fields.ts';
 import { effectOnSet, type EffectOnSet } from '../../../owners/plan/recreation.ts';
-import { membersOf } from '../../../../statefulset/controller/plan/observed-set.ts';
+import { memberPodsOf } from '../../../../statefulset/controller/plan/observed-set.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { withAssumedObjects } from './assumed-objects.ts';
 import type { Step } from '../reason.ts';
@@ -36,7 +36,7 @@ export function storedChange({ live, wanted, given }: SetChange, read: ClusterFa
   const commands = (given ?? steps).flatMap((step) => step.commands);
   const effect = effectOnSet(commands, live ?? wanted);
   const isCreated = live === undefined || effect.deletesSet || immutable.length > 0;
-  const members = membersOf(live ?? bornAgain(wanted), before.pods);
+  const members = memberPodsOf(live ?? bornAgain(wanted), before.pods);
   const catchUp = isCreated ? undefined : advanceRevisionStep(live, wanted, members);
   return {
     fields,

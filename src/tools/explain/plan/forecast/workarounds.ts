@@ -5,7 +5,7 @@ import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { classOf } from '../../../../core/api/storage/match-volume.ts';
 import { changedFields, type FieldChange } from '../../../../core/api/meta/changed-fields.ts';
 import { recreationSteps, resizeObstacle } from '../../../owners/plan/recreation.ts';
-import { membersOf } from '../../../../statefulset/controller/plan/observed-set.ts';
+import { memberPodsOf } from '../../../../statefulset/controller/plan/observed-set.ts';
 import { findNamed, type ClusterFacts } from '../facts.ts';
 import { applyCommand, kubectl, plainKubectl, patchCommand } from '../command.ts';
 import type { Step } from '../reason.ts';
@@ -35,7 +35,7 @@ export function workaroundFor(
   const steps = recreationSteps({
     old: live,
     wanted,
-    pods: membersOf(live, facts.pods).map(nameOf),
+    pods: memberPodsOf(live, facts.pods).map(nameOf),
     claimsOf: (template) => claimsOf(live, template, facts),
     storage: storageOf(facts),
     allowsLaterSteps: true,

@@ -19,7 +19,7 @@ import { ordinalOf } from '../../../../statefulset/controller/plan/identity.ts';
 import { desiredOrdinals, podNameOf } from '../../../../core/api/ordinal/members.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import { kubectl, applyCommand, whyCommand, type Command } from '../command.ts';
-import { membersOf } from '../../../../statefulset/controller/plan/observed-set.ts';
+import { memberPodsOf } from '../../../../statefulset/controller/plan/observed-set.ts';
 import { explainPod, stateOf } from '../pods/explain-pod.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { mergeMembers } from '../sets/merge-members.ts';
@@ -39,7 +39,7 @@ export function explainDividedSet(
   const { division, cluster } = set.status ?? {};
   const { count, ordinalAt } = desiredOrdinals(set);
   const wanted = Array.from({ length: count }, (_, index) => ordinalAt(index));
-  const pods = new Map(membersOf(set, facts.pods).map((pod) => [ordinalOf(pod), pod]));
+  const pods = new Map(memberPodsOf(set, facts.pods).map((pod) => [ordinalOf(pod), pod]));
   const ordinals = [...new Set([...wanted, ...pods.keys()])].toSorted((a, b) => a - b);
   const reports = ordinals.map((ordinal): MemberReport => {
     const pod = pods.get(ordinal);

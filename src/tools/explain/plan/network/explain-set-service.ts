@@ -13,7 +13,7 @@ import {
   rolloutCommand,
   type Command,
 } from '../command.ts';
-import { membersOf } from '../../../../statefulset/controller/plan/observed-set.ts';
+import { memberPodsOf } from '../../../../statefulset/controller/plan/observed-set.ts';
 import { makeReason, type Reason, type Step } from '../reason.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
 import { updatePaceText } from '../sets/restarts.ts';
@@ -76,7 +76,7 @@ function correctionOf(set: AnySet, serviceName: string, { pods }: ClusterFacts):
     : [patchCommand(set, { spec: { serviceName } })];
   // The unready pods are deleted by hand. A StatefulSet would wait for them to become ready, which
   // they may do only once they have their DNS names.
-  const unready = isFixed ? membersOf(set, pods).filter((pod) => !isUp(pod)) : [];
+  const unready = isFixed ? memberPodsOf(set, pods).filter((pod) => !isUp(pod)) : [];
   const how = isFixed
     ? 'correct serviceName in the manifest. That field is immutable, so recreate the set without its pods'
     : 'correct serviceName';

@@ -111,7 +111,7 @@ function explainWaiting(pod: Pod, status: ContainerStatus, facts: ClusterFacts):
     return explainPreparation(pod, status, facts);
   }
   const missing = missingObjectIn(message);
-  if (missing) return missingConfig(pod, missing);
+  if (missing) return missingConfigReason(pod, missing);
   const [, type, name] =
     /couldn't find key .* in (Secret|ConfigMap) [^/]+\/([a-z0-9][a-z0-9.-]*)/.exec(message) ?? [];
   const lookUp = plainKubectl(
@@ -146,7 +146,10 @@ function missingObjectIn(message = '') {
  * The reason for a pod whose ConfigMap or Secret is missing. The pod starts by itself once that
  * object exists.
  */
-export function missingConfig(pod: Pod, { kind, name }: { kind: string; name: string }): Reason {
+export function missingConfigReason(
+  pod: Pod,
+  { kind, name }: { kind: string; name: string },
+): Reason {
   const type = kind.toLowerCase();
   const namespace = pod.metadata.namespace ?? '';
   const how = type === 'secret' ? ['secret', 'generic'] : [type];
@@ -204,7 +207,7 @@ function explainImage(
 function explainPreparation(pod: Pod, { name }: ContainerStatus, facts: ClusterFacts): Reason {
   const warning = newestWarning(facts, pod, PREPARATION_FAULTS);
   const missing = missingObjectIn(warning?.message);
-  if (missing) return missingConfig(pod, missing);
+  if (missing) return missingConfigReason(pod, missing);
   if (warning) {
     return makeReason('PreparationFails', {
       message: `container ${name} cannot start: ${shortenErrorMessage(warning.message ?? '')}`,

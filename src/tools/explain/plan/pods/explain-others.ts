@@ -4,14 +4,14 @@ import { controllerOf, uidOf } from '../../../../core/api/meta/object.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { explainLonePod } from '../explain-object.ts';
 import type { ClusterFacts } from '../facts.ts';
-import { workloadKeyOf, workloadKeysOf } from './owned-pods.ts';
+import { owningWorkloadKeyOf, workloadKeysOf } from './owned-pods.ts';
 import type { DerivedExplanation } from '../reason.ts';
 
 /** Explains one pod per owner, because the others usually have the same reason. */
 export function explainOtherPods(facts: ClusterFacts): DerivedExplanation[] {
   const known = workloadKeysOf(facts);
   const groups = new Map<string, Pod[]>();
-  for (const pod of facts.pods.filter((one) => !known.has(workloadKeyOf(one)))) {
+  for (const pod of facts.pods.filter((one) => !known.has(owningWorkloadKeyOf(one)))) {
     const owner = controllerOf(pod)?.uid ?? uidOf(pod);
     groups.set(owner, [...(groups.get(owner) ?? []), pod]);
   }

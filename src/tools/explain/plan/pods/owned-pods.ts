@@ -12,7 +12,7 @@ import type { ClusterFacts } from '../facts.ts';
 import { reasonAbout, type Reason } from '../reason.ts';
 
 /** Derives the Deployment from the ReplicaSet's name, so that ReplicaSets need not be read. */
-export function workloadKeyOf(pod: Pod): string {
+export function owningWorkloadKeyOf(pod: Pod): string {
   const owner = controllerOf(pod);
   const suffix = `-${pod.metadata.labels?.[HASH_LABEL]}`;
   const isOfDeployment = owner?.kind === 'ReplicaSet' && owner.name.endsWith(suffix);
@@ -37,7 +37,7 @@ export function podsOf(workload: KubernetesObject, { pods }: ClusterFacts): read
     index = new Map();
     indexes.set(pods, index);
     for (const pod of pods) {
-      const key = workloadKeyOf(pod);
+      const key = owningWorkloadKeyOf(pod);
       const others = index.get(key);
       if (others) others.push(pod);
       else index.set(key, [pod]);

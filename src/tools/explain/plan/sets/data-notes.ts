@@ -14,14 +14,14 @@ import { truncatedListText } from '../reason.ts';
 import { setWithRunningSpec } from '../../../../core/api/ordinal/running-spec.ts';
 import { snapshotOf } from './engine-view.ts';
 import { laterSet } from './planned-set.ts';
-import { membersOf } from '../../../../statefulset/controller/plan/observed-set.ts';
+import { memberPodsOf } from '../../../../statefulset/controller/plan/observed-set.ts';
 import { notesOnDataOutside } from '../volumes/data-outside.ts';
 import { notesOnClaimEdits } from '../volumes/claim-edit-notes.ts';
 
 export function notesOnData(set: AnySet, facts: ClusterFacts): string[] {
   const running = setWithRunningSpec(set, facts);
   if (validationErrorsOf(running).length > 0) return [];
-  const outside = notesOnDataOutside(membersOf(set, facts.pods), facts);
+  const outside = notesOnDataOutside(memberPodsOf(set, facts.pods), facts);
   const unmounted = truncatedListText(unmountedClaimTemplates(running));
   const advice = 'Copy the data out of the pods before you add the mount.';
   return [

@@ -10,17 +10,20 @@ import { isFileSystemResizePending } from '../../../../statefulset/controller/pl
 import { leaderRecord } from '../../../../statefulset/controller/plan/leader/leader-record.ts';
 import { groupKeyOf } from '../../../../statefulset/controller/plan/rollout/group.ts';
 import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
-import { membersOf, revisionsOf } from '../../../../statefulset/controller/plan/observed-set.ts';
+import {
+  memberPodsOf,
+  snapshotRevisionsOf,
+} from '../../../../statefulset/controller/plan/observed-set.ts';
 import type { ClusterFacts } from '../facts.ts';
 
 /** The snapshot of the controller's next sync. */
 export function snapshotOf(set: AnySet, facts: ClusterFacts): Snapshot {
   const { nowMs, options, claims = [], nodes } = facts;
   const byName = new Map(claims.map((claim) => [nameOf(claim), claim]));
-  const pods = membersOf(set, facts.pods);
+  const pods = memberPodsOf(set, facts.pods);
   return {
     set,
-    revisions: revisionsOf(set, facts),
+    revisions: snapshotRevisionsOf(set, facts),
     pods,
     ...leaderOf(set, pods, nowMs),
     claim: (name) => byName.get(name),

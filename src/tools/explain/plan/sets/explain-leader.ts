@@ -3,7 +3,7 @@ import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { NO_LEADER } from '../../../../statefulset/controller/plan/leader/no-leader.ts';
-import { membersOf } from '../../../../statefulset/controller/plan/observed-set.ts';
+import { memberPodsOf } from '../../../../statefulset/controller/plan/observed-set.ts';
 import { multipleLeadersProblem } from '../../../../statefulset/controller/plan/rollout/conditions.ts';
 import { plainKubectl } from '../command.ts';
 import type { ClusterFacts } from '../facts.ts';
@@ -24,7 +24,7 @@ export function explainLeader(set: AnySet, facts: ClusterFacts): Reason | undefi
   const { message } = findCondition(status.conditions, NO_LEADER) ?? {};
   if (message === undefined) return undefined;
   const members = status.selector ? [`--selector=${status.selector}`] : [];
-  const { how, commands } = patroniFailoverStep(set, membersOf(set, facts.pods)) ?? {
+  const { how, commands } = patroniFailoverStep(set, memberPodsOf(set, facts.pods)) ?? {
     how: 'ask the database which member leads; if one does, make spec.leader.selector match its labels:',
     commands: [plainKubectl('get', 'pods', '-n', namespaceOf(set), ...members, '--show-labels')],
   };

@@ -3,7 +3,7 @@
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { claimsOf } from '../../../../statefulset/controller/plan/claim-changes.ts';
+import { claimsOfOrdinal } from '../../../../statefulset/controller/plan/claim-changes.ts';
 import { ordinalOf } from '../../../../statefulset/controller/plan/identity.ts';
 import {
   isLeaveCancelled,
@@ -86,7 +86,7 @@ export function explainOldData(pod: Pod, snapshot: Snapshot): Reason[] {
     !leftMembersWithClaims(snapshot).includes(ordinal)
   )
     return [];
-  const claims = claimsOf(snapshot, ordinal);
+  const claims = claimsOfOrdinal(snapshot, ordinal);
   const reason = makeReason('DataOfLeftMember', {
     message: `it has left the application's cluster earlier (hooks.leave), and has returned on its old data in PVC ${truncatedListText(claims.map(nameOf))}`,
     opens:

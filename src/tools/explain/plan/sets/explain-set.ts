@@ -21,7 +21,7 @@ import { plan } from '../../../../statefulset/controller/plan/plan.ts';
 import type { Plan, Snapshot, Wait } from '../../../../statefulset/controller/plan/snapshot.ts';
 import {
   nameCollisionsOf,
-  sharedClaims,
+  claimCollisionMessage,
 } from '../../../../statefulset/controller/plan/volumes/same-claims.ts';
 import { podWaitKey } from '../../../../statefulset/controller/plan/waits/waits.ts';
 import { quoted } from '../../../../core/base/pure/command.ts';
@@ -29,7 +29,7 @@ import { kubectl } from '../command.ts';
 import { notesOnReleasedVolumes } from '../volumes/deleted-claims.ts';
 import { setWithRunningSpec } from '../../../../core/api/ordinal/running-spec.ts';
 import { snapshotOf } from './engine-view.ts';
-import { membersOf } from '../../../../statefulset/controller/plan/observed-set.ts';
+import { memberPodsOf } from '../../../../statefulset/controller/plan/observed-set.ts';
 import { editedObjectOf } from './edited-object.ts';
 import { explainStop, notesOnStop, stoppedSummary } from './explain-stop.ts';
 import { notesOnBudgets } from './explain-budgets.ts';
@@ -216,14 +216,14 @@ function claimFaults(set: AnySet, { sets = [] }: ClusterFacts): string[] {
   return nameCollisionsOf(set).flatMap((collision) =>
     sets
       .filter((other) => nameOf(other) === collision.set)
-      .flatMap((other) => sharedClaims(set, collision, other) ?? []),
+      .flatMap((other) => claimCollisionMessage(set, collision, other) ?? []),
   );
 }
 
 /** The controller only repairs and scales a set whose last edit it has not accepted (OS-109). */
 function explainStalled(set: AnySet, stall: Stall, facts: ClusterFacts) {
   const removals = removalWaitsOfStalled(set, facts);
-  const reports = membersOf(set, facts.pods).map((pod): MemberReport => {
+  const reports = memberPodsOf(set, facts.pods).map((pod): MemberReport => {
     const ordinal = ordinalOf(pod);
     const ordinals = { first: ordinal, last: ordinal };
     const waits = [...explainPod(pod, facts), ...(removals.get(ordinal) ?? [])];

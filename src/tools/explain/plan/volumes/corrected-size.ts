@@ -8,9 +8,9 @@ import { memberClaims } from '../../../../core/api/ordinal/overrides.ts';
 import { setWithRunningSpec } from '../../../../core/api/ordinal/running-spec.ts';
 import { capacityOf as bytesOf } from '../../../../core/api/storage/volume-usage.ts';
 import {
-  capacityOf,
+  statusCapacityOf,
   isSmallerSize,
-  sizeOf,
+  requestedSizeOf,
 } from '../../../../statefulset/controller/plan/volumes/claim-size.ts';
 import { resizeCommand } from '../command.ts';
 import { newestWarning, type ClusterFacts } from '../facts.ts';
@@ -24,15 +24,17 @@ export function explainCorrectedSize(
   claim: PersistentVolumeClaim,
   facts: ClusterFacts,
 ): Reason | undefined {
-  const requested = sizeOf(claim);
-  const refusal = isSmallerSize(capacityOf(claim), requested) ? refusalOf(claim, facts) : undefined;
+  const requested = requestedSizeOf(claim);
+  const refusal = isSmallerSize(statusCapacityOf(claim), requested)
+    ? refusalOf(claim, facts)
+    : undefined;
   const wanted = refusal === undefined ? undefined : templateSizeOf(claim, facts);
   if (wanted === undefined) return undefined;
-  const size = isSmallerSize(capacityOf(claim), wanted) ? wanted : leastRequestOf(claim);
+  const size = isSmallerSize(statusCapacityOf(claim), wanted) ? wanted : leastRequestOf(claim);
   if (!isSmallerSize(size, requested)) return undefined;
   return makeReason('VolumeCannotGrow', {
     message: `PVC ${nameOf(claim)} still requests ${requested}, although its claim template has ${wanted}, and that expansion has failed: ${refusal}`,
-    opens: `lower the request, which the set never does. It must stay above the present ${capacityOf(claim)}:`,
+    opens: `lower the request, which the set never does. It must stay above the present ${statusCapacityOf(claim)}:`,
     commands: [resizeCommand(claim, size)],
   });
 }
@@ -62,8 +64,8 @@ function templateSizeOf(claim: PersistentVolumeClaim, facts: ClusterFacts): stri
     if (!template) continue;
     // With volumeGrowth, the set itself raises requests above a template that it has outgrown.
     const isOutgrown =
-      set.spec?.volumeGrowth && !isSmallerSize(capacityOf(claim), sizeOf(template));
-    return isOutgrown ? undefined : sizeOf(template);
+      set.spec?.volumeGrowth && !isSmallerSize(statusCapacityOf(claim), requestedSizeOf(template));
+    return isOutgrown ? undefined : requestedSizeOf(template);
   }
   return undefined;
 }

@@ -15,9 +15,9 @@ import { canGrow } from '../forecast/workarounds.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
 import { containerStatusesOf } from '../../../../core/workload/plan/working-pods.ts';
 import {
-  capacityOf,
+  statusCapacityOf,
   isSmallerSize,
-  sizeOf,
+  requestedSizeOf,
 } from '../../../../statefulset/controller/plan/volumes/claim-size.ts';
 
 const MIB = 2 ** 20;
@@ -143,7 +143,7 @@ function explainUnmeasuredClaim(pod: Pod, facts: ClusterFacts): Reason[] {
  * expansion could not be taken back.
  */
 function mayHaveGrownSinceCrash(claim: PersistentVolumeClaim, pod: Pod): boolean {
-  if (isSmallerSize(capacityOf(claim), sizeOf(claim))) return false;
+  if (isSmallerSize(statusCapacityOf(claim), requestedSizeOf(claim))) return false;
   const writes = (claim.metadata.managedFields ?? [])
     .filter(({ subresource }) => subresource === 'status')
     .flatMap(({ time }) => parseTime(time) ?? []);

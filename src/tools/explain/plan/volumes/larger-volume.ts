@@ -17,9 +17,9 @@ import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { isLeftByMigration } from '../../../../statefulset/controller/plan/claims.ts';
 import { isFlapping } from '../../../../statefulset/controller/plan/rollout/pod-health.ts';
 import {
-  capacityOf,
+  statusCapacityOf,
   isSmallerSize,
-  sizeOf,
+  requestedSizeOf,
 } from '../../../../statefulset/controller/plan/volumes/claim-size.ts';
 import { applyCommand, kubectl, objectArguments, patchCommand, retainCommand } from '../command.ts';
 import type { ClusterFacts } from '../facts.ts';
@@ -28,7 +28,7 @@ import { setWithRunningSpec } from '../../../../core/api/ordinal/running-spec.ts
 
 /** Twice the PVC's capacity, as a quantity. */
 export function doubledSize(claim: PersistentVolumeClaim): string {
-  const mib = Math.ceil((2 * parseQuantityToNumber(capacityOf(claim) ?? '0')) / 2 ** 20);
+  const mib = Math.ceil((2 * parseQuantityToNumber(statusCapacityOf(claim) ?? '0')) / 2 ** 20);
   return mib % 1024 === 0 ? `${mib / 1024}Gi` : `${mib}Mi`;
 }
 
@@ -44,7 +44,7 @@ export function largerVolumeSteps(claim: PersistentVolumeClaim, facts: ClusterFa
   const ordinal = Number(parts.ordinal);
   const running = setWithRunningSpec(set, facts);
   const template = memberClaims(running, ordinal).find((one) => nameOf(one) === parts.template);
-  const isLarger = isSmallerSize(capacityOf(claim), sizeOf(template ?? {}));
+  const isLarger = isSmallerSize(statusCapacityOf(claim), requestedSizeOf(template ?? {}));
   const isMigrating = template && isLeftByMigration(running, claim, template);
   const folder = `./backup-of-${nameOf(claim)}/`;
   const volumeName = claim.spec?.volumeName ?? '';

@@ -5,7 +5,7 @@ import { listText } from '../object-names.ts';
 import type { RenderedApplicationPair } from './pairs.ts';
 import type { RenderedApplication, ValuesSource } from './rendered-application.ts';
 import { objectsWithData, type SettingCheck } from './settings/setting-check.ts';
-import { titleOf } from './tools.ts';
+import { declarationTitleOf } from './tools.ts';
 
 type Sources = readonly ValuesSource[];
 
@@ -48,7 +48,7 @@ export const unreadValuesCheck: SettingCheck = ({ old, next }) => {
   if (lost.length > 0) {
     return {
       ...finding,
-      message: `The repository no longer has ${namesOf(lost)}, from which ${titleOf(next)} takes values. These values were not examined, and the release fails if the cluster lacks them.`,
+      message: `The repository no longer has ${namesOf(lost)}, from which ${declarationTitleOf(next)} takes values. These values were not examined, and the release fails if the cluster lacks them.`,
       how: 'Make the name in valuesFrom match again, or make sure that something else creates the object. A generator of kustomize appends a hash to the name, unless it has disableNameSuffixHash.',
     };
   }
@@ -64,7 +64,7 @@ export const unreadValuesCheck: SettingCheck = ({ old, next }) => {
   if (changed.length === 0) return undefined;
   return {
     ...finding,
-    message: `Values of ${titleOf(next)} that lint cannot read have changed, in ${namesOf(changed)}. Their effect was not examined.`,
+    message: `Values of ${declarationTitleOf(next)} that lint cannot read have changed, in ${namesOf(changed)}. Their effect was not examined.`,
     how: 'Check that they change no version, name or storage setting. Keep those settings apart from the passwords and unencrypted, so that lint can examine them.',
   };
 };

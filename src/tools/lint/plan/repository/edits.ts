@@ -15,7 +15,7 @@ import {
 } from './places.ts';
 import type { Removal } from './removals.ts';
 import type { SourceLocation, RenderedApplication } from './rendered-application.ts';
-import { applyingToolOf, titleOf } from './tools.ts';
+import { applyingToolOf, declarationTitleOf } from './tools.ts';
 
 export interface Edit {
   /** One or more whole sentences. */
@@ -116,7 +116,7 @@ function sparing(application: RenderedApplication): Edit | undefined {
     HelmRelease: 'set spec.suspend to true',
   };
   const setting = settings[generator?.kind ?? ''] ?? settings[declaration?.kind ?? ''];
-  const how = `Or, to keep all objects of ${titleOf(application)}, let that first commit ${setting}.`;
+  const how = `Or, to keep all objects of ${declarationTitleOf(application)}, let that first commit ${setting}.`;
   return setting === undefined ? undefined : { how, place: declarationLocation(application) };
 }
 

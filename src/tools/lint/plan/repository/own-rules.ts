@@ -8,7 +8,7 @@ import { owningDatabasesOf, unretainedClaimsOf } from '../rules/pvc-deleted-on-u
 import type { OwnerOf } from './finding-context.ts';
 import { keepAnnotationOf, versionAdviceOf } from './edits.ts';
 import type { RenderedApplication } from './rendered-application.ts';
-import { fateOnDeletion, fateOnUninstall, applyingToolOf, titleOf } from './tools.ts';
+import { fateOnDeletion, fateOnUninstall, applyingToolOf, declarationTitleOf } from './tools.ts';
 
 /** Finds the PVCs that are deleted with their application. */
 export const deletedWithApplication =
@@ -35,7 +35,7 @@ function problemOf(
   const engine = applyingToolOf(application);
   const fate = engine === 'helm' ? fateOnUninstall(object) : fateOnDeletion(object, application);
   if (engine === 'kubectl' || fate.is === 'kept') return undefined;
-  const title = titleOf(application);
+  const title = declarationTitleOf(application);
   const event = remediatesByUninstalling(application.declaration)
     ? `Any failed upgrade makes Flux uninstall ${title}, which`
     : `${application.declaration ? 'Removing or renaming' : 'Uninstalling'} ${title}`;

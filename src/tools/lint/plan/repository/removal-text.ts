@@ -4,17 +4,18 @@ import { shortKindOf } from '../deletions.ts';
 import { prunesAutomatically } from '../effect/argo-cd.ts';
 import { fluxPrunes } from '../effect/flux.ts';
 import type { Removal } from './removals.ts';
-import { titleOf, toolNameOf } from './tools.ts';
+import { declarationTitleOf, toolNameOf } from './tools.ts';
 
 /** A sentence without its full stop, which ends with "deletes it". */
 export function removalText(removal: Removal): string {
   const { object, pair, reason, newOwner } = removal;
   const { application } = pair;
   const noun = shortKindOf(object);
-  const title = titleOf(application);
+  const title = declarationTitleOf(application);
   const tool = toolNameOf(application);
   const moves =
-    newOwner && `This ${noun} moves to ${titleOf(newOwner.application)}, which may come too late. `;
+    newOwner &&
+    `This ${noun} moves to ${declarationTitleOf(newOwner.application)}, which may come too late. `;
   switch (reason.is) {
     case 'pruned':
       return newOwner
@@ -35,12 +36,12 @@ const capitalized = (text: string) => `${text.charAt(0).toUpperCase()}${text.sli
 
 function endingText({ pair, reason }: Removal): string {
   const { application, old, next } = pair;
-  const title = titleOf(application);
+  const title = declarationTitleOf(application);
   const through = reason.is === 'ended' ? reason.through : undefined;
   if (through?.reason.is === 'ended') return `${endingText(through)}, and with it ${title}`;
   if (through?.pair === pair) return `${title} no longer declares itself, so it is pruned`;
   if (through && next) {
-    return `the change takes ${title} from ${titleOf(through.pair.application)}, which deletes it`;
+    return `the change takes ${title} from ${declarationTitleOf(through.pair.application)}, which deletes it`;
   }
   return old?.generator && !through
     ? `the ${old.generator.kind} ${nameOf(old.generator)} no longer generates ${title}, and deletes it`

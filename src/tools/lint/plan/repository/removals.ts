@@ -9,7 +9,13 @@ import { targetChangeOf, type TargetChange } from '../effect/flux.ts';
 import { identityOf } from '../object-names.ts';
 import { upgradedObjects, type RenderedApplicationPair } from './pairs.ts';
 import type { RenderedApplication } from './rendered-application.ts';
-import { applyingToolOf, fateOnDeletion, fateOnPrune, fateOnUninstall, titleOf } from './tools.ts';
+import {
+  applyingToolOf,
+  fateOnDeletion,
+  fateOnPrune,
+  fateOnUninstall,
+  declarationTitleOf,
+} from './tools.ts';
 
 export type RemovalReason =
   /** The object is no longer a part of the application. */
@@ -107,7 +113,7 @@ export class Removals {
     const sharer = others.find((one) => isNear(one) && !newOwners.includes(one));
     // Argo CD and Flux delete only what has their own mark of ownership, but Helm does not check.
     if (sharer && /argocd|flux/.test(applyingToolOf(old))) {
-      const condition = `unless ${titleOf(sharer.application)}, which has it too, was the last to apply it`;
+      const condition = `unless ${declarationTitleOf(sharer.application)}, which has it too, was the last to apply it`;
       return { ...removal, condition: removal.condition ?? condition };
     }
     const newOwner = newOwners.find(isNear);

@@ -31,7 +31,7 @@ export const toolNameOf = ({ deployer }: RenderedApplication) =>
   ];
 
 /** `the HelmRelease shop/db`. */
-export function titleOf({ deployer, declaration, name }: RenderedApplication): string {
+export function declarationTitleOf({ deployer, declaration, name }: RenderedApplication): string {
   return `the ${declaration?.kind ?? (deployer === 'helmfile' ? 'release' : 'application')} ${name}`;
 }
 

@@ -11,7 +11,7 @@ export interface HistoryStep {
 export const HISTORY_COMMITS_MAX = 200;
 
 /** The newest comes first. A merge is one step, because its other commits were never deployed. */
-export async function historyOf(commit: string, git: Git): Promise<HistoryStep[]> {
+export async function gitHistoryOf(commit: string, git: Git): Promise<HistoryStep[]> {
   const options = ['--first-parent', '-m', '--name-only', '--no-renames', '--no-show-signature'];
   const format = ['--format=%x01%P', '-z', `--max-count=${HISTORY_COMMITS_MAX}`];
   const log = await runGit(['log', ...options, ...format, commit, '--'], git);

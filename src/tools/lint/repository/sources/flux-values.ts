@@ -11,7 +11,7 @@ import { jsonValueAt, mappingAt, mappingsAt, mergeHelmValues, textAt } from '../
 import { readMapping } from '../render/assemble-chart.ts';
 import {
   dataOf,
-  isEncrypted,
+  isSopsEncrypted,
   placeholderFor,
   valuesSourceOf,
   withoutCiphertext,
@@ -56,7 +56,9 @@ export async function valuesOf(declaration: KubernetesObject, scope: RenderScope
       sources.push({ name: where, placeholders: [text ?? where], isExternal: !source });
     } else {
       const layer = readMapping(`${key} of ${where}`, text);
-      const plain = isEncrypted(layer) ? withoutCiphertext(layer, where, scope.workspace) : layer;
+      const plain = isSopsEncrypted(layer)
+        ? withoutCiphertext(layer, where, scope.workspace)
+        : layer;
       values = mergeHelmValues(values, plain);
       sources.push(valuesSourceOf(where, plain));
     }

@@ -7,7 +7,7 @@ import { isDeployerResource } from '../finding-context.ts';
 import type { RenderedApplicationPair } from '../pairs.ts';
 import { changesOf, declarationLocation } from '../places.ts';
 import type { RenderedApplication } from '../rendered-application.ts';
-import { fateOnPrune, titleOf, toolNameOf } from '../tools.ts';
+import { fateOnPrune, declarationTitleOf, toolNameOf } from '../tools.ts';
 import { objectsWithData, type SettingCheck } from './setting-check.ts';
 
 export function declaredTwice(pairs: readonly RenderedApplicationPair[]): SettingCheck {
@@ -19,7 +19,7 @@ export function declaredTwice(pairs: readonly RenderedApplicationPair[]): Settin
     // The same manifest is no duplicate. It may be rendered twice, for example by a bootstrap and
     // by the application that takes over from it.
     if (jsonEqual(where, declarationLocation(next))) return undefined;
-    const twice = `The repository also declares ${titleOf(next)} ${where ? `at ${where.file}:${where.line}` : 'elsewhere'}, with other content.`;
+    const twice = `The repository also declares ${declarationTitleOf(next)} ${where ? `at ${where.file}:${where.line}` : 'elsewhere'}, with other content.`;
     const finding = { object: next.declaration, how: 'Give the new one a name of its own.' };
     const warning = { ...finding, rule: 'upgrade-rejected', severity: 'warning' } as const;
     if (next.generator && present.generator) {
@@ -60,7 +60,7 @@ export const shadowedDeclaration: SettingCheck = (pair) => {
     rule: 'upgrade-rejected',
     severity: isReplaced ? 'error' : 'warning',
     object,
-    message: `This ${object.kind} is declared twice in ${titleOf(next)}, so ${isReplaced ? 'the new declaration replaces the present one' : 'only one of the two is deployed'}.`,
+    message: `This ${object.kind} is declared twice in ${declarationTitleOf(next)}, so ${isReplaced ? 'the new declaration replaces the present one' : 'only one of the two is deployed'}.`,
     how: 'Give the new one a name of its own.',
     place: changesOf(pair).find(({ text }) => text.includes(nameOf(object))),
   };

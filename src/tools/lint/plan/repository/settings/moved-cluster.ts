@@ -4,18 +4,20 @@ import type { RenderedApplicationPair } from '../pairs.ts';
 import { changesOf } from '../places.ts';
 import type { RenderedApplication } from '../rendered-application.ts';
 import { objectsWithData, type SettingCheck } from './setting-check.ts';
-import { titleOf } from '../tools.ts';
+import { declarationTitleOf } from '../tools.ts';
 import { containsPlaceholder } from '../unknown-values.ts';
 
 export function movedClusterCheck(pairs: readonly RenderedApplicationPair[]): SettingCheck {
   // If the cluster is part of the `id`, a moved application appears as one removal and one
   // addition.
   const removed = new Map(
-    pairs.flatMap(({ old, next }) => (old && !next ? [[titleOf(old), old] as const] : [])),
+    pairs.flatMap(({ old, next }) =>
+      old && !next ? [[declarationTitleOf(old), old] as const] : [],
+    ),
   );
   return (pair) => {
     const { next } = pair;
-    const old = next && (pair.old ?? removed.get(titleOf(next)));
+    const old = next && (pair.old ?? removed.get(declarationTitleOf(next)));
     if (!old || !next || addressOf(old) === addressOf(next)) return undefined;
     const left = objectsWithData(old);
     const [object] = objectsWithData(next);
@@ -29,7 +31,7 @@ export function movedClusterCheck(pairs: readonly RenderedApplicationPair[]): Se
       rule: 'data-left-behind',
       severity: isCertain ? 'error' : 'warning',
       object,
-      message: `The destination of ${titleOf(next)} changes from ${clusterText(old)} to ${clusterText(next)}. ${isCertain ? 'So' : 'Unless both are the same cluster,'} ${outcome}.`,
+      message: `The destination of ${declarationTitleOf(next)} changes from ${clusterText(old)} to ${clusterText(next)}. ${isCertain ? 'So' : 'Unless both are the same cluster,'} ${outcome}.`,
       how: 'Keep the destination, or copy the data with ordinal backup and ordinal restore. If the data is already there, accept this finding.',
       place: line,
     };

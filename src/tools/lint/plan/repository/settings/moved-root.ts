@@ -6,7 +6,7 @@ import { fieldOf } from '../../effect/fields.ts';
 import { fluxPrunes } from '../../effect/flux.ts';
 import { identityOf } from '../../object-names.ts';
 import type { RenderedApplication } from '../rendered-application.ts';
-import { titleOf, toolNameOf } from '../tools.ts';
+import { declarationTitleOf, toolNameOf } from '../tools.ts';
 import type { SettingCheck } from './setting-check.ts';
 
 export const movedRootCheck: SettingCheck = ({ old, next }) => {
@@ -28,8 +28,8 @@ export const movedRootCheck: SettingCheck = ({ old, next }) => {
     rule: prunes ? 'pvc-deleted' : 'upgrade-rejected',
     severity: prunes ? 'error' : 'warning',
     object: next.declaration,
-    message: `${toolNameOf(next)} goes on reading ${from}, so it never sees the new path of ${titleOf(next)}, which declares itself. ${effect}`,
-    how: `Before you merge this change, stop the automatic syncs of ${titleOf(next)}. Afterwards, apply its new declaration with kubectl.`,
+    message: `${toolNameOf(next)} goes on reading ${from}, so it never sees the new path of ${declarationTitleOf(next)}, which declares itself. ${effect}`,
+    how: `Before you merge this change, stop the automatic syncs of ${declarationTitleOf(next)}. Afterwards, apply its new declaration with kubectl.`,
   };
 };
 

@@ -5,7 +5,7 @@ import { argoFateOnPrune } from '../../../../owners/plan/deployers.ts';
 import { prunesAutomatically } from '../../effect/argo-cd.ts';
 import { changesOf } from '../places.ts';
 import type { SettingCheck } from './setting-check.ts';
-import { titleOf } from '../tools.ts';
+import { declarationTitleOf } from '../tools.ts';
 
 const UNMARKED = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: {} };
 
@@ -26,7 +26,7 @@ export const pruningSwitchedOn: SettingCheck = (pair) => {
     rule: 'pvc-deleted',
     severity: 'warning',
     object: next.declaration,
-    message: `The change switches automatic pruning on for ${titleOf(next)}. Argo CD will now delete the objects that were removed from it earlier and are still in the cluster, including PVCs.`,
+    message: `The change switches automatic pruning on for ${declarationTitleOf(next)}. Argo CD will now delete the objects that were removed from it earlier and are still in the cluster, including PVCs.`,
     how: 'Before you merge this change, look in Argo CD for resources that require pruning. Put those that you still need back into the repository.',
     place: line,
   };

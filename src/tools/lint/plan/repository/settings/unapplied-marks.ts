@@ -6,7 +6,7 @@ import { isNeverUpdated, isSuspended } from '../../effect/flux.ts';
 import { kindAndNameOf, listText } from '../../object-names.ts';
 import type { RenderedApplicationPair } from '../pairs.ts';
 import { declarationLocation, documentOf } from '../places.ts';
-import { applyingToolOf, titleOf } from '../tools.ts';
+import { applyingToolOf, declarationTitleOf } from '../tools.ts';
 import { newlyProtectedObjects, unprotectedText } from './newly-kept.ts';
 import type { SettingCheck } from './setting-check.ts';
 
@@ -21,7 +21,7 @@ export const unappliedProtectionCheck: SettingCheck = (pair) => {
     return {
       ...finding,
       object: first,
-      message: `Flux does not apply this change, because ${titleOf(suspended)} is suspended. ${unprotectedText(marked)}`,
+      message: `Flux does not apply this change, because ${declarationTitleOf(suspended)} is suspended. ${unprotectedText(marked)}`,
       how: 'Remove spec.suspend in this change. Or make the same edit in the cluster with kubectl, and accept this finding.',
       place: declarationLocation(suspended),
     };

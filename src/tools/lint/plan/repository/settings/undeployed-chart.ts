@@ -4,7 +4,7 @@ import { linesOf } from '../changed-lines.ts';
 import { changesKnownValues } from '../changed-values.ts';
 import type { RenderedApplicationPair } from '../pairs.ts';
 import { changesOf, filesOf } from '../places.ts';
-import { titleOf } from '../tools.ts';
+import { declarationTitleOf } from '../tools.ts';
 import { newlyProtectedObjects, unprotectedText } from './newly-kept.ts';
 import type { SettingCheck } from './setting-check.ts';
 
@@ -27,7 +27,7 @@ export const undeployedChart: SettingCheck = (pair) => {
     rule: 'upgrade-rejected',
     severity: marked.length > 0 ? 'error' : 'warning',
     object: next.declaration,
-    message: `The chart of ${titleOf(next)} changes, but its version stays ${to.version}, so Flux does not deploy the edit.${danger}`,
+    message: `The chart of ${declarationTitleOf(next)} changes, but its version stays ${to.version}, so Flux does not deploy the edit.${danger}`,
     how: "Raise the chart's version in this change, or set reconcileStrategy to Revision beside the chart's sourceRef.",
     place: { file: to.file, line: Math.max(index, 0) + 1 },
   };
