@@ -11,7 +11,7 @@ import {
 import {
   releaseHold,
   releaseNamespaces,
-  sparedText,
+  stillBackedUpText,
 } from '../../tools/backup/retention/release-hold.ts';
 import { openLocation } from '../../tools/backup/storage/open-location.ts';
 import { printJson, printUntrusted as print, type OutputOption } from '../print-untrusted.ts';
@@ -68,7 +68,7 @@ export async function releaseHeldBackup(
   const location = await openLocation(from, process.env);
   if (namespace && (location.backup === undefined || isPattern(namespace))) {
     const { backups, namespaces, spared } = await releaseNamespaces(location, namespace);
-    if (spared.length > 0) warn(sparedText(spared));
+    if (spared.length > 0) warn(stillBackedUpText(spared));
     if (output === 'json') return printJson({ backups, namespaces, spared });
     return print(
       `released ${countWithNoun(backups.length, 'backup')} for ${abbreviatedList(namespaces)}; --keep may now delete those that no other namespace holds\n`,

@@ -125,7 +125,7 @@ export async function beginMove(
   }
   for (const remark of [...doubts, ...moveWarningsOf(survey)]) options.warn(remark);
   await createTargetObjects(route, survey, options.warn);
-  const away = await makeTwin(route, survey, options);
+  const away = await ensureTargetSet(route, survey, options);
   const record: MoveRecord = {
     to: to.name,
     awayUid: uidOf(away),
@@ -146,32 +146,35 @@ export async function beginMove(
   return true;
 }
 
-async function makeTwin(
+async function ensureTargetSet(
   { to, name }: MoveEndpoints,
   survey: PreMoveState,
   settings: MoveSettings,
 ): Promise<AnySet> {
   const { set } = survey.source;
   const shape = specForRunning(set.kind, overriddenFieldsOf(set), []);
-  let twin = survey.target.set;
-  if (twin) {
-    const mark = isPlaceholderFor(twin, set)
-      ? annotationOf(twin, PLACEHOLDER_FOR_ANNOTATION)!
+  let targetSet = survey.target.set;
+  if (targetSet) {
+    const mark = isPlaceholderFor(targetSet, set)
+      ? annotationOf(targetSet, PLACEHOLDER_FOR_ANNOTATION)!
       : uidOf(set);
     const annotations = { [PLACEHOLDER_FOR_ANNOTATION]: mark };
-    const spec = { ...overriddenFieldsPatch(twin, shape), ...schedulingGatePatch(twin, false) };
-    twin = await changeSet(to, twin, { annotations, spec });
+    const spec = {
+      ...overriddenFieldsPatch(targetSet, shape),
+      ...schedulingGatePatch(targetSet, false),
+    };
+    targetSet = await changeSet(to, targetSet, { annotations, spec });
   } else {
     const classes = { known: survey.target.classes, chosen: settings.storageClass };
     const [plain] = portableObjectsOf([set]) as [AnySet];
     const { metadata: all, ...rest } = emptyTargetSet(set, plain, classes);
     const { uid: _uid, ownerReferences: _owners, managedFields, ...metadata } = all;
-    twin = await setClientOf(to, name).create({ ...rest, metadata });
+    targetSet = await setClientOf(to, name).create({ ...rest, metadata });
     // `managedFields` needs a separate write, because it is not stored verbatim on creation.
     const body = { metadata: { managedFields } };
-    if (managedFields) await patchSet(to, twin, { body });
+    if (managedFields) await patchSet(to, targetSet, { body });
   }
-  if (isPlaceholderFor(twin, set) && hasOverriddenFields(twin, shape)) return twin;
+  if (isPlaceholderFor(targetSet, set) && hasOverriddenFields(targetSet, shape)) return targetSet;
   throw new OrdinalError(
     'ORD_MOVE_REFUSED',
     `${to.name} did not store ${nameOf(set)} as it was sent`,

@@ -79,7 +79,7 @@ export function snapshotRevisionsOf(
 ): Snapshot['revisions'] {
   const collisionCount = set.status?.collisionCount ?? 0;
   if (!revisions) {
-    const named = (name = '') => ({ ...nameless(set), metadata: { name } });
+    const named = (name = '') => ({ ...unnamedRevision(set), metadata: { name } });
     const { currentRevision, updateRevision } = set.status ?? {};
     return { current: named(currentRevision), update: named(updateRevision), collisionCount };
   }
@@ -120,7 +120,7 @@ function decidedRevision(
   return decision.type === 'create' ? decision.candidate : decision.revision;
 }
 
-const nameless = (set: AnySet): ControllerRevision => ({
+const unnamedRevision = (set: AnySet): ControllerRevision => ({
   apiVersion: 'apps/v1',
   kind: 'ControllerRevision',
   metadata: {},

@@ -53,7 +53,7 @@ export async function obstacleToStop(
     return reasonsAgainstStop(facts, ['no-node', 'missing-config', 'unproven-template'])[0];
   };
   const waiting = { signal: work.signal, timeoutMs: Math.min(timeoutOf(work), UNREADY_MS_MAX) };
-  return (await poll(ask, (reason) => !reason?.mayPass, waiting)).last;
+  return (await poll(ask, (reason) => !reason?.isTransient, waiting)).last;
 }
 
 /** Thrown for a pod that changes its files, and could not start again after a copy. */

@@ -66,13 +66,13 @@ export async function backUpClaims(
   const onCutShort: NamespaceBackup['onCutShort'] = (claims, reason) => {
     for (const claim of claims) leaveOut(claim, { reason, isCutShort: true });
   };
-  const mayPass = new Set<PersistentVolumeClaim>();
+  const retryable = new Set<PersistentVolumeClaim>();
   const onFailure: OnFailure = (claims, error) => {
     work.signal.throwIfAborted();
     if (!continuesAfterFailure || !concernsVolume(error)) throw error;
     const action = error instanceof OrdinalError && error.action ? ` (${error.action})` : '';
     for (const claim of claims) leaveOut(claim, { reason: errorMessage(error) + action });
-    if (!isLasting(error)) for (const claim of claims) mayPass.add(claim);
+    if (!isPermanent(error)) for (const claim of claims) retryable.add(claim);
   };
   const readable: PersistentVolumeClaim[] = [];
   const mayHaveClaims = (one: KubernetesObject) => isClaim(one) || !!podTemplateOf(one);
@@ -105,7 +105,10 @@ export async function backUpClaims(
   };
   for (const claims of byNamespace(readable)) await copy(claims);
   for (const claims of byNamespace(readable)) {
-    const again = claimsOfSameApplications([...mayPass], claimUsers(claims, { objects, pods: [] }));
+    const again = claimsOfSameApplications(
+      [...retryable],
+      claimUsers(claims, { objects, pods: [] }),
+    );
     if (again.length === 0) continue;
     for (const key of again.map(keyOf)) {
       if (missing.has(key)) work.warn(`trying PVC ${key} again: ${missing.get(key)?.reason}`);
@@ -152,7 +155,7 @@ async function dropUnconfirmed(
  * True if the failed volume must not be retried. This includes a failed hook, because running it
  * twice may be unsafe.
  */
-const isLasting = (error: unknown) =>
+const isPermanent = (error: unknown) =>
   error instanceof OrdinalError &&
   (error.code === 'ORD_BACKUP_HOOK' ||
     error instanceof CannotRestart ||

@@ -105,9 +105,10 @@ function warningOf(title: string, users: readonly CopiedUser[]): string {
   const names = users.flatMap(({ claims }) => claims.map(nameOf)).toSorted();
   const claims = `${names.length > 1 ? 'PVCs' : 'PVC'} ${abbreviatedList(names)}`;
   const text = `warning: ${claims} of ${title} ${names.length > 1 ? 'are' : 'is'} empty, so the data may be elsewhere, such as in the container, where no backup has it`;
-  const spared = users.find(({ method }) => method === 'empty');
-  if (!spared) return text;
+  const notStopped = users.find(({ method }) => method === 'empty');
+  if (!notStopped) return text;
   const kept = `${text}. A pod with empty PVCs is not stopped`;
-  if (!mayWriteOnStop({ ...spared, isAccepted: true }) || hasServerOutside(spared)) return kept;
+  if (!mayWriteOnStop({ ...notStopped, isAccepted: true }) || hasServerOutside(notStopped))
+    return kept;
   return `${kept}. If the program writes its files only when it stops, have it stopped with the annotation ${ACCEPT_DATA_OUTSIDE} on ${title}, whose value is your reason`;
 }

@@ -52,7 +52,7 @@ const MISCONFIGURED = /snapshot ?class|CSI PersistentVolumeSource/i;
  * How long a snapshot may stay without a status before the cluster is assumed to have no snapshot
  * controller. A controller normally responds within seconds.
  */
-const UNHEARD_MS = 60_000;
+const NO_STATUS_MS = 60_000;
 
 export const WITHOUT_SNAPSHOTS_ADVICE =
   'use --without-snapshots, which stops one member at a time to copy its volumes';
@@ -203,7 +203,7 @@ async function awaitAll(
     const read = async () => await client.resource(volumeSnapshots).get(name);
     const awaited = { source: `PVC ${keyOf(claim)}`, claim, isCutEnough: wanted.isCutEnough };
     try {
-      ready.push({ ...one, snapshot: await untilReady(read, awaited, work) });
+      ready.push({ ...one, snapshot: await awaitReadyToUse(read, awaited, work) });
     } catch (error) {
       wanted.onFailure([claim], error);
     }
@@ -246,14 +246,14 @@ async function snapshotsOfGroup(
   const namespace = namespaceOf(group);
   const read = async () =>
     await client.resource(volumeGroupSnapshots).get({ namespace, name: nameOf(group) });
-  await untilReady(read, { source: `group ${keyOf(group)}`, claim: claims[0]! }, work);
+  await awaitReadyToUse(read, { source: `group ${keyOf(group)}`, claim: claims[0]! }, work);
   const { items } = await client.resource(volumeSnapshots).list({ namespace });
   return items.filter(({ metadata: { ownerReferences = [] } }) =>
     ownerReferences.some(({ uid }) => uid === uidOf(group)),
   );
 }
 
-async function untilReady<T extends AnySnapshot>(
+async function awaitReadyToUse<T extends AnySnapshot>(
   read: () => Promise<T>,
   {
     source,
@@ -272,7 +272,7 @@ async function untilReady<T extends AnySnapshot>(
     const { status } = seen;
     if (status?.readyToUse || (isCutEnough && status?.creationTime)) return seen;
     const nowMs = monotonicMs(systemClock);
-    if (status === undefined && nowMs - beganMs > UNHEARD_MS) {
+    if (status === undefined && nowMs - beganMs > NO_STATUS_MS) {
       throw failure(source, 'no snapshot controller has handled the request');
     }
     message = status?.error?.message;

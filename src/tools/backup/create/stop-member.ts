@@ -135,7 +135,7 @@ export function stoppableMember(
       let wokenMs = monotonicMs(systemClock);
       const isBack = async () => {
         const pod = await read();
-        if (isRepelled(pod) && monotonicMs(systemClock) - wokenMs > WAKE_EVERY_MS) {
+        if (isBlockedByAntiAffinity(pod) && monotonicMs(systemClock) - wokenMs > WAKE_EVERY_MS) {
           await wakeSuccessor();
           wokenMs = monotonicMs(systemClock);
         }
@@ -175,7 +175,7 @@ export async function awaitOtherMembers(
     .names;
 }
 
-const isRepelled = (pod: Pod | undefined) =>
+const isBlockedByAntiAffinity = (pod: Pod | undefined) =>
   pod?.status?.conditions?.some(({ message }) => message?.includes('existing pods anti-affinity'));
 
 async function evict(

@@ -161,8 +161,8 @@ async function finish(
   const { draft, earlier } = output;
   const sums = withinLimit(SUMS_FILE, Buffer.from(formatSums(output.sums)));
   if (isCutShort(info) && draft.finishBeside) return await draft.finishBeside(sums);
-  for (const { before } of info.breaks ?? []) await draft.spare?.(before);
-  if (lacksDatabase && earlier && !isPartial(earlier.info)) await draft.spare?.(earlier.backup);
+  for (const { before } of info.breaks ?? []) await draft.preserve?.(before);
+  if (lacksDatabase && earlier && !isPartial(earlier.info)) await draft.preserve?.(earlier.backup);
   await draft.finish(sums);
 }
 

@@ -38,7 +38,7 @@ export function subjectObjects(
     case 'Helm release': {
       const records = near.filter((object) => isHelmRecordOf(object, name));
       const rendered = records.length > 0 ? near.filter((one) => isRenderedBy(one, name)) : [];
-      const own = new Set([...records, ...rendered.flatMap((one) => withBelongings(near, one))]);
+      const own = new Set([...records, ...rendered.flatMap((one) => withDependencies(near, one))]);
       return near.filter((object) => own.has(object));
     }
     default:
@@ -46,7 +46,7 @@ export function subjectObjects(
   }
 }
 
-function withBelongings(near: readonly KubernetesObject[], object: KubernetesObject) {
+function withDependencies(near: readonly KubernetesObject[], object: KubernetesObject) {
   const name = { kind: object.kind, namespace: namespaceOf(object), name: nameOf(object) };
   if (isSet(object)) return setObjects(near, name);
   const [[, template] = []] = namedPodTemplatesOf(object);

@@ -169,7 +169,7 @@ export interface RecoveryInstruction {
   readonly commands: readonly Command[];
 }
 
-const way = (how: string, args: readonly string[]): RecoveryInstruction => ({
+const instruction = (how: string, args: readonly string[]): RecoveryInstruction => ({
   how,
   commands: [{ program: 'ordinal', args }],
 });
@@ -184,12 +184,12 @@ export function finishOrUndoInstructions(
     ? `To finish an interrupted refresh, run it again, if ${refreshText(record, namespace)}:`
     : 'To finish an interrupted restore, run it again:';
   const forwards = record
-    ? way(how, restoreArguments(record, namespace))
+    ? instruction(how, restoreArguments(record, namespace))
     : {
         how: 'To finish an interrupted restore, run the same `ordinal restore` command again.',
         commands: [],
       };
-  return [forwards, wayBack(restore)];
+  return [forwards, undoInstruction(restore)];
 }
 
 function refreshText({ set, original, originalName }: RestoreRecord, namespace: string): string {
@@ -199,7 +199,7 @@ function refreshText({ set, original, originalName }: RestoreRecord, namespace: 
   return `namespace ${namespace} is meant to get the data of namespace ${original}${where}`;
 }
 
-function wayBack({
+function undoInstruction({
   data,
   record,
   namespace,
@@ -209,7 +209,7 @@ function wayBack({
 }: UnfinishedRestore): RecoveryInstruction {
   if (data === 'untouched') {
     const args = ['restore', '--abort', ...(record ? [record.set] : []), '-n', namespace];
-    return way('To call it off, and start the application with its present data:', args);
+    return instruction('To call it off, and start the application with its present data:', args);
   }
   if (data === 'missing') {
     const release = (pod: Pod) =>
@@ -234,7 +234,7 @@ function wayBack({
   }
   const source = replacedDataOf(claims);
   if (record && source)
-    return way(
+    return instruction(
       'To return to the data that it has replaced:',
       undoArguments(record, source, namespace),
     );

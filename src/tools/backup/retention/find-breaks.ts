@@ -221,7 +221,7 @@ function compare(
   });
   if (isOfNeighbour(baseline, pairs, history)) return [];
   const found = { before: baseline.name, after: name, group };
-  if (pairs.length === 0) return whenGone(found, baseline, info);
+  if (pairs.length === 0) return breakOfDeletedGroup(found, baseline, info);
   const losses = pairs.flatMap(({ loss }) => loss ?? []);
   if (losses.length === 0) return [];
   // A member that lost its data earlier counts as a survivor again once it has caught up with the
@@ -318,7 +318,7 @@ const existedAt = (createdMs: number, backup: string) => createdMs + 1000 <= tim
  * Returns the break for a group of which no PVC is left. The break is total if the group's workload
  * now has a new PVC under another name.
  */
-function whenGone(
+function breakOfDeletedGroup(
   found: Pick<HistoryBreak, 'before' | 'after' | 'group'>,
   baseline: Recorded,
   info: BackupInfo,

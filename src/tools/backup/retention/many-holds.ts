@@ -27,7 +27,7 @@ function departureTest(all: readonly DescribedBackup[]): (namespace: string) => 
 }
 
 /**
- * The namespaces for which each backup is to be released. A pattern spares the namespaces that are
+ * The namespaces for which each backup is to be released. A pattern skips the namespaces that are
  * still backed up, because their holds may be for a loss that nobody has noticed yet.
  */
 export function planHoldRelease(all: readonly DescribedBackup[], pattern: string) {

@@ -73,7 +73,7 @@ export async function releaseNamespaces({ place, backup }: OpenedLocation, patte
   if (held.length === 0) {
     const what = isPattern(pattern) ? 'a deleted or excluded namespace that matches' : 'namespace';
     const message = `no backup is held for ${what} ${pattern}`;
-    const action = spared.length > 0 ? sparedText(spared) : SEE_HOLDS;
+    const action = spared.length > 0 ? stillBackedUpText(spared) : SEE_HOLDS;
     throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
   }
   for (const one of held) await storeRelease(place, one, releases.get(one.name));
@@ -85,7 +85,7 @@ export async function releaseNamespaces({ place, backup }: OpenedLocation, patte
   };
 }
 
-export const sparedText = (namespaces: readonly string[]) =>
+export const stillBackedUpText = (namespaces: readonly string[]) =>
   `a pattern does not release namespaces that are still backed up, so name each with -n: ${abbreviatedList(namespaces)}`;
 
 async function storeRelease(

@@ -51,7 +51,7 @@ export interface BackupDraft {
    * Preserves an existing backup that the new one would overwrite. Only a single-file location
    * overwrites its backup.
    */
-  spare?(backup: string): Promise<void>;
+  preserve?(backup: string): Promise<void>;
   /** Writes SHA256SUMS and makes the backup durable. */
   finish(sums: Buffer): Promise<void>;
   /** Like `finish`, but overwrites no backup. Only a single-file location needs it. */

@@ -8,7 +8,7 @@ import type { OutageOptions } from '../../../core/client/outage.ts';
 import { isBackupName } from '../format/backup-format.ts';
 import type { BackupLocation } from './backup-location.ts';
 import { folderLocation } from './folder-location.ts';
-import { fileLocationWithHolds } from './spared-files.ts';
+import { fileLocationWithHolds } from './held-files.ts';
 import {
   operationContextOf,
   type OperationContext,

@@ -59,7 +59,7 @@ export async function abortRestores(
     (await readUnfinishedRestores(client, await viewNamespace(client, namespace))).filter(
       (one) => !name || restoreAffects(one, name),
     );
-  const restores = await onceEnded(client, read, work);
+  const restores = await awaitJobExpiry(client, read, work);
   if (restores.length === 0) {
     const message = `there is no unfinished restore${name ? ` of ${set}` : ''} in namespace ${namespace}`;
     const action =
@@ -67,7 +67,7 @@ export async function abortRestores(
     throw new OrdinalError('ORD_RESTORE_ABORT', message, { action });
   }
   for (const restore of restores.filter(({ data }) => data === 'untouched'))
-    await callOff(cluster, restore, work);
+    await abortRestore(cluster, restore, work);
   return restores;
 }
 
@@ -75,7 +75,7 @@ export async function abortRestores(
  * Waits until the Jobs of the restores have expired. Throws if a Job's deadline is extended,
  * because its restore command is then still running.
  */
-async function onceEnded(
+async function awaitJobExpiry(
   client: Client,
   read: () => Promise<UnfinishedRestore[]>,
   work: OperationContext,
@@ -115,7 +115,11 @@ async function onceEnded(
   });
 }
 
-async function callOff(cluster: OpenCluster, restore: UnfinishedRestore, work: OperationContext) {
+async function abortRestore(
+  cluster: OpenCluster,
+  restore: UnfinishedRestore,
+  work: OperationContext,
+) {
   const { client } = cluster;
   const { namespace, suspended: owners } = restore;
   const objects = await listWorkloads(client, namespace);

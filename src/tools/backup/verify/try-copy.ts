@@ -80,7 +80,11 @@ export async function runTrialCopy(
     const { backup: source, fetchers } = labelFetchingHelpers(backup, scratch.owner);
     const policy = 'ordinal-verify';
     const isolation = { scratch, policy, member: withoutPlacement(member), apiUsers, fetchers };
-    const gated = await cutOff(cluster, { isolation, wanted, isChecked: !withoutIsolation }, work);
+    const gated = await isolateTrialCopy(
+      cluster,
+      { isolation, wanted, isChecked: !withoutIsolation },
+      work,
+    );
     if (gated.caveat) attempt.onCaveat(gated.caveat);
     const owners = [scratch.owner];
     try {
@@ -116,15 +120,15 @@ const membersOf = (workload: KubernetesObject): MemberBlueprint[] =>
     ? runningOrdinalsOf(workload).map((ordinal) => memberOf(workload, ordinal))
     : namedPodTemplatesOf(workload).map(([name, template]) => ({ name, template }));
 
-interface CopyToCutOff {
+interface CopyToIsolate {
   readonly isolation: Isolation;
   readonly wanted: readonly ObjectToRestore[];
   readonly isChecked: boolean;
 }
 
-async function cutOff(
+async function isolateTrialCopy(
   cluster: OpenCluster,
-  { isolation, wanted, isChecked }: CopyToCutOff,
+  { isolation, wanted, isChecked }: CopyToIsolate,
   work: OperationContext,
 ): Promise<GatedObjects> {
   if (!isChecked) {

@@ -22,9 +22,9 @@ type Labels = Readonly<Record<string, string>> | undefined;
 
 /** The user's own PDBs that select a pod with these labels. */
 export function budgetsFor(set: AnySet, all: readonly PodDisruptionBudget[], labels: Labels) {
-  const isOfPeople = (budget: PodDisruptionBudget) =>
+  const isUserDefined = (budget: PodDisruptionBudget) =>
     nameOf(budget) !== drainBudgetNameOf(set) && controllerOf(budget)?.kind !== set.kind;
-  return all.filter((budget) => isOfPeople(budget) && budgetSelectsLabels(budget, labels));
+  return all.filter((budget) => isUserDefined(budget) && budgetSelectsLabels(budget, labels));
 }
 
 /** An availability rule with its current counts. */

@@ -61,17 +61,17 @@ function chooseStep(view: MoveView, goal: MoveSide | undefined, progress: CopyPr
     noteSecondPods(view) ??
     placeholderInTheWay(view) ??
     followRecord(view) ??
-    holdLeft(view, progress);
+    holdNamesOfMovedMembers(view, progress);
   if (shaping) return shaping;
   if (!goal) return { type: 'rest' };
-  if (stopped) return carryOver(view, { from, ordinals: stopped.ordinals }, progress);
+  if (stopped) return transferStep(view, { from, ordinals: stopped.ordinals }, progress);
   const update = nextSpecUpdateStep(view, goal);
   if (update) return update;
   const left = membersOnSide(record, otherSide(goal));
   if (left.length === 0) {
     // A rollback does not wait for availability, because members may never have been healthy at the
     // target.
-    const waiting = goal === 'away' ? untilAvailable(view, goal) : undefined;
+    const waiting = goal === 'away' ? waitForAvailable(view, goal) : undefined;
     return waiting ?? { type: 'note', record: { ...record, isEnding: true } };
   }
   const next = goal === 'away' ? left.slice(-1) : left.slice(0, 1);
@@ -99,7 +99,7 @@ const placeholderOf = ({ set, placeholders }: SideView, ordinal: number) =>
  * Waits until the controller has observed the spec. From then on, it creates no more pods from an
  * older spec.
  */
-const untilObserved = ({ set }: SideView) =>
+const waitForObservedGeneration = ({ set }: SideView) =>
   isObserved(set) ? undefined : wait(`the controller of ${set.kind}s has seen ${nameOf(set)}`);
 
 /** Records duplicate pods before they are stopped, because no evidence remains afterwards. */
@@ -143,7 +143,7 @@ function followRecord(view: MoveView): MoveStep | undefined {
   if (!change) return strayPod(view);
   const { side, shape, more } = change;
   const other = view[otherSide(side)];
-  const twin = more.map((ordinal) => podOf(other, ordinal)).find((pod) => pod !== undefined);
+  const duplicate = more.map((ordinal) => podOf(other, ordinal)).find((pod) => pod !== undefined);
   const isContested = more.some((ordinal) => runningOrdinalsOf(other.set).includes(ordinal));
   if (isContested) {
     // Both sets were changed externally. The other set first drops the members that are not
@@ -157,8 +157,8 @@ function followRecord(view: MoveView): MoveStep | undefined {
       shape: specForRunning(other.set.kind, record.own, own),
     };
   }
-  if (twin) return untilGone(view, otherSide(side), twin);
-  const joined = side === 'away' && more.length > 0 ? tellJoined(view, more) : undefined;
+  if (duplicate) return podDeletionStep(view, otherSide(side), duplicate);
+  const joined = side === 'away' && more.length > 0 ? recordJoinedMembers(view, more) : undefined;
   const { set } = view[side];
   const isScaled = runningOrdinalsOf(set).some(
     (ordinal) => !membersOnSide(record, side).includes(ordinal),
@@ -182,7 +182,7 @@ function placeholderInTheWay(view: MoveView): MoveStep | undefined {
  * Creates missing placeholders for members that have already moved. They are missing if an earlier
  * version of Ordinal began the move, or if they were rejected or deleted.
  */
-function holdLeft(view: MoveView, progress: CopyProgress): MoveStep | undefined {
+function holdNamesOfMovedMembers(view: MoveView, progress: CopyProgress): MoveStep | undefined {
   if (view.record.stopped) return undefined;
   return holdNames(view, { from: 'home', ordinals: runningOnSide(view.record, 'away') }, progress);
 }
@@ -214,7 +214,7 @@ function strayPod(view: MoveView): MoveStep | undefined {
   for (const side of SIDES) {
     const others = membersOnSide(view.record, otherSide(side));
     const pod = others.map((ordinal) => podOf(view[side], ordinal)).find(Boolean);
-    if (pod) return untilGone(view, side, pod);
+    if (pod) return podDeletionStep(view, side, pod);
   }
   return undefined;
 }
@@ -223,23 +223,26 @@ function strayPod(view: MoveView): MoveStep | undefined {
  * Deletes the pod directly. An ordered set would first wait for lower members, which may depend on
  * this one.
  */
-function untilGone(view: MoveView, side: MoveSide, pod: Pod): MoveStep {
+function podDeletionStep(view: MoveView, side: MoveSide, pod: Pod): MoveStep {
   if (isTerminating(pod)) return wait(`pod ${nameOf(pod)} has stopped`);
-  return untilObserved(view[side]) ?? { type: 'delete-pod', side, pod };
+  return waitForObservedGeneration(view[side]) ?? { type: 'delete-pod', side, pod };
 }
 
 /**
  * Tells the target set which members have already joined in the original cluster, so that their
  * `join` hook does not run again.
  */
-function tellJoined({ home, away }: MoveView, starting: readonly number[]): MoveStep | undefined {
+function recordJoinedMembers(
+  { home, away }: MoveView,
+  starting: readonly number[],
+): MoveStep | undefined {
   if (!away.set.spec?.hooks?.join) return undefined;
   const has = ({ status }: AnySet, ordinal: number) =>
     rangeContaining(parseRanges(status?.members?.split(',')), ordinal) !== undefined;
   const members = home.set.status?.members ?? '';
   const isUnknown = (ordinal: number) => has(home.set, ordinal) && !has(away.set, ordinal);
   if (!starting.some(isUnknown)) return undefined;
-  return untilObserved(away) ?? { type: 'tell-joined', members };
+  return waitForObservedGeneration(away) ?? { type: 'tell-joined', members };
 }
 
 /** Blocks evictions in both clusters, because neither can count the ready members of both. */
@@ -262,7 +265,7 @@ function keepClaims(
   return claims.length > 0 ? { type: 'keep-claims', side, claims } : undefined;
 }
 
-function untilAvailable(view: MoveView, side: MoveSide): MoveStep | undefined {
+function waitForAvailable(view: MoveView, side: MoveSide): MoveStep | undefined {
   const { set } = view[side];
   const running = runningOnSide(view.record, side);
   const late = running.find((ordinal) => !isMemberUp(view[side], ordinal));
@@ -270,7 +273,10 @@ function untilAvailable(view: MoveView, side: MoveSide): MoveStep | undefined {
   if (isRollingOut(view[side])) return wait(`the rollout of ${nameOf(set)} has finished`);
   // Uses the set's status, so that availability is judged by its own cluster's clock.
   const isEarly = (set.status?.availableReplicas ?? 0) < running.length;
-  return untilObserved(view[side]) ?? (isEarly ? wait(`${nameOf(set)} is available`) : undefined);
+  return (
+    waitForObservedGeneration(view[side]) ??
+    (isEarly ? wait(`${nameOf(set)} is available`) : undefined)
+  );
 }
 
 /** The existing PVCs of the members in transit. */
@@ -301,10 +307,10 @@ function prepare(view: MoveView, transfer: Transfer, progress: CopyProgress): Mo
   const hook = pod && handOverOf(view, pod, from);
   const labels = hook ? view[from].set.spec?.template.metadata?.labels : pod?.metadata.labels;
   const waiting =
-    untilObserved(view.home) ??
-    untilObserved(view.away) ??
-    (isOrderly ? untilAvailable(view, otherSide(from)) : undefined) ??
-    (pod && untilSpared(view, labels));
+    waitForObservedGeneration(view.home) ??
+    waitForObservedGeneration(view.away) ??
+    (isOrderly ? waitForAvailable(view, otherSide(from)) : undefined) ??
+    (pod && waitForAllowedDisruption(view, labels));
   if (waiting) return waiting;
   const claims = claimsOf(view, transfer);
   const [reason] = pods.flatMap((stopping) =>
@@ -337,7 +343,7 @@ function handOverOf(view: MoveView, { metadata }: Pod, side: MoveSide): SetHook 
   return leads && running.length > 1 ? view[side].set.spec?.hooks?.handOver : undefined;
 }
 
-function untilSpared(
+function waitForAllowedDisruption(
   view: MoveView,
   labels: Record<string, string> | undefined,
 ): MoveStep | undefined {
@@ -350,15 +356,15 @@ function untilSpared(
 }
 
 /** The steps that are taken while the members stop, and afterwards. */
-function carryOver(view: MoveView, transfer: Transfer, progress: CopyProgress): MoveStep {
+function transferStep(view: MoveView, transfer: Transfer, progress: CopyProgress): MoveStep {
   const { record } = view;
   const { from, ordinals } = transfer;
   const pods = ordinals.flatMap((ordinal) => podOf(view[from], ordinal) ?? []);
   const pod = pods.find((one) => !isTerminating(one)) ?? pods[0];
-  if (pod) return untilGone(view, from, pod);
-  const silent = view[from].nodes.find(isSilent);
+  if (pod) return podDeletionStep(view, from, pod);
+  const silent = view[from].nodes.find(mayStillRunPods);
   const waiting =
-    untilObserved(view[from]) ??
+    waitForObservedGeneration(view[from]) ??
     (silent && wait(`node ${nameOf(silent)} is ready or out of service: its pod may still run`));
   // From here on, no pod can write to the volumes during the final pass.
   const before = waiting ?? holdNames(view, transfer, progress);
@@ -377,7 +383,7 @@ function carryOver(view: MoveView, transfer: Transfer, progress: CopyProgress): 
   return { type: 'give', record: given, transfer, warning };
 }
 
-function isSilent({ spec, status }: Node): boolean {
+function mayStillRunPods({ spec, status }: Node): boolean {
   const isOff = spec?.taints?.some(({ key }) => key === 'node.kubernetes.io/out-of-service');
   return !isOff && !isConditionTrue(status?.conditions, 'Ready');
 }

@@ -44,10 +44,12 @@ function hasFiles(pod: Pod, { server, directory }: DataOutside): boolean {
 
 /** A Terminating PVC is deleted with its data as soon as its pod stops. */
 export const claimsBeingDeleted: StopCheck = ({ pod, claims = [] }) => {
-  const doomed = claims.find((one) => isTerminating(one) && claimNames(pod).includes(nameOf(one)));
+  const terminating = claims.find(
+    (one) => isTerminating(one) && claimNames(pod).includes(nameOf(one)),
+  );
   return (
-    doomed && {
-      message: `pod ${keyOf(pod)} is not stopped, because its PVC ${nameOf(doomed)} is being deleted and would lose its data`,
+    terminating && {
+      message: `pod ${keyOf(pod)} is not stopped, because its PVC ${nameOf(terminating)} is being deleted and would lose its data`,
       action: `run ${quotedCommand('ordinal', 'why', '-n', namespaceOf(pod))} for how to keep that data`,
     }
   );

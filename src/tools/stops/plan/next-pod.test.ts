@@ -64,8 +64,8 @@ describe('a healthy member that would return with another template', () => {
   });
 
   test('waits for a member that is starting, but not for one that is stuck', () => {
-    expect(reason([STARTING])?.mayPass).toBe(true);
-    expect(reason([STARTING, STUCK])?.mayPass).toBe(false);
+    expect(reason([STARTING])?.isTransient).toBe(true);
+    expect(reason([STARTING, STUCK])?.isTransient).toBe(false);
   });
 
   test('keeps running if no member has that template, unless the strategy is OnDelete', () => {

@@ -42,7 +42,7 @@ export const unprovenTemplate: StopCheck = (facts) => {
   return {
     message: `the rollout of ${set.kind} ${keyOf(set)} has not finished, and the healthy ${nameOf(pod)} would return with a template that does not work so far`,
     action: isRollback(facts) ? 'let the rollback finish first' : rollbackAdvice(set, facts),
-    mayPass: !failing.some((one) => staysUnready(one, nowMs)),
+    isTransient: !failing.some((one) => staysUnready(one, nowMs)),
   };
 };
 

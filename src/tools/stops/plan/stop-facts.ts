@@ -38,7 +38,7 @@ export interface StopObjection {
   /** What the user can do about it. */
   readonly action: string;
   /** The objection may end by itself, so a command waits for a while. */
-  readonly mayPass?: boolean;
+  readonly isTransient?: boolean;
   /** It rests on a guess, so it is only a warning. */
   readonly isGuess?: boolean;
 }

@@ -209,14 +209,14 @@ function asSent(placement: MemberPlacementInput, action: Action): Action {
   return { ...action, pod: { ...action.pod, spec: { ...spec, schedulingGates } } };
 }
 
-const isWell = (pod: Pod) => isReady(pod) && !isTerminating(pod);
+const isHealthy = (pod: Pod) => isReady(pod) && !isTerminating(pod);
 
 /** The planner reads the ready count from one PDB, which is synthesized here from all members. */
 function planWithQuorum(snapshot: Snapshot): Plan {
   const first = plan(snapshot);
   const { minAvailable } = first;
   if (minAvailable === undefined) return first;
-  const currentHealthy = snapshot.pods.filter(isWell).length;
+  const currentHealthy = snapshot.pods.filter(isHealthy).length;
   const status = { currentHealthy, desiredHealthy: 0, disruptionsAllowed: 0, expectedPods: 0 };
   const type = { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget' };
   return plan({ ...snapshot, budget: { ...type, metadata: {}, spec: { minAvailable }, status } });
@@ -242,7 +242,7 @@ function budgetsOf(
     return { floors: new Map(contexts.map((context) => [context, undefined])), isSafe: true };
   }
   const holderOf = (ordinal: number) => clusterByOrdinal(division).get(ordinal);
-  const well = snapshot.pods.filter(isWell).map((pod) => holderOf(ordinalOf(pod)));
+  const well = snapshot.pods.filter(isHealthy).map((pod) => holderOf(ordinalOf(pod)));
   const ready = new Map(contexts.map((one) => [one, well.filter((at) => at === one).length]));
   const taken = stages.flatMap(({ tasks }) => tasks).find(({ actions }) => actions.some(evicts));
   const first = taken && holderOf(taken.ordinal);

@@ -107,8 +107,8 @@ function reportOf(
   const message =
     trouble ??
     awaited ??
-    strangerIn(observation, context) ??
-    members.map(hindranceOf).find(Boolean);
+    foreignPodMessage(observation, context) ??
+    members.map(startFailureOf).find(Boolean);
   const counts = { ready: text(ready), updated: text(updated) };
   return { context, state: 'Answers', ...counts, ...(message && { message }) };
 }
@@ -135,16 +135,16 @@ function oldVolumesIn(
   return formatOrdinals(elsewhere.map(([ordinal]) => ordinal).filter(hasVolume));
 }
 
-function strangerIn(observation: ClusterObservation, context: string): string | undefined {
+function foreignPodMessage(observation: ClusterObservation, context: string): string | undefined {
   const members = membersIn(observation, context);
-  const stranger = observation.seen.get(context)?.pods.find((pod) => !members.includes(pod));
+  const foreign = observation.seen.get(context)?.pods.find((pod) => !members.includes(pod));
   return (
-    stranger && `${nameOf(stranger)} does not belong to this set, which is waiting for its deletion`
+    foreign && `${nameOf(foreign)} does not belong to this set, which is waiting for its deletion`
   );
 }
 
 /** The reason in a pod's status why it does not start. */
-function hindranceOf(pod: Pod): string | undefined {
+function startFailureOf(pod: Pod): string | undefined {
   const { conditions, initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
   const placed = findCondition(conditions, 'PodScheduled');
   const waiting = [...initContainerStatuses, ...containerStatuses].map((one) => one.state?.waiting);

@@ -32,7 +32,7 @@ export function isBudgetOf(set: AnySet, budget: PodDisruptionBudget): boolean {
  * same selector. The set whose name sorts first keeps its PDB; otherwise both sets would delete
  * theirs.
  */
-function givesWay(set: AnySet, budget: PodDisruptionBudget): boolean {
+function isSuperseded(set: AnySet, budget: PodDisruptionBudget): boolean {
   const other = budget.metadata.annotations?.[BUDGET_SET_ANNOTATION] ?? '';
   return other > nameOf(set) && semanticEqual(budget.spec?.selector, set.spec?.selector);
 }
@@ -45,7 +45,7 @@ export function otherBudgets({ set, pods, budgets = [] }: Members): PodDisruptio
     budgetSelectsLabels(budget, set.spec?.template.metadata?.labels) ||
     pods.some(({ metadata }) => budgetSelectsLabels(budget, metadata.labels));
   return budgets
-    .filter((one) => !isBudgetOf(set, one) && !givesWay(set, one) && selectsMember(one))
+    .filter((one) => !isBudgetOf(set, one) && !isSuperseded(set, one) && selectsMember(one))
     .toSorted((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
 }
 
@@ -69,8 +69,8 @@ export function countNotBeingEvicted(
   const counts = others.filter(isCounted).map((budget) => {
     const { currentHealthy = 0, disruptedPods = {} } = budget.status ?? {};
     const selected = ready.filter(({ metadata }) => budgetSelectsLabels(budget, metadata.labels));
-    const spared = selected.filter((pod) => disruptedPods[nameOf(pod)] === undefined);
-    return ready.length - selected.length + Math.min(spared.length, currentHealthy);
+    const notEvicted = selected.filter((pod) => disruptedPods[nameOf(pod)] === undefined);
+    return ready.length - selected.length + Math.min(notEvicted.length, currentHealthy);
   });
   return Math.min(ready.length, ...counts);
 }

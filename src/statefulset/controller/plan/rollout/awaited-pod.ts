@@ -81,13 +81,14 @@ const CAUSES: Partial<Record<GateName, (object: string, target: string) => strin
 };
 
 /** Converts an object reference such as `Pod/web-0` to `pod web-0`. */
-const inWords = (object: string) =>
+const displayNameOf = (object: string) =>
   object.replace('Pod/', 'pod ').replace('PersistentVolumeClaim/', 'PVC ');
 
 function awaitedBy(snapshot: Snapshot, { waits, stages }: Plan): string {
   const cause = waits.find(({ gate }) => gate in CAUSES);
   const ofCause =
-    cause && CAUSES[cause.gate]?.(inWords(cause.object), inWords(cause.waitsFor.object));
+    cause &&
+    CAUSES[cause.gate]?.(displayNameOf(cause.object), displayNameOf(cause.waitsFor.object));
   if (ofCause !== undefined) return ofCause;
   for (const { tasks } of stages) {
     const awaited = tasks[0]?.actions[0] && ofAction(tasks[0].actions[0]);

@@ -124,10 +124,10 @@ describe('scaling', () => {
     });
     const condemned = { name: 'web-1', uid: 'uid-of-the-old-pod', ordinal: 1 };
     const smaller = buildSetWithClaims({ ...set.spec, replicas: 1 });
-    const doomed = claimWithPolicy(smaller, storedClaim('data-web-1'), condemned);
+    const toDelete = claimWithPolicy(smaller, storedClaim('data-web-1'), condemned);
     const kept = storedClaim('data-web-0');
     const pods = members(set, ['ready']);
-    const waiting = planForPods(set, pods, { claim: claimsIn([kept, doomed]) });
+    const waiting = planForPods(set, pods, { claim: claimsIn([kept, toDelete]) });
     expect(createdPods(waiting)).toEqual([]);
     expect(waiting.waits.map(({ object }) => object)).toContain('Pod/web-1');
     const free = planForPods(set, pods, { claim: claimsIn([kept]) });

@@ -112,7 +112,7 @@ function stepOf(
     return pod || isUnchecked(next) ? undefined : 'copy';
   }
   // If the member has run since the copy, the old volume has newer data.
-  return isOn(copied.from, old) && (pod || !isAsked) ? 'abandon' : 'hand-over';
+  return isBoundTo(copied.from, old) && (pod || !isAsked) ? 'abandon' : 'hand-over';
 }
 
 const hasOldVolume = (claim: PersistentVolumeClaim | undefined) =>
@@ -131,7 +131,7 @@ export function withoutUncheckedMark(next: PersistentVolumeClaim): PersistentVol
 }
 
 /** Whether the PVC is still bound to this volume and is not terminating. */
-const isOn = (volume: string, claim: PersistentVolumeClaim | undefined) =>
+const isBoundTo = (volume: string, claim: PersistentVolumeClaim | undefined) =>
   claim !== undefined && !isTerminating(claim) && claim.spec?.volumeName === volume;
 
 /**
@@ -217,7 +217,7 @@ export function planOrphanedCopies(snapshot: Snapshot): PlanStage {
     const wanted = buildClaims(set, ordinal).find((one) => nameOf(one) === name);
     if (!isNextOf(set, next) || (wanted && desiredOrdinals(set).indexOf(ordinal) >= 0)) return [];
     const copied = copiedVolumes(next);
-    const step = copied && !isOn(copied.from, claim(name)) ? 'hand-over' : 'abandon';
+    const step = copied && !isBoundTo(copied.from, claim(name)) ? 'hand-over' : 'abandon';
     const bare = { ...next, metadata: { namespace: namespaceOf(next), name } };
     const left = migration(snapshot, ordinal, { step, claim: wanted ?? bare });
     return [{ ordinal, actions: [actionOf(left)] }];

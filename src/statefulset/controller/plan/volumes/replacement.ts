@@ -30,7 +30,8 @@ const REPLACED_WITH = 'apps.ordinal.dev/replaced-with';
 const follows = ({ metadata }: PersistentVolumeClaim) =>
   metadata.annotations?.[REPLACED_WITH] !== undefined;
 
-const isAskedFor = (claim: PersistentVolumeClaim) => isToBeReplaced(claim) && !follows(claim);
+const isReplacementRequested = (claim: PersistentVolumeClaim) =>
+  isToBeReplaced(claim) && !follows(claim);
 
 export type VolumeReplacementStep =
   | { readonly step: 'held' }
@@ -94,7 +95,7 @@ export function volumeReplacementStepOf(
   if (kind !== 'OrdinalSet' || spec?.clusters || !isDue(snapshot, member)) return undefined;
   const { pod, podName } = member;
   const claims = claimsIn(snapshot, member);
-  const asked = claims.find(isAskedFor);
+  const asked = claims.find(isReplacementRequested);
   const isDeleting = claims.some((claim) => isToBeReplaced(claim) && isTerminating(claim));
   if (!asked && claims.some(follows) && !isDeleting && !hasBegun(snapshot, member)) {
     return annotating(podName, claims.filter(follows).map(withdrawn));

@@ -19,7 +19,7 @@ import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
 import { byNamespace } from '../../objects/claim-users.ts';
-import { goneClaims } from '../plan/claim-state.ts';
+import { deletedOrReplacedClaims } from '../plan/claim-state.ts';
 import { viewNamespace } from './claim-facts.ts';
 import type { Blockers } from '../blockers/blockers.ts';
 import {
@@ -27,7 +27,7 @@ import {
   restoredFromOf,
 } from '../../../../core/api/ordinal/restore-marks.ts';
 
-const disturbed = (claim: PersistentVolumeClaim, what: string) =>
+const interferenceError = (claim: PersistentVolumeClaim, what: string) =>
   new OrdinalError('ORD_RESTORE', `PVC ${keyOf(claim)} was not restored, because ${what}`, {
     action: 'stop or suspend what did that, wait until it is idle, and run the same command again',
   });
@@ -43,10 +43,10 @@ export async function assertOnlyHelpersUse(
   for (const claim of claims) {
     const { live, user, isBlocked } = blockers.factsOf(nameOf(claim), view);
     if (!live || uidOf(live) !== uidOf(claim) || isTerminating(live))
-      throw disturbed(claim, DELETED);
-    if (user) throw disturbed(claim, `pod ${user} was started on it during the restore`);
+      throw interferenceError(claim, DELETED);
+    if (user) throw interferenceError(claim, `pod ${user} was started on it during the restore`);
     if (!isBlocked)
-      throw disturbed(claim, 'the pod that kept its workload from starting was deleted');
+      throw interferenceError(claim, 'the pod that kept its workload from starting was deleted');
   }
 }
 
@@ -58,7 +58,7 @@ export async function patchClaim(client: Client, claim: PersistentVolumeClaim, m
     .resource(persistentVolumeClaims)
     .patch(name, { type: 'strategic', body })
     .catch(ignoring((error) => isNotFoundOrConflict(error) || isInvalid(error)));
-  if (!patched || isTerminating(patched)) throw disturbed(claim, DELETED);
+  if (!patched || isTerminating(patched)) throw interferenceError(claim, DELETED);
 }
 
 /**
@@ -73,13 +73,13 @@ export async function assertClaimsStillExist(
   for (const same of byNamespace(claims)) {
     const namespace = namespaceOf(same[0]!);
     const { items } = await listAll(client.resource(persistentVolumeClaims), { namespace });
-    const [gone] = goneClaims(same, items);
-    if (gone) throw disturbed(gone, DELETED);
+    const [gone] = deletedOrReplacedClaims(same, items);
+    if (gone) throw interferenceError(gone, DELETED);
     for (const live of items.filter((one) => same.some((claim) => uidOf(claim) === uidOf(one)))) {
       const other =
         live.metadata.annotations?.[INCOMPLETE_RESTORE_ANNOTATION] ?? restoredFromOf(live);
       if (replacedFrom && other && other !== replacedFrom)
-        throw disturbed(live, `another restore has written ${other} to it since`);
+        throw interferenceError(live, `another restore has written ${other} to it since`);
     }
   }
 }

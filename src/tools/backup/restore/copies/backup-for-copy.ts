@@ -58,7 +58,9 @@ export function partsOfCopy(stored: readonly KubernetesObject[], copy: PresentCo
   const isNeeded = (claim: string) =>
     users.some(({ object, claims }) => {
       const live = liveOf(object);
-      return claims.includes(claim) && (live ? !isSpare(claim, live) : missing.includes(object));
+      return (
+        claims.includes(claim) && (live ? !isSurplusClaim(claim, live) : missing.includes(object))
+      );
     });
   const absent = users
     .map(({ object }) => object)
@@ -73,7 +75,7 @@ export function partsOfCopy(stored: readonly KubernetesObject[], copy: PresentCo
  * True for the PVC of a member that the copy will not start. Operators with data records start all
  * members of the backup, except that of MongoDB, whose data names only the original's members.
  */
-function isSpare(claim: string, live: KubernetesObject): boolean {
+function isSurplusClaim(claim: string, live: KubernetesObject): boolean {
   if (!isSet(live) || (dataRecordsOf(live) && owningDatabaseOf(live)?.kind !== 'MongoDB'))
     return false;
   const parts = memberClaimParts(claim, live);

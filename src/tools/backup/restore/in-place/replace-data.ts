@@ -88,7 +88,7 @@ interface Run extends DataReplacement {
   readonly namespace: string;
   readonly blockers: Blockers;
   /** Retains the volumes of Terminating PVCs. Undefined with `--discard-previous`. */
-  readonly doomed: TerminatingClaimVolumes | undefined;
+  readonly terminatingVolumes: TerminatingClaimVolumes | undefined;
   /** Annotates the stopped members and the blockers. */
   readonly note: (annotations: Record<string, string>) => Promise<void>;
   /** True while the application must not start. */
@@ -147,7 +147,7 @@ export async function replaceData(
     namespace,
     steps,
     blockers,
-    doomed:
+    terminatingVolumes:
       wanted.previous && !wanted.previous.save
         ? undefined
         : new TerminatingClaimVolumes(
@@ -180,7 +180,7 @@ async function carryOut(
   } catch (error) {
     // Retains the volume of any PVC that was deleted meanwhile, because only the stopped pod and
     // the helper pod still keep that PVC in existence.
-    await run.doomed
+    await run.terminatingVolumes
       ?.keep()
       .catch(
         (cause: unknown) =>
@@ -189,13 +189,13 @@ async function carryOut(
     throw error;
   } finally {
     await Promise.all(steps.map(({ refill }) => refill.close()));
-    await letStart(run, job, work);
+    await startApplication(run, job, work);
   }
 }
 
 async function stopApplication(
   cluster: OpenCluster,
-  { steps, blockers, members, doomed }: Run,
+  { steps, blockers, members, terminatingVolumes }: Run,
   work: OperationContext,
 ) {
   const refills = steps.map(({ refill }) => refill);
@@ -204,7 +204,7 @@ async function stopApplication(
   await blockers.raise(
     members.flatMap(({ volumes }) => volumes.map(({ stored }) => nameOf(stored))),
   );
-  await doomed?.keep();
+  await terminatingVolumes?.keep();
   await allOrFirstError(steps.flatMap(({ held }) => held?.stop(work) ?? []));
   await blockers.stopUsers();
   for (const step of steps) await assertNotFilledMeanwhile(cluster, { ...step, blockers });
@@ -310,7 +310,7 @@ async function annotateHeld(
   }
 }
 
-async function letStart(
+async function startApplication(
   { isIncomplete, hasLeftovers, members, steps, blockers, namespace }: Run,
   job: LeasedJob,
   work: OperationContext,

@@ -96,7 +96,7 @@ export async function restoredMembers(
     pods,
   })) {
     const pod = set && pods.find((one) => nameOf(one) === member.name);
-    if (set) refuseStranger(set, pod);
+    if (set) refuseForeignPod(set, pod);
     const volumes: RestoredVolume[] = [];
     for (const claim of claims) {
       const facts = claimFacts(nameOf(claim), view);
@@ -125,7 +125,7 @@ export async function restoredMembers(
  * Throws if a pod with the member's name does not belong to the set. A pod with the restore
  * finalizer is accepted as the placeholder of an earlier run.
  */
-function refuseStranger(set: AnySet, pod: Pod | undefined): void {
+function refuseForeignPod(set: AnySet, pod: Pod | undefined): void {
   if (!pod || controllerOf(pod)?.name === nameOf(set)) return;
   if (pod.metadata.finalizers?.includes(RESTORE_FINALIZER)) return;
   const message = `the pod ${nameOf(pod)} does not belong to ${set.kind} ${nameOf(set)}`;

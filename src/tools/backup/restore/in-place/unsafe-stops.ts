@@ -28,7 +28,7 @@ export async function refuseUnsafeStops(
     ]);
     if (!reason) continue;
     const message = `nothing was changed, because ${reason.message}`;
-    const orWait = reason.mayPass ? '; if the rollout is only slow, wait for it' : '';
+    const orWait = reason.isTransient ? '; if the rollout is only slow, wait for it' : '';
     const action = `${reason.action}, and restore again${orWait}`;
     throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
   }

@@ -146,7 +146,7 @@ export function hasUnsavedData(
 }
 
 /** Returns the PVCs in `expected` that have since been deleted or replaced. */
-export function goneClaims(
+export function deletedOrReplacedClaims(
   expected: readonly PersistentVolumeClaim[],
   live: readonly PersistentVolumeClaim[],
 ) {

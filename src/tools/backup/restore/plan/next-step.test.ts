@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { claimFacts } from '../claims/claim-facts.ts';
 import {
   claimState,
-  goneClaims,
+  deletedOrReplacedClaims,
   hasUnsavedData,
   type ClassifiedMember,
   membersWithMissingClaims,
@@ -137,7 +137,7 @@ test.for([
 ] as const)(
   'goneClaims() counts a restored PVC as gone only if it was deleted or recreated: the PVC %s',
   ([, live, count]) => {
-    expect(goneClaims([claim()], live)).toHaveLength(count);
+    expect(deletedOrReplacedClaims([claim()], live)).toHaveLength(count);
   },
 );
 

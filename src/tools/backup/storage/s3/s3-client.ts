@@ -58,7 +58,7 @@ export const ARCHIVE_CLASSES = ['GLACIER', 'DEEP_ARCHIVE'];
  * The short retry period. It applies to an endpoint that has never answered and may be wrong, and
  * to a server-side copy, which can fall back to an upload.
  */
-const IMPATIENT_MS_MAX = 10_000;
+const SHORT_RETRY_MS_MAX = 10_000;
 /** How often a download is attempted. A response without a stated length may have been cut off. */
 const DOWNLOADS_MAX = 3;
 const CONNECT_TIMEOUT_MS = 10_000;
@@ -160,13 +160,13 @@ export function s3Client(bucket: string, settings: S3Settings, patience?: Outage
       // Only the region is taken from the answer, so a request never goes to another service.
       region = home;
       endpoint = endpointOf(bucket, { ...settings, region });
-    } else if (!mayPass(answer)) return answer;
+    } else if (!isTransient(answer)) return answer;
     throw new ServerUnavailableError(new S3Refusal(what, answer));
   };
   return requestsWith(bucket, async (wanted) => {
     const what = `${wanted.method} s3://${bucket}/${wanted.key ?? ''}`;
     const waits = patience && reached.has(endpoint) && !wanted.headers?.['x-amz-copy-source'];
-    const limitMs = waits ? OUTAGE_MS_MAX : IMPATIENT_MS_MAX;
+    const limitMs = waits ? OUTAGE_MS_MAX : SHORT_RETRY_MS_MAX;
     const answer = await outages.outlast(() => attempt(wanted, what), limitMs);
     if (answer.code < 300) reached.add(endpoint);
     else if (answer.code !== 404) throw new S3Refusal(what, answer);
@@ -324,7 +324,7 @@ export function xmlValuesOf(xml: string, name: string): string[] {
  * True if the error may be transient. This includes some 4xx responses, because S3 reports a slow
  * connection and a concurrent write as client errors.
  */
-function mayPass({ code, body }: Answer): boolean {
+function isTransient({ code, body }: Answer): boolean {
   // A missing feature and a full disk are not transient.
   if (code >= 500) return code !== 501 && code !== 507;
   const [reason = ''] = code >= 400 ? xmlValuesOf(body.toString(), 'Code') : [];

@@ -10,15 +10,15 @@ import { besidePathOf, fileLocation } from './file-location.ts';
 
 export function fileLocationWithHolds(path: string, nowMs: () => number): BackupLocation {
   const main = fileLocation(path, nowMs);
-  const spared = new Map<string, BackupLocation>();
+  const heldLocations = new Map<string, BackupLocation>();
   const pathOf = (backup: string) => besidePathOf(path, backup);
-  const sparedPlace = (backup: string) => {
-    if (!spared.has(backup)) spared.set(backup, fileLocation(pathOf(backup), nowMs));
-    return spared.get(backup)!;
+  const heldLocation = (backup: string) => {
+    if (!heldLocations.has(backup)) heldLocations.set(backup, fileLocation(pathOf(backup), nowMs));
+    return heldLocations.get(backup)!;
   };
   const placeOf = async (backup: string) =>
-    (await exists(pathOf(backup))) ? sparedPlace(backup) : main;
-  const spare = async (backup: string, warn?: (message: string) => void) => {
+    (await exists(pathOf(backup))) ? heldLocation(backup) : main;
+  const preserve = async (backup: string, warn?: (message: string) => void) => {
     if (!(await main.list()).includes(backup) || (await exists(pathOf(backup)))) return;
     await link(path, pathOf(backup)).catch(async () => {
       // The file system has no hard links.
@@ -27,7 +27,7 @@ export function fileLocationWithHolds(path: string, nowMs: () => number): Backup
     });
     for (const file of AMENDED_FILES) {
       const content = await main.read(backup, file);
-      if (content) await sparedPlace(backup).amend(backup, file, content);
+      if (content) await heldLocation(backup).amend(backup, file, content);
     }
     warn?.(`the backup ${backup} is not replaced, but kept as ${pathOf(backup)}`);
   };
@@ -49,7 +49,7 @@ export function fileLocationWithHolds(path: string, nowMs: () => number): Backup
       const draft = await main.create(backup, warn);
       return {
         ...draft,
-        spare: (held) => spare(held, warn),
+        preserve: (held) => preserve(held, warn),
         async reuse(file, from) {
           const content = await readIntact(await placeOf(from.backup), from);
           if (content) await draft.write(file, content);
