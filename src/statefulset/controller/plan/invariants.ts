@@ -56,11 +56,8 @@ function assertKeepsRevision(snapshot: Snapshot, pod: Pod): void {
   if (set.kind !== 'OrdinalSet' || isBeyondReplicas(set, ordinal)) return;
   const last = revisionNamed(snapshot, historyOf(snapshot).revisions.get(ordinal));
   if (!last) return;
-  const allowed = [
-    last,
-    revisions.update,
-    ...(isBelowPartition(set, ordinal) ? [revisions.current] : []),
-  ];
+  const allowed = [last, revisions.update];
+  if (isBelowPartition(set, ordinal)) allowed.push(revisions.current);
   assert(
     allowed.map(nameOf).includes(revisionOf(pod)),
     `pod ${nameOf(pod)} returns with the revision that it had, or with a later one`,

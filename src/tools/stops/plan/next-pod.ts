@@ -110,8 +110,9 @@ const CORDON = { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' }
 
 /** Why the scheduler would not put a pod like this one on the node. */
 export function nodeObstacle({ spec }: Pod, node: Node): StopObjection | undefined {
+  const taints = [...(node.spec?.taints ?? [])];
   // The taint follows a cordon only after a moment.
-  const taints = [...(node.spec?.unschedulable ? [CORDON] : []), ...(node.spec?.taints ?? [])];
+  if (node.spec?.unschedulable) taints.unshift(CORDON);
   const taint = taints
     .filter(({ effect }) => effect !== 'PreferNoSchedule')
     .find((one) => !spec?.tolerations?.some((toleration) => tolerates(toleration, one)));

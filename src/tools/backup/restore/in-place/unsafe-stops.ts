@@ -3,7 +3,7 @@ import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
-import { reasonsAgainstStop } from '../../../stops/plan/stop-reasons.ts';
+import { reasonsAgainstStop, type StopConcern } from '../../../stops/plan/stop-reasons.ts';
 import { readNextPodFacts } from '../../../stops/read-next-pod.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import type { RestoredMember } from './restored-members.ts';
@@ -22,10 +22,12 @@ export async function refuseUnsafeStops(
     if (!pod || !isUp(pod)) continue;
     const claims = volumes.flatMap(({ live, loss }) => (!loss && live) || []);
     const facts = await readNextPodFacts(client, { set, member: { ...member, pod }, claims }, work);
-    const [reason] = reasonsAgainstStop(facts, [
-      ...(undoesFailedUpgrade(facts, backup) ? [] : (['unproven-template'] as const)),
-      ...(surplus ? [] : (['no-node', 'missing-config'] as const)),
-    ]);
+    const concerns: StopConcern[] = [];
+    // After a failed upgrade the template may work only with the backup's data.
+    if (!undoesFailedUpgrade(facts, backup)) concerns.push('unproven-template');
+    // A member that the backup lacks gets no data, and the restore does not need it to start.
+    if (!surplus) concerns.push('no-node', 'missing-config');
+    const [reason] = reasonsAgainstStop(facts, concerns);
     if (!reason) continue;
     const message = `nothing was changed, because ${reason.message}`;
     const orWait = reason.isTransient ? '; if the rollout is only slow, wait for it' : '';

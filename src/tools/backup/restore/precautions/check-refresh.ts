@@ -43,9 +43,11 @@ export async function reachOfRefreshedCopy(restore: CheckedRestore): Promise<Con
     const action = 'mount them read-only in the copy, or add --may-reach-original';
     throw new OrdinalError('ORD_RESTORE_REACH', message, { action });
   }
-  const isCutOff = refresh.isolation === 'complete';
-  const texts = [...shared, ...(isCutOff ? [] : reaching)];
-  const message = isCutOff
+  const isIsolated = refresh.isolation === 'complete';
+  const texts = [...shared];
+  // Isolation blocks the network, but not a volume that the copy shares with the original.
+  if (!isIsolated) texts.push(...reaching);
+  const message = isIsolated
     ? `namespace ${set.namespace} stays isolated; the data has the original's passwords`
     : `the data has the ${decision.isPromotion ? 'copy' : 'original'}'s passwords and addresses, and what is in volumes is not checked`;
   const doubt = texts.length > 0 && !options.mayReachOriginal ? REACHES_ORIGINAL : undefined;

@@ -75,12 +75,12 @@ export function waysToReachOriginal(object: KubernetesObject, around: ReachConte
   const shares = podSpecsOf(object)
     .flatMap(sharedVolumesOf)
     .filter(({ hostPath }) => around.isElsewhere && !hostPath);
-  return [
-    ...(addresses.length > 0 ? [`${HAS_ADDRESS} ${abbreviatedList(addresses)}`] : []),
-    ...scheduleReach(object, around),
-    ...(isRoute(object) ? routeReach(object) : []),
-    ...new Set(shares.map((one) => `can write to the original's ${volumeText(one)}`)),
-  ];
+  const ways: string[] = [];
+  if (addresses.length > 0) ways.push(`${HAS_ADDRESS} ${abbreviatedList(addresses)}`);
+  ways.push(...scheduleReach(object, around));
+  if (isRoute(object)) ways.push(...routeReach(object));
+  ways.push(...new Set(shares.map((one) => `can write to the original's ${volumeText(one)}`)));
+  return ways;
 }
 
 /**
@@ -141,11 +141,9 @@ function addressesIn(object: KubernetesObject, { original, namesIn }: ReachConte
   // Data that returns to an earlier namespace has that namespace's addresses as its own.
   const namespace = anyOf(namespaces.filter((one) => isBeside || one !== namespaceOf(object)));
   const names = anyOf(services);
-  const forms = [
-    String.raw`\.(${namespace})\.svc(\.cluster\.local)?\b`,
-    ...(names ? [String.raw`(?<![\w-])(${names})\.(${namespace})(?![\w.-])`] : []),
-    ...(names && isBeside ? [String.raw`-\d+\.(${names})(?![\w.-])`] : []),
-  ];
+  const forms = [String.raw`\.(${namespace})\.svc(\.cluster\.local)?\b`];
+  if (names) forms.push(String.raw`(?<![\w-])(${names})\.(${namespace})(?![\w.-])`);
+  if (names && isBeside) forms.push(String.raw`-\d+\.(${names})(?![\w.-])`);
   const pattern = new RegExp(forms.join('|'), 'g');
   const hosts = texts.flatMap((text) =>
     [...text.matchAll(pattern)].map(({ 0: ending, index }) => {
