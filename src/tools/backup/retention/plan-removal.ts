@@ -64,6 +64,11 @@ export const isOfSameSeries = (
 /**
  * Returns the backups to delete, and `remarks` that explain each backup that is kept although the
  * policy would delete it.
+ *
+ * For example, a cluster is backed up nightly from 1 to 5 March with `keep: 2`, and namespace
+ * `wiki` is excluded from the 3rd on. The cluster as a whole needs only the 4th and the 5th, but
+ * neither has `wiki`. Its own two newest backups are the 1st and the 2nd, so only the 3rd is
+ * deleted.
  */
 export async function planRemoval(
   { name: newest, info: own, here, policy, source }: RetentionInput,

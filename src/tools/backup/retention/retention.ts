@@ -49,7 +49,14 @@ export const hasRules = ({
   keepMonthly,
 }: RetentionPolicy) => (keep ?? keepWithin ?? keepDaily ?? keepWeekly ?? keepMonthly) !== undefined;
 
-/** `backups` has the oldest first. The newest always stays. */
+/**
+ * `backups` has the oldest first. The newest always stays.
+ *
+ * For example, take nightly backups of 1 to 6 March and `keep: 2`. The database is corrupted on the
+ * 4th, after its backup, so those of the 5th and the 6th fail their verification. The two newest
+ * alone would leave nothing that can be restored. The two newest that have not failed therefore
+ * stay too: the 3rd and the 4th. Only the 1st and the 2nd expire.
+ */
 export function expiredBackups(
   backups: readonly DescribedBackup[],
   policy: RetentionPolicy,
@@ -72,6 +79,10 @@ export function expiredBackups(
  * When the period of `keepWithin` begins. It is measured from the second-newest backup, because one
  * backup with a clock that is ahead would otherwise delete all others. The newest counts instead if
  * the two are too close for a wrong clock.
+ *
+ * For example, take nightly backups of 1 to 5 March and a period of 2 days. On the 6th, the clock
+ * is a year ahead. Measured from that backup, all five others would expire. Measured from the 5th,
+ * the period begins on the 3rd, and only the 1st and the 2nd expire.
  */
 function keptSinceMs(backups: readonly DescribedBackup[], { keepWithin }: RetentionPolicy): number {
   if (keepWithin === undefined) return Infinity;

@@ -61,6 +61,16 @@ function isBelow(share: number, old: VolumeMeasure, now: VolumeMeasure): boolean
 /**
  * Detects a loss from two measurements of a volume's contents. Undefined if they show no loss, or
  * if either is missing.
+ *
+ * Size alone cannot tell a loss from a compaction. For a volume that had 9 GiB:
+ *
+ * - 4 GiB is no loss, because more than a third is left.
+ * - 2 GiB is `smaller`. A compaction can explain that, so the earlier backup is held only until 30
+ *   days have passed and half of the size, 4.5 GiB, is back.
+ * - No files is `shrunk`, which no compaction explains.
+ *
+ * Nor does a loss always change the size. A database of 40 MiB that is initialized again may have
+ * 40 MiB again. Only its new creation time shows that it is `reinitialized`.
  */
 export function lossOfContents(
   old: VolumeMeasure | undefined,

@@ -44,7 +44,14 @@ export interface BudgetCountInput {
   readonly budgets: readonly PodDisruptionBudget[];
 }
 
-/** The quorum and the budgets that count a member with these labels. */
+/**
+ * The quorum and the budgets that count a member with these labels.
+ *
+ * For example, five members have a PDB with `maxUnavailable: 1`. Three are still in the source
+ * cluster, one is ready in the target, and one has no pod while its volume is copied. The source's
+ * PDB sees 3 ready pods of 3, and would allow a second member to stop. Counted over both clusters,
+ * 4 of 5 are ready and 4 are needed, so the move waits.
+ */
 export function budgetCountsFor(
   { set, record, pods, budgets }: BudgetCountInput,
   labels: Labels,

@@ -28,7 +28,15 @@ const awaiting = (names: readonly string[]): StopObjection => ({
   action: 'run `ordinal why` for the unready member',
 });
 
-/** The eviction itself checks the PodDisruptionBudgets. */
+/**
+ * The eviction itself checks the PodDisruptionBudgets.
+ *
+ * For example, an `OrderedReady` set has five members and `minAvailable: 3`, and db-1 is unready.
+ * db-0 may stop, because db-2, db-3 and db-4 remain. db-3 may not, although three would remain too:
+ * the set would not recreate it before db-1 is ready, so a short stop could last indefinitely.
+ * Without `minAvailable` or a PDB, db-0 has to wait too, because nothing shows that the application
+ * survives with two members down.
+ */
 export const otherMembers: StopCheck = (facts) => {
   const { set, pod, isLeader, budgets = [] } = facts;
   if (!set) return undefined;

@@ -17,7 +17,16 @@ export interface QuorumSplitInput {
   readonly nowMs: number;
 }
 
-/** The `minAvailable` of each cluster's PDB. */
+/**
+ * The `minAvailable` of each cluster's PDB.
+ *
+ * For example, five members have a quorum of 3, and east and west each have 2 that are ready. One
+ * disruption is allowed. If both PDBs had `minAvailable: 1`, two concurrent drains would each evict
+ * a member, and leave 2. So east gets 1 and west gets 2, and 20 seconds later they swap.
+ *
+ * With one ready member in each, the set is one short, and both PDBs get 2. If they got 1, the
+ * member that restores the quorum could be evicted as soon as it is ready.
+ */
 export function minAvailableByCluster({
   minAvailable,
   ready,

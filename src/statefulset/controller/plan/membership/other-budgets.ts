@@ -61,6 +61,10 @@ const isCounted = ({ metadata, status }: PodDisruptionBudget) =>
 /**
  * How many of the `ready` members are not being evicted. It uses the PDBs' status, which records a
  * granted eviction before the pod shows it.
+ *
+ * For example, three members have a quorum of 2, and a drain has just been granted the eviction of
+ * db-1. All three pods still look ready, so an update would take db-2 down, and leave 1. But the
+ * PDB already lists db-1 in `disruptedPods`. The count is therefore 2, and the update waits.
  */
 export function countNotBeingEvicted(
   ready: readonly Pod[],

@@ -111,6 +111,19 @@ function isTarget(
   return compareClusters(original.cluster, route.to.cluster) !== 'other';
 }
 
+/**
+ * A refresh and its destructive reverse differ only by two swapped names, so the records on the PVCs
+ * decide which way data may flow. Say that `staging/db` was created as a copy of `prod/db`. Its PVC
+ * `data-db-0` records that, and so do its backups. With `--in-place`:
+ *
+ * - Backup of prod, no target: a recovery. No objection.
+ * - Backup of prod, to staging: the target records that it is a copy. No objection.
+ * - Backup of staging, to prod: test data would replace real data. `target-is-original`.
+ * - Backup of prod, to prod: the user expects a copy there, and may have the wrong context.
+ *   `target-is-source`.
+ * - Backup of prod, to `prod/db2`, which records nothing: it is probably a second production
+ *   database. `target-is-neighbour`.
+ */
 function objectionTo(route: Route, facts: RestoreFacts): RestoreObjection | undefined {
   const { extent, purpose, target, from, to, origin } = route;
   if (extent.of === 'missing') return undefined;
@@ -124,6 +137,15 @@ function objectionTo(route: Route, facts: RestoreFacts): RestoreObjection | unde
   return to.namespace === from.namespace ? 'target-is-neighbour' : 'target-is-unrecorded';
 }
 
+/**
+ * A PVC records all its originals, the nearest first. Copy prod to staging, and staging to dev: dev
+ * records [staging, prod]. With only [staging], dev's backup could overwrite prod without being
+ * recognized as the data of its copy.
+ *
+ * A promotion adds nothing to the record. After dev's backup is restored to staging, staging
+ * records [prod], and not [dev, staging, prod]. Otherwise it would count as a copy of dev, and each
+ * later refresh of dev would be taken for an attempt to overwrite an original.
+ */
 function originalsAfter(pair: ClaimPair, route: Route, facts: RestoreFacts): readonly Original[] {
   const { source, inBackup, onSource, onTarget } = pair;
   const isInSameCluster = route.origin !== 'other';
