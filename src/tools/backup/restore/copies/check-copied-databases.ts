@@ -49,7 +49,7 @@ interface CopiedDatabases {
   /** The command of this refresh. */
   readonly again: Command;
   /** NetworkPolicies keep the copy from the original. */
-  readonly isCutOff: boolean;
+  readonly isIsolated: boolean;
   readonly mayReach: boolean;
 }
 
@@ -59,14 +59,14 @@ export async function checkCopiedDatabases(
   copy: CopiedDatabases,
   work: OperationContext,
 ): Promise<void> {
-  const { backup, set: subject, workloads, isCutOff, mayReach } = copy;
+  const { backup, set: subject, workloads, isIsolated, mayReach } = copy;
   const claims = subjectObjects(backup.objects, storedSubject(backup, subject)).filter(isClaim);
   const users = serversUsing(claims.map(nameOf), workloads).map(({ object }) => object);
   for (const set of users.filter(isSet)) {
     const { kind } = owningDatabaseOf(set) ?? {};
     if (kind === 'MongoDB' && !mayReach && !copy.keepsNames)
       await checkMongodb(client, { ...copy, live: set }, work);
-    if (kind === 'Cassandra' && !mayReach && !isCutOff) throw cassandraError(set, copy.again);
+    if (kind === 'Cassandra' && !mayReach && !isIsolated) throw cassandraError(set, copy.again);
     if (runsPatroni(set) && subject.kind !== CLAIM_SUBJECT)
       await checkPatroni(client, { ...copy, live: set });
   }

@@ -26,12 +26,12 @@ export async function membersOfCopy(restore: CheckedRestore): Promise<Concern[]>
   const { decision, refresh, options } = restore;
   // A promotion returns the data to the members that it names.
   if (!isForCopy(decision) || decision.isPromotion || refresh?.hasBegun) return [];
-  const isCutOff = refresh ? refresh.isolation === 'complete' : restore.isIsolated;
+  const isIsolated = refresh ? refresh.isolation === 'complete' : restore.isIsolated;
   const sets = refresh
     ? refreshedSets(restore)
     : restore.selected.flatMap(({ backup, wanted }) => copiedSetsOf(wanted, backup.objects));
   const emptyStarts = sets.flatMap((copied) => emptyStartOf(copied) ?? []);
-  if (isCutOff) return [...emptyStarts, ...sets.flatMap(lostPeersOf)].map(warning);
+  if (isIsolated) return [...emptyStarts, ...sets.flatMap(lostPeersOf)].map(warning);
   const risks = await reachableRisks(sets, restore);
   const certain = risks.filter(({ isCertain }) => isCertain).map(({ reason }) => reason);
   if (emptyStarts.length > 0) throw startsEmpty([...emptyStarts, ...certain], restore);

@@ -25,7 +25,7 @@ export async function copiedDatabases(restore: CheckedRestore): Promise<Concern[
     keepsNames: decision.keepsNames,
     workloads,
     again: refreshCommand(restore),
-    isCutOff: isolation === 'complete',
+    isIsolated: isolation === 'complete',
     mayReach: options.mayReachOriginal === true,
   };
   await checkCopiedDatabases(cluster.client, copy, work);

@@ -15,8 +15,8 @@ import type { CheckedRestore, Concern } from './precaution.ts';
 
 export async function replicasOfOriginal(restore: CheckedRestore): Promise<Concern[]> {
   const { decision, selected, refresh, options } = restore;
-  const isCutOff = refresh ? refresh.isolation === 'complete' : restore.isIsolated;
-  if (!isForCopy(decision) || isCutOff) return [];
+  const isIsolated = refresh ? refresh.isolation === 'complete' : restore.isIsolated;
+  if (!isForCopy(decision) || isIsolated) return [];
   const concerns: Concern[] = [];
   const sets = selected.flatMap(({ wanted }) => wanted.map(({ object }) => object)).filter(isSet);
   for (const stored of sets) {
