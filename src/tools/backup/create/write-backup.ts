@@ -92,11 +92,9 @@ export async function writeBackup(
   ]);
   const name = nextBackupName(created, set, names);
   for (const warning of futureWarnings(names, Date.parse(created))) work.warn(warning);
-  const earlier = await findEarlier(
-    place,
-    names.filter((one) => one < name && backupScopeOf(one) === backupScopeOf(name)),
-    here,
-  );
+  const scope = backupScopeOf(name);
+  const older = names.filter((other) => other < name && backupScopeOf(other) === scope);
+  const earlier = await findEarlier(place, older, here);
   if (earlier && isEncrypted(earlier.info) && !encryption) {
     work.warn(`this backup is not encrypted, although ${earlier.backup} is; use --recipient`);
   }
@@ -104,9 +102,7 @@ export async function writeBackup(
   const draft = await place.create(name, work.warn);
   const written = { bytes: 0, newBytes: 0 };
   const idleWork = new DeferredTasks();
-  const describeEarlier = idleWork.add(() =>
-    describeRelatedBackups(place, backupScopeOf(name), names),
-  );
+  const describeEarlier = idleWork.add(() => describeRelatedBackups(place, scope, names));
   idleWork.add(loadYamlWriter);
   const stopChecking = checkWhileWaiting(earlier, idleWork);
   const output = {

@@ -1,4 +1,4 @@
-// Restores the PVCs of one namespace: it looks at the cluster, asks `nextRestoreStep`, and does that.
+// Restores the PVCs of one namespace: it reads the cluster, and does what `nextRestoreStep` says.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { keyOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';

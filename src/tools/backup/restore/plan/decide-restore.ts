@@ -112,7 +112,7 @@ function isTarget(
 }
 
 /**
- * A refresh and its destructive reverse differ only by two swapped names, so the records on the PVCs
+ * A refresh and its destructive reverse differ only by swapped names, so the records on the PVCs
  * decide which way data may flow. Say that `staging/db` was created as a copy of `prod/db`. Its PVC
  * `data-db-0` records that, and so do its backups. With `--in-place`:
  *
