@@ -7,7 +7,10 @@ const CHECKED_AT_ONCE = 2;
 
 export class StopSignals {
   readonly #inUse = new Set<AbortSignal>();
-  /** Replaced signals, oldest first. Only a listener may still lead to their work. */
+  /**
+   * Replaced signals, oldest first. Each is kept while it has an abort listener, because that
+   * listener may be the only reference to work that `abort` still has to stop.
+   */
   readonly #listenedTo = new Set<AbortSignal>();
   readonly #all = new Set<WeakRef<AbortSignal>>();
   readonly #controllers = new WeakMap<AbortSignal, AbortController>();
