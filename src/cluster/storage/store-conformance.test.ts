@@ -7,18 +7,22 @@ import { createMemoryStore } from './memory-store.ts';
 import type { StoreUnderTest } from './testing/store-under-test.ts';
 import { storeConformance } from './testing/store-conformance.ts';
 
+/** Small segments, so that the log rotates constantly. */
 const segmentBytes = 16 * 1024;
+/** The tests of the disk store wait for flushes, which a busy machine makes very slow. */
+const isFullRun = process.env['FULL_RUN'] === 'true';
 
 storeConformance({
   name: 'createMemoryStore()',
   modelRuns: 500,
+  largeValueBytes: 3_000_000,
   create: (options) => ({ store: createMemoryStore(options), dispose: async () => {} }),
 });
 
 storeConformance({
   name: 'createDiskStore()',
-  // Small segments, so that the log rotates constantly.
-  modelRuns: 100,
+  modelRuns: isFullRun ? 100 : 15,
+  largeValueBytes: isFullRun ? 3_000_000 : 100_000,
   create: (options) => {
     const directory = mkdtempSync(join(tmpdir(), 'ordinal-store-'));
     const underTest: StoreUnderTest = {

@@ -102,7 +102,7 @@ export function conditionTests(open: OpenStore): void {
   });
 }
 
-export function limitTests(open: OpenStore): void {
+export function limitTests(open: OpenStore, largeValueBytes: number): void {
   test('keys that are empty, too long or not Unicode are refused', async () => {
     const { store } = await open();
     const refused = { code: 'ORD_STORE_KEY' };
@@ -115,7 +115,7 @@ export function limitTests(open: OpenStore): void {
 
   test('values may be empty and large', async () => {
     const { store, reopen } = await open();
-    const large = Buffer.alloc(3_000_000, 'x');
+    const large = Buffer.alloc(largeValueBytes, 'x');
     await Promise.all([store.put('/empty', textEncoder('')), store.put('/large', () => large)]);
     const after = (await reopen?.()) ?? store;
     expect(after.get('/empty')?.value.length).toBe(0);

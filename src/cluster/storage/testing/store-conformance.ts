@@ -12,7 +12,7 @@ export function storeConformance(factory: StoreFactory): void {
     const open = useStores(factory);
     describe('writes', () => writeTests(open));
     describe('conditional writes', () => conditionTests(open));
-    describe('keys and values', () => limitTests(open));
+    describe('keys and values', () => limitTests(open, factory.largeValueBytes));
     describe('lists', () => listTests(open));
     describe('watches', () => watchTests(open));
     describe('sinks', () => sinkTests(open));

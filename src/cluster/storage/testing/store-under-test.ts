@@ -8,6 +8,8 @@ export interface StoreFactory {
   create(options: { historyLimit?: number; logger?: Logger }): StoreUnderTest;
   /** Random histories to try against the model. */
   modelRuns: number;
+  /** The size of the largest value that is written. */
+  largeValueBytes: number;
 }
 
 export interface StoreUnderTest {
