@@ -1,4 +1,5 @@
 import { defineConfig } from 'vitest/config';
+import { skipReporter } from './test/support/skip-reporter.ts';
 
 /** Each needs a process of its own. */
 const UNITS_ALONE = [
@@ -14,7 +15,7 @@ const UNITS_ALONE = [
 
 /** They are in test/, and quick enough to run with the unit tests. */
 const QUICK = [
-  'test/{repository,budget}/*.test.ts',
+  'test/{repository,budget,support}/*.test.ts',
   'test/controllers/{changed-config,operator-guide-edits,stored-data}.test.ts',
 ];
 
@@ -99,6 +100,11 @@ export default defineConfig({
     // Tests with pods mostly wait, so three workers suit two cores.
     maxWorkers: 3,
     experimental: { viteModuleRunner: needsVite, nodeLoader: false },
+    reporters: [
+      'default',
+      ...(process.env['GITHUB_ACTIONS'] === 'true' ? ['github-actions'] : []),
+      skipReporter(),
+    ],
     globalSetup: ['test/support/run-folder/global-setup.ts'],
     setupFiles: ['test/support/seed-properties.ts'],
     env: {

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { Argument, Command, Option } from 'commander';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { completionScript } from './completion.ts';
+import { notInstalled, skipFor } from '../cluster/node/runtime/skip-reasons.fixture.ts';
 
 const program = new Command('ordinal');
 program.addCommand(
@@ -41,11 +42,9 @@ const has = (shell: string) => run(shell, '-c', 'true').status === 0;
 
 /** Asks a shell that this machine may lack. */
 function testIn(shell: string, name: string, body: () => void): void {
-  const isThere = has(shell);
-  if (!isThere && process.env['NOTHING_MISSING'] !== 'true')
-    process.stderr.write(`skipped: no ${shell}\n`);
-  test.skipIf(!isThere && process.env['NOTHING_MISSING'] !== 'true')(
+  test(
     `shell completion in ${shell} gives the expected suggestions for: ${name}`,
+    skipFor(notInstalled(has(shell) ? [] : [shell])),
     body,
   );
 }

@@ -85,6 +85,8 @@ const entryPoints = [
   'test/e2e/package/consumers/version-0-2.ts',
   'test/fuzz/main.ts',
   'test/simulation/main.ts',
+  'test/support/skips/skipping-suite.ts',
+  'test/support/skips/vitest.config.ts',
   'test/tutorial/vitest.config.ts',
   'test/wear/vitest.config.ts',
   'vitest.config.ts',

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { BodyReader, type ByteRange } from './body-reader.ts';
 import { unpackDisks } from './unpack-disks.ts';
+import { notInstalled, skipFor } from '../node/runtime/skip-reasons.fixture.ts';
 
 const MIB = 2 ** 20;
 const HEADER = Buffer.from('what comes before the archive');
@@ -37,7 +38,7 @@ function archiveOf(names: readonly string[], ...flags: string[]) {
 const unpack = (path: string, part: ByteRange, folder: string) =>
   BodyReader.with(path, fs.statSync(path).size, (body) => unpackDisks(body, part, folder));
 
-describe.skipIf(!hasGnuTar)('unpackDisks', () => {
+describe('unpackDisks', skipFor(notInstalled(hasGnuTar ? [] : ['tar'])), () => {
   test('unpacks the disk images at the start of the archive as sparse files, and leaves the other entries to tar', async () => {
     const { from, to, path, part } = archiveOf(['a.disk', 'b.disk', 'other', 'c.disk']);
     const rest = await unpack(path, part, to);

@@ -14,6 +14,7 @@ import { createDiskStore } from './disk-store.ts';
 import { FORMAT_VERSION } from './log-format.ts';
 import type { Store } from './store.ts';
 import { bundleChild } from './testing/bundle-child.ts';
+import { skipFor } from '../node/runtime/skip-reasons.fixture.ts';
 
 let directory: string;
 const segmentBytes = 64 * 1024;
@@ -261,8 +262,9 @@ test('a lower history limit takes effect with the next write', async () => {
 const canMount =
   spawnSync('unshare', ['--mount', 'mount', '-t', 'tmpfs', 'none', '/tmp']).status === 0;
 
-test.skipIf(!canMount && !process.env['NOTHING_MISSING'])(
+test(
   'a full disk refuses writes that need space, accepts deletions, loses no data, and later recovers',
+  skipFor(canMount ? undefined : 'no small disk can be mounted here'),
   async () => {
     const program = await bundleChild('full-disk-writer');
     const mount = 'mount -t tmpfs -o size=24m none "$2" && exec "$0" "$1" "$2"';

@@ -1,6 +1,7 @@
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { skipWithout } from '../../cluster/node/runtime/needs-tools.fixture.ts';
 import { parseYaml } from '../api/meta/parse-yaml.ts';
 import { encodeYaml } from './yaml-writer.ts';
 
@@ -46,7 +47,7 @@ test('API-105: any string can be written as YAML and read back unchanged', () =>
 });
 
 test("API-105: kubectl's parser reads the same texts back", (context) => {
-  if (spawnSync('kubectl', ['version', '--client']).error) context.skip('kubectl is missing');
+  skipWithout(context, ['kubectl']);
   const texts = fc.sample(text, 2_000).map(holding);
   const input = encodeYaml({ apiVersion: 'a.test/v1', kind: 'A', metadata: { name: 'a' }, texts });
   const words = ['label', '--local', '--filename=-', '--output=json', 'a=b'];

@@ -25,6 +25,7 @@ import {
 import { checkTools, emptyVolume, readArchive } from './volume-archive.ts';
 import { writeArchive } from './volume-archive.ts';
 import { operationContextOf } from './operation-context.ts';
+import { skipFor } from '../../cluster/node/runtime/skip-reasons.fixture.ts';
 
 let root: string;
 let warnings: string[];
@@ -65,7 +66,7 @@ async function replacementOf(shell: Shell, archive: Buffer) {
   return { ...(await checkReplacement(shell, volume, work)), path: volume.path };
 }
 
-describe.skipIf(noGnuPrograms)('replacing the contents of a volume', () => {
+describe('replacing the contents of a volume', skipFor(noGnuPrograms), () => {
   const shell = localShell();
   /** Reports so many free blocks of 4 KiB. */
   const withFree = (blocks: number): Shell => ({
@@ -128,7 +129,7 @@ describe.skipIf(noGnuPrograms)('replacing the contents of a volume', () => {
   });
 });
 
-describe.skipIf(noGnuPrograms)('archives', () => {
+describe('archives', skipFor(noGnuPrograms), () => {
   const shell = localShell();
 
   it.for(['zst', 'gz'] as const)(

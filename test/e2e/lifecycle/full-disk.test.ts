@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { kubectlPath, runCommand } from '../support/kubectl.ts';
+import { noKubectl, runCommand } from '../support/kubectl.ts';
 import { IDLE, pod, shell } from '../support/manifests.ts';
 import { describeUnless, ordinalWords } from '../support/server.ts';
 
@@ -16,7 +16,6 @@ const SPACE = ['unshare', ...rootless, '--mount', '--pid', '--fork', '--kill-chi
 const [unshare, ...probe] = [...SPACE, '--mount-proc', 'mount', '-t', 'tmpfs', 'x', '/mnt'];
 const refusal =
   spawnSync(unshare, probe).status === 0 ? undefined : 'mounting is not permitted here';
-const missingKubectl = kubectlPath === undefined ? 'there is no kubectl in the PATH' : undefined;
 
 /** $1 is a folder, and the other arguments run `ordinal`. The test checks the output. */
 const SCRIPT = `
@@ -61,7 +60,7 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-describeUnless(missingKubectl ?? refusal, 'a full disk', () => {
+describeUnless(noKubectl ?? refusal, 'a full disk', () => {
   test('fails `up --detach` if the default objects cannot be stored', async () => {
     const script = ['sh', '-ec', START_SCRIPT, 'sh', folder, ...ordinalWords];
     const { code, stdout, stderr } = await runCommand([...SPACE, '--mount-proc', ...script], {});

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { descendantPids } from '../../../src/cluster/node/runtime/process-identity.ts';
-import { kubectlPath, runCommand } from '../support/kubectl.ts';
+import { kubectlPath, noKubectl, runCommand } from '../support/kubectl.ts';
 import { leftovers } from '../support/leftovers.ts';
 import { describeUnless, isRunning, ordinal, ordinalWords } from '../support/server.ts';
 import { until } from '../support/until.ts';
@@ -17,7 +17,6 @@ const CONTAINER = ['unshare', ...rootless, '--pid', '--fork', '--kill-child', '-
 const [unshare, ...probe] = [...CONTAINER, 'true'];
 const refusal =
   spawnSync(unshare, probe).status === 0 ? undefined : 'PID namespaces are refused here';
-const missingKubectl = kubectlPath === undefined ? 'there is no kubectl in the PATH' : undefined;
 
 let folder: string;
 let data: string;
@@ -63,7 +62,7 @@ const inUse = expect.stringMatching(
   /^ordinal: .* is in use by a server on .*--take-over/,
 ) as string;
 
-describeUnless(missingKubectl ?? refusal, 'a data directory that containers share', () => {
+describeUnless(noKubectl ?? refusal, 'a data directory that containers share', () => {
   test('a data directory is refused while a server has it, and is free once that is killed', async () => {
     const { container, kubeconfig } = await startContainer();
     expect(await create('kept', kubeconfig)).toMatchObject({ code: 0 });

@@ -3,7 +3,7 @@ import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { kubectlPath, runCommand } from '../support/kubectl.ts';
+import { kubectlPath, noKubectl, runCommand } from '../support/kubectl.ts';
 import { describeUnless, noMounts, ordinalWords } from '../support/server.ts';
 
 const UID = 61234;
@@ -42,7 +42,7 @@ const ann = (...argv: string[]) => {
   return run([...user, ...argv], { HOME: home });
 };
 
-const refusal = noMounts ?? (kubectlPath ? undefined : 'there is no kubectl');
+const refusal = noMounts ?? noKubectl;
 
 describeUnless(refusal, 'with sudo', () => {
   test.each(['root', 'ann'])(

@@ -2,6 +2,7 @@
 import { execFile, spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { accessSync, constants, readdirSync, realpathSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
+import { notInstalled } from '../../../src/cluster/node/runtime/skip-reasons.fixture.ts';
 
 export interface CommandResult {
   readonly code: number;
@@ -88,6 +89,9 @@ export const kubectlPath: string | undefined = (process.env['PATH'] ?? '')
   .split(delimiter)
   .map((folder) => join(folder, 'kubectl'))
   .find(isExecutable);
+
+/** The reason to skip the tests that need kubectl. */
+export const noKubectl = notInstalled(kubectlPath === undefined ? ['kubectl'] : []);
 
 /**
  * Further versions: those of `ORDINAL_KUBECTLS` (paths with `:` between), or `kubectl.*` beside

@@ -12,6 +12,7 @@ import { probeSandbox } from '../../../src/cluster/node/runtime/sandbox/probe-sa
 import {
   follow,
   kubectlPath,
+  noKubectl,
   runCommand,
   type CommandResult,
   type Following,
@@ -19,6 +20,7 @@ import {
 } from './kubectl.ts';
 import { leftovers } from './leftovers.ts';
 import { until } from './until.ts';
+import { skipFor } from '../../../src/cluster/node/runtime/skip-reasons.fixture.ts';
 
 const ordinalCommand = fileURLToPath(new URL('../../../bin/ordinal.js', import.meta.url));
 
@@ -228,8 +230,6 @@ export function isRunning(pid: number): boolean {
   }
 }
 
-const missingKubectl = kubectlPath === undefined ? 'there is no kubectl in the PATH' : undefined;
-
 const sandbox = await probeSandbox({ scratchDir: tmpdir() });
 
 /** True where pods are created by a non-root user, who can't give them supplementary groups. */
@@ -242,15 +242,12 @@ export function describeUnless(refusal: string | undefined, name: string, body: 
     test(name, () => {
       throw new Error(refusal);
     });
-  } else {
-    process.stderr.write(`skipped: ${name}: ${refusal}\n`);
-    describe.skip(name, body);
-  }
+  } else describe(name, skipFor(refusal), body);
 }
 
 /** A suite that needs kubectl. */
 export function describeWithKubectl(name: string, body: () => void): void {
-  describeUnless(missingKubectl, name, body);
+  describeUnless(noKubectl, name, body);
 }
 
 /** Why a test can't show a command other files than the machine has. */
@@ -261,7 +258,7 @@ export const noMounts =
 
 /** Why there are no pods with addresses and volumes of their own, or nobody to ask for them. */
 export const noPods =
-  missingKubectl ??
+  noKubectl ??
   (sandbox.refusal && `pods can't be sandboxed here: ${sandbox.refusal}`) ??
   noGnuPrograms;
 

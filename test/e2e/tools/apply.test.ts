@@ -7,8 +7,9 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { LAST_APPLIED } from '../../../src/core/api/meta/patch/last-applied.ts';
 import { configMaps, deployments, statefulSets } from '../../../src/core/api/resources.ts';
 import { startControlPlane, type ControlPlane } from '../../../src/testing.ts';
-import { kubectlPath, runCommand } from '../support/kubectl.ts';
+import { kubectlPath, noKubectl, runCommand } from '../support/kubectl.ts';
 import { ordinal } from '../support/server.ts';
+import { skipFor } from '../../../src/cluster/node/runtime/skip-reasons.fixture.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ordinal-apply-'));
 const env = { KUBECONFIG: join(folder, 'kubeconfig') };
@@ -46,8 +47,9 @@ spec:
   ${spec}
 `;
 
-test.skipIf(kubectlPath === undefined)(
+test(
   'kubectl apply and ordinal apply each remove the fields that the other had applied',
+  skipFor(noKubectl),
   async () => {
     const kubectl = (stdin: string) =>
       runCommand([kubectlPath ?? '', 'apply', '-f', '-'], { env, stdin });

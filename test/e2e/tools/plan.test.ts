@@ -12,8 +12,9 @@ import { systemClock } from '../../../src/core/base/clock.ts';
 import { objectsOf } from '../../../src/core/client/manifest-objects.ts';
 import { forecast } from '../../../src/tools/explain/forecast.ts';
 import { startControlPlane, type ControlPlane } from '../../../src/testing.ts';
-import { kubectlPath, runCommand } from '../support/kubectl.ts';
+import { kubectlPath, noKubectl, runCommand } from '../support/kubectl.ts';
 import { ordinal } from '../support/server.ts';
+import { skipFor } from '../../../src/cluster/node/runtime/skip-reasons.fixture.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ordinal-plan-'));
 const env = { KUBECONFIG: join(folder, 'kubeconfig') };
@@ -53,7 +54,7 @@ spec:
 const plan = (text: string) =>
   forecast(plane.client, objectsOf(text, 'test'), { clock: systemClock, namespace: 'default' });
 
-describe.skipIf(kubectlPath === undefined)('after kubectl apply', () => {
+describe('after kubectl apply', skipFor(noKubectl), () => {
   const apply = (stdin: string) =>
     runCommand([kubectlPath ?? '', 'apply', '-f', '-'], { env, stdin });
 

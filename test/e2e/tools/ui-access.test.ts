@@ -14,7 +14,7 @@ import { startBrowser, startPage, type StartedPage } from '../../../bench/suppor
 import { roleBindings, statefulSets } from '../../../src/core/api/resources.ts';
 import { startControlPlane, type ControlPlane } from '../../../src/testing.ts';
 import { noBrowser, PATIENCE, TestPage } from '../support/browser.ts';
-import { kubectlPath } from '../support/kubectl.ts';
+import { noKubectl } from '../support/kubectl.ts';
 import { describeUnless, ordinal } from '../support/server.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ordinal-ui-'));
@@ -184,8 +184,6 @@ test('everything that the first page can load is less than 250 kB, compressed', 
   expect(first).toContain('main.js.gz');
   expect(sizes.reduce((sum, size) => sum + size)).toBeLessThan(250_000);
 });
-
-const noKubectl = kubectlPath === undefined ? 'there is no kubectl in the PATH' : undefined;
 
 describeUnless(noBrowser ?? noKubectl, 'the page', () => {
   let browser: Browser;

@@ -15,9 +15,10 @@ import { systemClock } from '../../../src/core/base/clock.ts';
 import { why } from '../../../src/tools/explain/why.ts';
 import type { Explanation } from '../../../src/tools/explain/plan/reason.ts';
 import { startControlPlane, type ControlPlane } from '../../../src/testing.ts';
-import { kubectlPath, runCommand } from '../support/kubectl.ts';
+import { kubectlPath, noKubectl, runCommand } from '../support/kubectl.ts';
 import { ordinal } from '../support/server.ts';
 import { until } from '../support/until.ts';
+import { skipFor } from '../../../src/cluster/node/runtime/skip-reasons.fixture.ts';
 
 const RBAC = 'rbac.authorization.k8s.io';
 const folder = mkdtempSync(join(tmpdir(), 'ordinal-why-'));
@@ -71,7 +72,7 @@ test('the command names each member, what it waits for and since when', async ()
   ]);
 });
 
-test.skipIf(kubectlPath === undefined)('why also works as a kubectl plugin', async () => {
+test('why also works as a kubectl plugin', skipFor(noKubectl), async () => {
   const plugins = join(folder, 'bin');
   mkdirSync(plugins);
   const program = fileURLToPath(new URL('../../../bin/ordinal.js', import.meta.url));

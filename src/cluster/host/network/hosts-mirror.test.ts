@@ -11,6 +11,7 @@ import {
   resolverVariables,
 } from '../../node/runtime/process/resolver-variables.ts';
 import { writeHostsFiles } from './hosts-mirror.ts';
+import { notInstalled, skipFor } from '../../node/runtime/skip-reasons.fixture.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ordinal-hosts-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -49,8 +50,9 @@ test('a container keeps its own LD_PRELOAD, and opts out with its own NSS_WRAPPE
   expect(resolverVariables({ NSS_WRAPPER_HOSTS: '' }, options)).toEqual({});
 });
 
-test.skipIf(!findNssWrapper() && process.env['NOTHING_MISSING'] !== 'true')(
+test(
   'with libnss-wrapper, a real program resolves the names of many pods, and keeps its host name and user',
+  skipFor(notInstalled(findNssWrapper() ? [] : ['libnss-wrapper'])),
   () => {
     write();
     const script = `const { lookup } = require('node:dns/promises'), os = require('node:os');

@@ -23,6 +23,7 @@ import {
 import { findCompiler } from './compile-resolver.ts';
 import { installLibrary } from './install-library.ts';
 import { canProvideResolver, provideResolver } from './provide-resolver.ts';
+import { skipFor } from '../../node/runtime/skip-reasons.fixture.ts';
 
 const isLinux = process.platform === 'linux';
 const root = mkdtempSync(join(tmpdir(), 'ordinal-resolver-test-'));
@@ -87,9 +88,10 @@ describe.skipIf(!isLinux)('the installed library', () => {
 });
 
 const compiler = findCompiler() ?? 'cc';
-const canCompile = (isLinux && canProvideResolver()) || process.env['NOTHING_MISSING'] === 'true';
+const noCompiler =
+  isLinux && canProvideResolver() ? undefined : 'the resolver library cannot be compiled here';
 
-describe.skipIf(!canCompile)('with a C compiler', () => {
+describe('with a C compiler', skipFor(noCompiler), () => {
   const DB = 'db.shop.svc.cluster.local';
   const hostsFile = join(root, 'hosts', 'shop');
   const program = join(root, 'look-ups');

@@ -3,6 +3,7 @@ import { existsSync, realpathSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import type { TestContext } from 'vitest';
 import { missingTools } from './command-runner.ts';
+import { notInstalled } from './skip-reasons.fixture.ts';
 
 /**
  * The reason to skip tests whose scripts need GNU options. The demo and the README's commands do
@@ -23,5 +24,5 @@ const isClientInPath = (tool: string) =>
 export function skipWithout({ skip }: TestContext, tools: readonly string[]): void {
   if (process.env['NOTHING_MISSING'] === 'true') return;
   const missing = missingTools(tools.filter((tool) => !isClientInPath(tool)));
-  skip(missing.length > 0, `not installed, or only of BusyBox: ${missing.join(', ')}`);
+  skip(missing.length > 0, notInstalled(missing));
 }

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { commandRunner, missingTools, runOrThrow } from '../runtime/command-runner.ts';
 import { unpackDisk } from './unpack-disk.ts';
+import { notInstalled, skipFor } from '../runtime/skip-reasons.fixture.ts';
 
 let folder: string;
 beforeEach(() => {
@@ -15,8 +16,9 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }));
 const runner = commandRunner();
 const missing = missingTools(['mkfs.ext4', 'debugfs', 'e2fsck']);
 
-test.skipIf(missing.length > 0 && process.env['CI'] !== 'true')(
+test(
   'a disk image is unpacked into a directory, and the image is kept',
+  skipFor(notInstalled(missing)),
   async () => {
     const path = join(folder, 'pvc-1');
     mkdirSync(join(folder, 'content', 'below'), { recursive: true });

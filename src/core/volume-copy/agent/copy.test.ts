@@ -12,6 +12,7 @@ import { encodeFrame, readFrames, type Message, type PassResult } from './frames
 import { runReceiver } from './receiver.ts';
 import { runSender } from './sender.ts';
 import { BATCH_FILES } from './volumes.ts';
+import { skipFor } from '../../../cluster/node/runtime/skip-reasons.fixture.ts';
 
 let from = '';
 let to = '';
@@ -79,7 +80,7 @@ const prepare = (script: string) => shell(from, `${script}\n${TICK}`);
 const random = (name: string, blocks: number) =>
   `head -c ${blocks * BLOCK_BYTES} /dev/urandom >${name}`;
 
-describe.skipIf(noGnuPrograms)('a copy', () => {
+describe('a copy', skipFor(noGnuPrograms), () => {
   test('keeps names, modes, times, links, holes and pipes', async () => {
     prepare(`mkdir -p a/b empty; printf x >"$(printf 'a/o "d"\\n\\351')"; echo y >./-n; : >none
       truncate -s 20M sparse; echo end >>sparse; ln sparse a/link; ln -s ../nowhere a/symbolic

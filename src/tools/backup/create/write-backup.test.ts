@@ -23,6 +23,7 @@ import { listBackups, readBackup, type ReadBackupOptions } from '../format/read-
 import { writeBackup, type NewBackup } from './write-backup.ts';
 import { writeVolumes } from './write-volumes.ts';
 import { pruneBackups } from '../retention/prune-backups.ts';
+import { skipFor } from '../../../cluster/node/runtime/skip-reasons.fixture.ts';
 
 let root: string;
 let warnings: string[];
@@ -136,7 +137,7 @@ async function newKey(file: string) {
   return { recipients: [await identityToRecipient(identity)], identityFiles: [join(root, file)] };
 }
 
-describe.skipIf(noGnuPrograms)('incremental backups', () => {
+describe('incremental backups', skipFor(noGnuPrograms), () => {
   const local = { driver: LOCAL_PROVISIONER };
   const rewrite = 'cp -p volume/large-a old; echo A 1<>volume/large-a; touch -r old volume/large-a';
   beforeEach(() => void fill());
@@ -265,8 +266,9 @@ it('objects that are too large to encode at once are read back unchanged, with a
   }
 });
 
-it.skipIf(noGnuPrograms)(
+it(
   'a backup that is deleted while it is read is not called damaged',
+  skipFor(noGnuPrograms),
   async () => {
     const { name } = await backUp({ driver: LOCAL_PROVISIONER });
     const backup = await read();
@@ -313,7 +315,7 @@ describe('--keep', () => {
   });
 });
 
-describe.skipIf(noGnuPrograms)('a break', () => {
+describe('a break', skipFor(noGnuPrograms), () => {
   const local = { driver: LOCAL_PROVISIONER };
 
   it.for([

@@ -15,6 +15,7 @@ import { openLocation } from '../storage/open-location.ts';
 import { startS3Server } from '../testing/s3-server.ts';
 import { openFiles, visitSelected, type OpenFilesOptions } from './backup-files.ts';
 import { extractFiles } from './extract-files.ts';
+import { skipFor } from '../../../cluster/node/runtime/skip-reasons.fixture.ts';
 
 let root: string;
 let warnings: string[];
@@ -65,7 +66,7 @@ const tarOf = (...entries: Entry[]) =>
 
 const storeEntries = (...entries: Entry[]) => store(gzipSync(tarOf(...entries)), 'gz');
 
-describe.skipIf(noGnuPrograms)('a volume', () => {
+describe('a volume', skipFor(noGnuPrograms), () => {
   const pack = async (compression: Compression) => {
     sh(`mkdir -p volume/deep/empty; cd volume; seq 50000 >deep/rows; : >none; ln deep/rows twin
       echo start >sparse; truncate -s 3M sparse; echo middle >>sparse; truncate -s 5M sparse

@@ -17,11 +17,9 @@ import {
   type RegistryServer,
 } from './testing/registry-server.ts';
 import { startTokenServer, type TokenServer } from './testing/token-server.ts';
+import { notInstalled, skipFor } from '../../runtime/skip-reasons.fixture.ts';
 
-const missing = missingRegistryTools();
-if (missing.length > 0) console.warn(`no tests with a real registry: no ${missing.join(', ')}`);
-/** With NOTHING_MISSING, missing tools fail the tests instead of skipping them. */
-const isSkipped = missing.length > 0 && process.env['NOTHING_MISSING'] !== 'true';
+const WITH_REGISTRY = skipFor(notInstalled(missingRegistryTools()));
 
 const platform = { os: 'linux', architecture: 'amd64' };
 const signal = new AbortController().signal;
@@ -57,7 +55,7 @@ const failure = (promise: Promise<unknown>) =>
 
 let server: RegistryServer;
 
-describe.skipIf(isSkipped)('a public registry', () => {
+describe('a public registry', WITH_REGISTRY, () => {
   const big = Buffer.from(Array.from({ length: 400_000 }, (_, index) => (index * index) % 251));
   beforeAll(async () => {
     server = await startRegistryServer();
@@ -123,7 +121,7 @@ describe.skipIf(isSkipped)('a public registry', () => {
   });
 });
 
-describe.skipIf(isSkipped)('a registry with certificate and logins', () => {
+describe('a registry with certificate and logins', WITH_REGISTRY, () => {
   let certificates: string;
   beforeAll(async () => {
     const nowMs = Date.now();
@@ -160,7 +158,7 @@ describe.skipIf(isSkipped)('a registry with certificate and logins', () => {
   });
 });
 
-describe.skipIf(isSkipped)('a registry that wants tokens', () => {
+describe('a registry that wants tokens', WITH_REGISTRY, () => {
   let tokens: TokenServer;
   beforeAll(async () => {
     tokens = await startTokenServer();

@@ -9,6 +9,7 @@ import { digestOf } from '../digest.ts';
 import { archive } from './testing/archive-builder.ts';
 import type { NewLayer } from './image-import.ts';
 import { createTestImageStore, OWN_NAMESPACE } from './testing/overlay-test-kit.ts';
+import { notInstalled, skipFor } from '../../runtime/skip-reasons.fixture.ts';
 
 beforeEach((context) => skipWithout(context, ['tar']));
 
@@ -57,8 +58,9 @@ test('a layer of several gzip members, or without an end marker, is unpacked', a
   await add({ source: stream(endless), diffId: digestOf(endless) });
 });
 
-test.skipIf(missingTools(['zstd']).length > 0 && process.env['NOTHING_MISSING'] !== 'true')(
+test(
   'a zstd layer is unpacked, also in several frames, and a truncated one is refused',
+  skipFor(notInstalled(missingTools(['zstd']))),
   async () => {
     const { execFileSync } = await import('node:child_process');
     const frame = (input: Buffer) => execFileSync('zstd', ['-c'], { input });

@@ -13,15 +13,13 @@ import {
 } from './testing/overlay-test-kit.ts';
 import type { TarEntry } from '../../../../core/archive/tar-entry.ts';
 import { TarReader } from '../../../../core/archive/tar-reader.ts';
+import { notInstalled, skipFor } from '../../runtime/skip-reasons.fixture.ts';
 
 const bench = await createTestImageStore(OWN_NAMESPACE);
-const missing = missingTools(['umoci', 'skopeo', 'setcap']);
 const refusal =
-  missing.length > 0
-    ? `${missing.join(', ')} not installed`
-    : await overlayUnavailableReason(bench);
-const isRoot = process.getuid?.() === 0;
-if (refusal !== undefined) process.stderr.write(`real images can't be made here: ${refusal}\n`);
+  notInstalled(missingTools(['umoci', 'skopeo', 'setcap'])) ??
+  (await overlayUnavailableReason(bench)) ??
+  (process.getuid?.() === 0 ? undefined : 'only root can build real images');
 
 /** $1 is a directory. Each repack makes a layer of what was changed since the last. */
 const BUILD = `set -e
@@ -62,8 +60,7 @@ umoci unpack --image image:v1 bundle
 skopeo copy -q oci:image:v1 docker-archive:docker.tar:docker.io/library/real:v1
 `;
 
-const canTest = (refusal === undefined && isRoot) || process.env['NOTHING_MISSING'] === 'true';
-describe.skipIf(!canTest)('real images', () => {
+describe('real images', skipFor(refusal), () => {
   test('unpack to the same files, owners, modes, times, links and attributes as with umoci', async () => {
     const { directory, store } = bench;
     const runner = commandRunner();

@@ -10,6 +10,7 @@ import {
   createTestImageStore,
   overlayUnavailableReason,
 } from './testing/overlay-test-kit.ts';
+import { skipFor } from '../../runtime/skip-reasons.fixture.ts';
 
 beforeEach((context) => skipWithout(context, ['tar']));
 
@@ -18,19 +19,16 @@ const refusal = await overlayUnavailableReason(bench);
 const victim = join(bench.directory, 'victim');
 writeFileSync(victim, 'untouched');
 
-describe.skipIf(refusal !== undefined && process.env['NOTHING_MISSING'] !== 'true')(
-  'layers',
-  () => {
-    mergeSuite(bench);
-    attributeSuite(bench);
-  },
-);
+describe('layers', skipFor(refusal), () => {
+  mergeSuite(bench);
+  attributeSuite(bench);
+});
 
 /** An overlay file system, such as a container's disk, does not allow creating whiteouts. */
 const withoutWhiteouts = ['sh', '-c', '[ "$1" = mknod ] || exec "$@"; exit 1', 'sh'];
 const onOverlay = await createTestImageStore({ ids: OWN_NAMESPACE.ids, prefix: withoutWhiteouts });
 
-describe.skipIf(refusal !== undefined)('layers that can hide nothing', () => {
+describe('layers that can hide nothing', skipFor(refusal), () => {
   mergeSuite(onOverlay);
 });
 

@@ -10,6 +10,7 @@ import {
   SINGLE_USER,
   type TestImageStore,
 } from './testing/overlay-test-kit.ts';
+import { skipFor } from '../../runtime/skip-reasons.fixture.ts';
 
 /** An unused UID, so that no existing file or process interferes. */
 const ORDINARY_USER = 61_234;
@@ -31,7 +32,7 @@ if (holder) {
 
 async function describeLayers(title: string, bench: TestImageStore): Promise<void> {
   const refusal = await overlayUnavailableReason(bench);
-  describe.skipIf(refusal !== undefined && process.env['NOTHING_MISSING'] !== 'true')(title, () => {
+  describe(title, skipFor(refusal), () => {
     mergeSuite(bench);
     attributeSuite(bench);
   });
