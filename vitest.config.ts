@@ -40,7 +40,7 @@ const NIGHTLY = [
   'test/e2e/lifecycle/{container,survival}.test.ts',
   'test/e2e/network/{egress,egress-survival,ingress,link,link-machines,policies,services}.test.ts',
   'test/e2e/nodes/{breakage,image-command,images,monitoring,nodes,pods,process-runtime}.test.ts',
-  'test/e2e/package/{examples,operator-new,readme}.test.ts',
+  'test/e2e/package/{examples,operator-new}.test.ts',
   'test/e2e/sets/{cassandra,controller-image,controller-push,fencing,install,postgresql,several-clusters}.test.ts',
   'test/e2e/tools/{check,learn,ui,ui-access}.test.ts',
   'test/e2e/volumes/{cloud-disks,volume-crashes,volumes}.test.ts',
