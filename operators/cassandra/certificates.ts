@@ -64,19 +64,20 @@ export async function syncCertificates(
     throw new BlockedError(forClients.state as Waiting);
 
   const all = forClients ? [forClients, own] : [own];
-  const served = all.flatMap((one) => one.served ?? []);
+  const served = all.flatMap((certificates) => certificates.served ?? []);
   // After `secretName` was removed, nodes show the user's certificate until they restart.
   const former =
     !forClients && isMounted
       ? await storedData(secrets, members.secretName, common.storage)
       : undefined;
-  const ca = served.map((one) => one.ca).join('') + (former?.data['ca.crt'] ?? '');
+  const ca = served.map((material) => material.ca).join('') + (former?.data['ca.crt'] ?? '');
   const conflict = await publishAuthorities(ca, common.storage);
-  const { state } = all.find((one) => typeof one.state !== 'string') ?? forClients ?? own;
+  const { state } =
+    all.find((certificates) => typeof certificates.state !== 'string') ?? forClients ?? own;
   return {
     ca,
     served,
-    expiresMs: Math.min(...served.map((one) => one.expiresMs)),
+    expiresMs: Math.min(...served.map((material) => material.expiresMs)),
     state: conflict ?? state,
     hasClientSecret: isUsable,
   };

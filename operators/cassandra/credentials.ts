@@ -67,7 +67,9 @@ async function refuseNewlines(
   if (entries.length === 0) return;
   const appliedName = childName(cassandra, 'applied-login');
   const applied = await storedData(secrets, appliedName, retentionOptions(context));
-  const entry = entries.find((one) => !isInData || (applied.data[one] ?? data[one]) !== data[one]);
+  const entry = entries.find(
+    (candidate) => !isInData || (applied.data[candidate] ?? data[candidate]) !== data[candidate],
+  );
   if (entry === undefined) return;
   const name = childName(cassandra, 'superuser');
   const command = trimCommand(namespaceOf(cassandra), name, entry);

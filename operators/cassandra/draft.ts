@@ -47,7 +47,7 @@ export function isUp(draft: PlanDraft, node: string): boolean {
 
 /** Waits for the first of these nodes that is not up. */
 export function waitUntilUp(draft: PlanDraft, nodes = draft.nodes): RingWait | undefined {
-  const node = nodes.find((one) => !isUp(draft, one));
+  const node = nodes.find((candidate) => !isUp(draft, candidate));
   if (node === undefined) return undefined;
   if (hasForeignData(draft, node)) return foreignVolumeWait(draft, node);
 
@@ -62,7 +62,7 @@ export function waitUntilUp(draft: PlanDraft, nodes = draft.nodes): RingWait | u
 
 /** Waits for the first of these nodes that the ring does not see as up and normal. */
 export function waitUntilNormal(draft: PlanDraft, nodes: readonly string[]): RingWait | undefined {
-  const node = nodes.find((one) => ringEntry(draft, one)?.state !== 'UN');
+  const node = nodes.find((candidate) => ringEntry(draft, candidate)?.state !== 'UN');
   if (node === undefined) return undefined;
   const state = ringEntry(draft, node)?.state ?? 'missing';
   const message = `${podName(draft.cassandra, node)} is ${state} in nodetool status`;

@@ -92,12 +92,14 @@ export function startEmptyNode(draft: PlanDraft): RingWait | undefined {
   const others = otherNodes(draft, node);
   const isReplacement = replacements.includes(node);
   if (others.length === 0 && !isReplacement) return start(draft, node, { seeds: [node] });
-  const joined = nodes.filter((one) => ledger.members[one]?.hostId);
+  const joined = nodes.filter((candidate) => ledger.members[candidate]?.hostId);
   if (isReplacement && joined.length === replacements.length) return dataLost(draft);
 
   // A new node streams data from the nodes whose token ranges it takes over, so all other nodes
   // must be up.
-  const underway = replacements.filter((one) => reports.get(one)?.isWaiting === false);
+  const underway = replacements.filter(
+    (replacement) => reports.get(replacement)?.isWaiting === false,
+  );
   const busy = waitUntilUp(draft, isReplacement ? underway : others);
   if (busy) return busy;
   return draft.ring ? joinRing(draft, node) : queryOtherNode(draft, node, 'status');

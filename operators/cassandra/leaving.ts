@@ -54,7 +54,9 @@ function noRoom(draft: PlanDraft, node: string): RingWait | undefined {
   const sameRack = others.filter((other) => rackOf(other) === rackOf(node));
   const receivers = sameRack.length > 0 ? sameRack : others;
   const shareBytes = (ringEntry(draft, node)?.loadBytes ?? 0) / receivers.length;
-  const full = receivers.find((one) => (reports.get(one)?.freeBytes ?? Infinity) < shareBytes);
+  const full = receivers.find(
+    (receiver) => (reports.get(receiver)?.freeBytes ?? Infinity) < shareBytes,
+  );
   if (full === undefined) return undefined;
   const message =
     `${podName(cassandra, node)} cannot leave: ${podName(cassandra, full)} has no room for ` +
@@ -114,7 +116,9 @@ function cancel(draft: PlanDraft, node: string): RingWait {
 /** A node that is no longer wanted before it could join needs no decommission. */
 export function withdrawUnjoinedNode(draft: PlanDraft): RingWait | undefined {
   const { ledger, reports, nodes, desiredNodes, ring } = draft;
-  const node = nodes.find((one) => !ledger.members[one]?.hostId && !desiredNodes.includes(one));
+  const node = nodes.find(
+    (candidate) => !ledger.members[candidate]?.hostId && !desiredNodes.includes(candidate),
+  );
   if (node === undefined || ledger.stage === 'new') return undefined;
   const isBootstrapping = reports.get(node)?.isWaiting === false && !hasForeignData(draft, node);
   if (isBootstrapping) return undefined;

@@ -36,7 +36,9 @@ export function plan(facts: ObservedRing): RingPlan {
 function invalidSet({ sets }: PlanDraft): RingWait | undefined {
   const conditions = sets.flatMap(({ status }) => status?.conditions ?? []);
   const { reason, message } =
-    conditions.find((one) => one.reason === 'InvalidSpec' || one.reason === 'UpdateRefused') ?? {};
+    conditions.find(
+      (condition) => condition.reason === 'InvalidSpec' || condition.reason === 'UpdateRefused',
+    ) ?? {};
   // The only override of a set is `spec.template` of the Cassandra.
   return reason && message
     ? needsAction(reason, message.replaceAll('spec.overrides[0]: ', ''))

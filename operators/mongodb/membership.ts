@@ -83,7 +83,8 @@ function targetsOf(membership: Membership): Targets {
 /** Chooses the data-bearing voters so that the number of votes is odd and changes are few. */
 function chooseVoters(membership: Membership, staying: readonly MemberConfig[]): MemberConfig[] {
   const { mongodb, members, primaryHost, states } = membership;
-  const votesNow = (host: string) => members.some((one) => one.host === host && one.votes > 0);
+  const votesNow = (host: string) =>
+    members.some((config) => config.host === host && config.votes > 0);
   // A delayed voter would make majority writes wait for its delay.
   const candidates = staying
     .filter(({ arbiterOnly, secondaryDelaySecs }) => !arbiterOnly && secondaryDelaySecs === 0)

@@ -188,7 +188,8 @@ function resourcesInPatch({ spec }: MongoDB): ResourceRequirements | undefined {
   const pod = spec.template?.spec;
   const containers = Array.isArray(pod?.containers) ? pod.containers : [];
   return (
-    containers.find((one: Container | null) => one?.name === 'mongod')?.resources ?? pod?.resources
+    containers.find((container: Container | null) => container?.name === 'mongod')?.resources ??
+    pod?.resources
   );
 }
 

@@ -29,7 +29,7 @@ function supportedFcvs(version: string): string[] {
  * `7.0/8.0`, and the version must support both values.
  */
 const canOpen = (version: string, fcv: string) =>
-  fcv.split('/').every((one) => supportedFcvs(version).includes(one));
+  fcv.split('/').every((part) => supportedFcvs(version).includes(part));
 
 const versionInTag = (image: string) =>
   /mongo[^/:]*:v?([4-9]\.\d|[1-9]\d\.\d)(?!\d)[^/]*$/.exec(image)?.[1];
@@ -57,7 +57,7 @@ export function versionRefusal(
   fcvs: readonly string[],
 ): string | undefined {
   const version = wantedVersion(mongodb, acceptedVersion);
-  const fcv = version && fcvs.find((one) => !canOpen(version, one));
+  const fcv = version && fcvs.find((candidate) => !canOpen(version, candidate));
   if (!version || !fcv) return undefined;
   return (
     `MongoDB ${version} cannot open data with the feature compatibility version ${fcv}; it needs ` +

@@ -32,9 +32,9 @@ type Entry = Partial<Record<(typeof TARGETS)[number], string>> & {
 };
 
 export function acceptancesOf(accept: Json, file: string): Acceptances {
-  const entries = [accept ?? []].flat().map((one) => entryOf(one, file));
+  const entries = [accept ?? []].flat().map((entry) => entryOf(entry, file));
   const about = <Rule extends Entry['rule']>(rules: readonly Rule[]) =>
-    entries.filter((one): one is Entry & { rule: Rule } => rules.includes(one.rule as Rule));
+    entries.filter((entry): entry is Entry & { rule: Rule } => rules.includes(entry.rule as Rule));
   const gaps = about([NOT_EXAMINED]);
   return {
     accepted: about(RULE_NAMES),
@@ -59,7 +59,7 @@ function entryOf(entry: Json, file: string): Entry {
     );
   if (!isJsonObject(entry)) throw refuse('is not a mapping');
   const { rule: named, reason, ...targets } = entry;
-  const unknown = Object.keys(targets).find((key) => !TARGETS.some((one) => one === key));
+  const unknown = Object.keys(targets).find((key) => !TARGETS.some((target) => target === key));
   if (unknown !== undefined) {
     const hint = targets[unknown] === null ? '; put a text that has a comma in quotes' : '';
     throw refuse(`has the unknown key "${unknown}"${hint}`);

@@ -69,7 +69,7 @@ export async function link(name: string | undefined, options: LinkOptions): Prom
   const links = await listLinks(own.client);
   if (created.overlap !== undefined) warn(overlapText(created.overlap));
   if (output === 'json') return listText(links, options);
-  const made = links.find((one) => one.name === name);
+  const made = links.find((listedLink) => listedLink.name === name);
   return `${madeText([own, other], made, created)}${grantedText(created.scope)}`;
 }
 
@@ -109,7 +109,7 @@ function openOther(context: string, { kubeconfig, otherKubeconfig }: LinkOptions
 
 /** Removes the local end of the link even if the other cluster no longer exists. */
 async function remove(own: LinkEnd, name: string, options: LinkOptions): Promise<string> {
-  const known = (await listLinks(own.client)).find((one) => one.name === name);
+  const known = (await listLinks(own.client)).find((listedLink) => listedLink.name === name);
   if (known) await confirmSplit(await setsUsingLink(own.client, name), name);
   const wasHere = await removeLink(own.client, name);
   const ownName = known?.ownName ?? own.name;

@@ -105,7 +105,7 @@ export function applyOptionsFile(command: Command, reading: Reading = {}): Optio
   }
   const levels = [
     Object.entries(own).filter(isOption),
-    shared.filter((one) => !unused.includes(one)),
+    shared.filter((entry) => !unused.includes(entry)),
   ];
   setOptions(command, levels, { ...reading, file });
   const accept = [own['accept'] ?? [], top['accept'] ?? []].flat();
@@ -120,7 +120,7 @@ function isForOthers([key, value]: Entry, command: Command, partner: Command | u
   if (!partner || key === 'http') return true;
   const own = optionNamed(key, command);
   const other = optionNamed(key, partner);
-  const offers = ({ argChoices = [] }: Option) => argChoices.some((one) => one === value);
+  const offers = ({ argChoices = [] }: Option) => argChoices.some((choice) => choice === value);
   return other !== undefined && (!own || (offers(other) && !offers(own)));
 }
 
@@ -168,7 +168,7 @@ function setOptions(
 
 function optionNamed(key: string, { options }: Command): Option | undefined {
   return options.find(
-    (one) => one.name() !== 'config' && [one.name(), one.attributeName()].includes(key),
+    (option) => option.name() !== 'config' && [option.name(), option.attributeName()].includes(key),
   );
 }
 

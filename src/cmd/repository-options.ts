@@ -35,9 +35,11 @@ const OF_INPUTS =
 export function usesRepository(command: Command): boolean {
   const flagsAmong = (isMeant: (name: string) => boolean, sources: readonly string[]) =>
     command.options
-      .filter((one) => isMeant(one.attributeName()))
-      .filter((one) => sources.includes(command.getOptionValueSource(one.attributeName()) ?? ''))
-      .map((one) => `--${one.name()}`);
+      .filter((option) => isMeant(option.attributeName()))
+      .filter((option) =>
+        sources.includes(command.getOptionValueSource(option.attributeName()) ?? ''),
+      )
+      .map((option) => `--${option.name()}`);
   const hasInput = flagsAmong((name) => INPUTS.includes(name), ['cli', 'config']).length > 0;
   const [own] = flagsAmong((name) => OF_REPOSITORY.includes(name), ['cli']);
   const [other] = flagsAmong((name) => OF_INPUTS.test(name), ['cli']);

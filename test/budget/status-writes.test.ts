@@ -37,7 +37,7 @@ async function runUntilComplete(roundMs: number): Promise<AnySet[]> {
     if (kit.api.list(kind.resource, namespace).every(isComplete)) break;
     for (const pod of kit.api
       .list(pods, namespace)
-      .filter((one) => one.status?.phase !== 'Running'))
+      .filter((candidate) => candidate.status?.phase !== 'Running'))
       await kit.client.resource(pods).updateStatus({ ...pod, status });
   }
   expect(kit.api.list(kind.resource, namespace).every(isComplete)).toBe(true);

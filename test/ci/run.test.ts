@@ -30,7 +30,9 @@ function shardedRuns(mode: string): Run[] {
   });
 }
 
-const realNames = scenarios.filter((one) => !one.needsEmbeddedCluster).map(({ name }) => name);
+const realNames = scenarios
+  .filter((scenario) => !scenario.needsEmbeddedCluster)
+  .map(({ name }) => name);
 
 test('the gate runs each real scenario once, and uses all four general profiles', () => {
   const runs = shardedRuns('--release');

@@ -259,7 +259,9 @@ describe('an unavailable aggregated server', () => {
     await api.delete(metadata);
     const failures = async () => {
       const { status } = await api.get(metadata);
-      return status?.conditions?.filter((one) => one.status === 'True').map(({ type }) => type);
+      return status?.conditions
+        ?.filter((namespaceCondition) => namespaceCondition.status === 'True')
+        .map(({ type }) => type);
     };
     await expect.poll(failures, WAIT).toEqual(['NamespaceDeletionDiscoveryFailure']);
   });

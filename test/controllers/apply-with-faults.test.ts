@@ -21,9 +21,9 @@ const clock: Clock = {
 
 function clusterWith(before: (request: TransportRequest) => unknown = () => {}): OpenCluster {
   const { transport } = plane.client;
-  const request = async (one: TransportRequest) => {
-    await before(one);
-    return await transport.request(one);
+  const request = async (transportRequest: TransportRequest) => {
+    await before(transportRequest);
+    return await transport.request(transportRequest);
   };
   return {
     client: createClient({ ...transport, request }),

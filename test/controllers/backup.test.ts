@@ -188,8 +188,8 @@ test('restoring a set without its Helm release gives a warning that names the re
 /** A backup of a cluster that had these objects, each as `apiVersion`, `kind` and the rest. */
 function foreignBackup(objects: readonly string[], volumes: Record<string, string> = {}): string {
   const folder = join(mkdtempSync(join(to, 'foreign-')), '20260101T000000.000Z-all');
-  const yaml = objects.map((one) =>
-    one.replace(/(\S+) (\S+) (.*)/, '---\n{apiVersion: $1, kind: $2, $3}\n'),
+  const yaml = objects.map((object) =>
+    object.replace(/(\S+) (\S+) (.*)/, '---\n{apiVersion: $1, kind: $2, $3}\n'),
   );
   const files = Object.entries({
     'backup.yaml': 'format: 1\n',

@@ -48,7 +48,9 @@ test.each(all.map((definition) => [nameOf(definition), definition] as const))(
 test.each(['httproutes', 'serviceimports'])(
   'the built-in CRD %s can be overwritten by server-side apply, also after an update',
   async (plural) => {
-    const definition = all.find((one) => nameOf(one).startsWith(`${plural}.`));
+    const definition = all.find((resourceDefinition) =>
+      nameOf(resourceDefinition).startsWith(`${plural}.`),
+    );
     if (!definition) throw new Error('there is one');
     const read = await makeOlder(definition, ADMIN_USER_AGENT);
     await updateBundledCrd(cluster.client, definition);

@@ -33,7 +33,7 @@ const jobOf = (namespace: string) => cluster.get(jobs, { namespace, name: 'work'
 /** How it stands: conditions that are true, with their reasons. */
 async function conditions(namespace: string): Promise<string[]> {
   const { status } = (await jobOf(namespace)) ?? ({} as Partial<Job>);
-  const isTrue = (status?.conditions ?? []).filter((one) => one.status === 'True');
+  const isTrue = (status?.conditions ?? []).filter((condition) => condition.status === 'True');
   return isTrue.map(({ type, reason }) => `${type} ${reason}`);
 }
 

@@ -52,7 +52,9 @@ it('endpoints of a Service without a selector are mirrored to a slice', async ()
   await cluster.create(endpoints, { metadata: name, subsets });
   const addresses = async () => {
     const { items } = await cluster.client.resource(endpointSlices).list({ namespace });
-    return items.flatMap((slice) => (slice.endpoints ?? []).flatMap((one) => one.addresses));
+    return items.flatMap((slice) =>
+      (slice.endpoints ?? []).flatMap((endpoint) => endpoint.addresses),
+    );
   };
   await cluster.eventually(addresses, ['192.0.2.10']);
   const body = { subsets: [{ addresses: [{ ip: '192.0.2.20' }], ports }] };

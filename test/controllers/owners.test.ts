@@ -48,7 +48,7 @@ beforeAll(async () => {
 });
 
 async function kustomization(name: string, namespaces: string[], labels = {}) {
-  const entries = namespaces.map((one) => ({ id: `${one}_web_apps_Deployment` }));
+  const entries = namespaces.map((namespace) => ({ id: `${namespace}_web_apps_Deployment` }));
   const object = {
     apiVersion: `${GROUP}/v1`,
     kind: 'Kustomization',

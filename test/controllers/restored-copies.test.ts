@@ -22,12 +22,12 @@ const cluster = useCluster({});
 const elsewhere = useCluster({});
 const root = mkdtempSync(join(tmpdir(), 'ordinal-copies-'));
 afterAll(() => rmSync(root, { recursive: true }));
-const open = (one = cluster) => openCluster({ kubeconfig: one.kubeconfig });
+const open = (other = cluster) => openCluster({ kubeconfig: other.kubeconfig });
 
 /** Runs the command line against one of the clusters. */
-function command(args: readonly string[], one = cluster) {
+function command(args: readonly string[], other = cluster) {
   const file = join(mkdtempSync(join(root, 'config-')), 'kubeconfig');
-  writeFileSync(file, one.kubeconfig);
+  writeFileSync(file, other.kubeconfig);
   return ordinal([...args, `--kubeconfig=${file}`]);
 }
 
@@ -215,8 +215,8 @@ test('a restore does not warn of a volume that the backup lacks unless its workl
 test("backup list --this-cluster does not show another cluster's backup as the last complete one", async () => {
   const to = join(root, 'two-clusters');
   await backup(open(elsewhere), { to });
-  const list = async (one: typeof cluster) =>
-    (await command(['backup', 'list', to, '--max-age=1h', '--this-cluster'], one)).stdout;
+  const list = async (testCluster: typeof cluster) =>
+    (await command(['backup', 'list', to, '--max-age=1h', '--this-cluster'], testCluster)).stdout;
   const [own, other] = await Promise.all([list(elsewhere), list(cluster)]);
   expect(own).toContain('LAST COMPLETE');
   expect(other).toContain('everything');

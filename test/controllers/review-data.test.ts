@@ -179,6 +179,6 @@ test.each([
   const change = { live: set, wanted: withPatch(set, restartPatch('now')) };
   const review = await reviewChange({ client, namespace } as never, change, { clock: systemClock });
   const count = (texts: readonly string[]) =>
-    texts.filter((one) => /could not finish/.test(one)).length;
+    texts.filter((text) => /could not finish/.test(text)).length;
   expect({ risks: count(review.risks), warnings: count(review.warnings) }).toEqual(wanted);
 });

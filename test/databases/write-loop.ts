@@ -69,7 +69,7 @@ function restartFor(target: Target, now: Target, done: readonly string[]): strin
       .split('\n')
       .filter((line) => line === what).length > done.filter((one) => one === what).length;
   const authorities = now.ca.match(/-----BEGIN[^-]+-----[^-]+/g) ?? [];
-  if (authorities.some((one) => !target.ca.includes(one)) && isDue('ca')) return 'ca';
+  if (authorities.some((authority) => !target.ca.includes(authority)) && isDue('ca')) return 'ca';
   if (now.password !== target.password && isDue('password')) return 'password';
   return now.address === target.address ? undefined : 'address';
 }

@@ -2,7 +2,9 @@ import { describe, expect, it } from 'vitest';
 import { boundedConfigurations } from './configurations.ts';
 import { search } from './search.ts';
 
-const byName = new Map(boundedConfigurations().map((one) => [one.name, one]));
+const byName = new Map(
+  boundedConfigurations().map((configuration) => [configuration.name, configuration]),
+);
 
 function named(name: string) {
   const found = byName.get(name);

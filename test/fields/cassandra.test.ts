@@ -101,7 +101,7 @@ async function create({ client, namespace }: Subject, fields: { nodes?: number }
 const hasRun =
   (command: string) =>
   async ({ namespace }: Subject) =>
-    commands.some((one) => one.startsWith(`${namespace} `) && one.includes(command));
+    commands.some((other) => other.startsWith(`${namespace} `) && other.includes(command));
 
 const podRows: Row[] = [
   { fields: ['version'], edit: { version: '5.0.10' }, follows: podsHave('cassandra:5.0.10') },

@@ -67,15 +67,16 @@ export const dividedStories: readonly Story[] = [
     from,
     edit: () => ({ hooks: { fence: { command: ['fence'], container: 'main', afterSeconds: 5 } } }),
     after: (sites) => sites.at('a').cuts.set('b', 'refuses'),
-    read: ({ hooks, hookContainers }) => hooks.map((one, at) => `${one} in ${hookContainers[at]}`),
+    read: ({ hooks, hookContainers }) =>
+      hooks.map((hook, at) => `${hook} in ${hookContainers[at]}`),
     becomes: ['a db-0 fence b in main'],
   }),
   story(['volumeClaimTemplates.metadata.labels'], {
     from,
     edit: ({ volumeClaimTemplates = [] }) => ({
-      volumeClaimTemplates: volumeClaimTemplates.map((one) => ({
-        ...one,
-        metadata: { ...one.metadata, labels: { backup: 'daily' } },
+      volumeClaimTemplates: volumeClaimTemplates.map((template) => ({
+        ...template,
+        metadata: { ...template.metadata, labels: { backup: 'daily' } },
       })),
     }),
     read: ({ all }) =>

@@ -69,7 +69,7 @@ export const podsAre = (names: string) => async (db: Subject) =>
 
 /** True if there are objects, and the JSON of each has this text. */
 const allHave = (objects: readonly object[], text: string) =>
-  objects.length > 0 && objects.every((one) => JSON.stringify(one).includes(text));
+  objects.length > 0 && objects.every((object) => JSON.stringify(object).includes(text));
 
 export const podsHave = (text: string) => async (db: Subject) => allHave(await db.list(pods), text);
 

@@ -76,7 +76,7 @@ export class Subject {
 
   async hasReason(type: string, reason: string): Promise<boolean> {
     const { conditions = [] } = (await this.own()).status ?? {};
-    return conditions.some((one) => one.type === type && one.reason === reason);
+    return conditions.some((condition) => condition.type === type && condition.reason === reason);
   }
 }
 

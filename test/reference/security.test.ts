@@ -20,13 +20,17 @@ namespace or a Helm release may also list every kind in its namespace.`;
 function rowsOf(binding: RoleBinding, objects: readonly KubernetesObject[]): string[][] {
   const { kind, name } = binding.roleRef;
   const where = namespaceOf(binding) ? code(namespaceOf(binding)) : 'The whole cluster';
-  const role = objects.find((one) => one.kind === kind && nameOf(one) === name) as ClusterRole;
+  const role = objects.find(
+    (object) => object.kind === kind && nameOf(object) === name,
+  ) as ClusterRole;
   if (!role) return [[where, `Those of the built-in role ${code(name)}`, 'As in that role']];
   const byVerbs = new Map<string, string[]>();
   for (const { apiGroups = [], resources = [], resourceNames, verbs } of role.rules ?? []) {
     const only = resourceNames ? ` (only ${resourceNames.join(', ')})` : '';
     const names = apiGroups.flatMap((group) =>
-      resources.map((one) => code(one.replace(/^[^/]+/, group ? `$&.${group}` : '$&')) + only),
+      resources.map(
+        (resource) => code(resource.replace(/^[^/]+/, group ? `$&.${group}` : '$&')) + only,
+      ),
     );
     const key = verbs.toSorted().join(', ');
     byVerbs.set(key, [...(byVerbs.get(key) ?? []), ...names]);
@@ -48,7 +52,7 @@ async function sectionsOf(command: string): Promise<string[]> {
       `It is printed by ${code(`ordinal ${command}`)}.`,
       table(
         ['Where', 'Resources', 'Verbs'],
-        bindings.flatMap((one) => rowsOf(one, objects)),
+        bindings.flatMap((binding) => rowsOf(binding, objects)),
       ),
     ];
   });

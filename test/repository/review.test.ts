@@ -61,7 +61,7 @@ test.for([
 });
 
 test('each file of a command that writes to a cluster has a review, or a reason for having none', () => {
-  const hasReason = (path: string) => Object.keys(WITH_REASON).some((one) => path.startsWith(one));
+  const hasReason = (path: string) => Object.keys(WITH_REASON).some((key) => path.startsWith(key));
   const others = writers.filter((path) => !hasReason(path));
   expect(others.toSorted()).toEqual(Object.keys(REVIEWED).toSorted());
   const isUsed = (folder: string) => writers.some((path) => path.startsWith(folder));

@@ -52,9 +52,9 @@ export class DashboardPage {
     const plans = isManifest ? (await this.#ask('check', action)).data.flat() : [];
     const previews = (await this.#ask('preview', action)).data;
     const losses = [...plans, ...previews].flatMap((one) => one.losses);
-    const warnings = previews.flatMap((one) => one.warnings);
+    const warnings = previews.flatMap((preview) => preview.warnings);
     const { data, error } = await this.#ask('run', action);
-    const notes = plans.flatMap((one) => one.notes);
+    const notes = plans.flatMap((object) => object.notes);
     const text = [...losses, ...warnings, ...notes, ...data, error ?? ''].join('\n');
     return { succeeded: error === undefined, text, losses };
   }

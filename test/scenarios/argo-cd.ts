@@ -40,7 +40,7 @@ function createRepository(namespace: TestNamespace, repository: string) {
   git('init', '--quiet');
   return (web: readonly object[]) => {
     const objects = [own, tenant, ...placedExample(namespace).objects, ...web];
-    const text = objects.map((one) => JSON.stringify(one)).join('\n---\n');
+    const text = objects.map((object) => JSON.stringify(object)).join('\n---\n');
     writeFileSync(join(repository, 'all.yaml'), text);
     git('add', '.');
     git('commit', '--quiet', '--message=change');
@@ -116,8 +116,8 @@ function watchEarlyStarts(namespace: TestNamespace) {
     !metadata.name?.startsWith('ordinal-') &&
     !!spec?.nodeName &&
     !/Succeeded|Failed/.test(status?.phase ?? '') &&
-    (spec.volumes ?? []).some((one) =>
-      isBeingWritten(namespace, one.persistentVolumeClaim?.claimName ?? ''),
+    (spec.volumes ?? []).some((volume) =>
+      isBeingWritten(namespace, volume.persistentVolumeClaim?.claimName ?? ''),
     );
   const timer = setInterval(() => namespace.podNames(isEarly).forEach((pod) => early.add(pod)), 50);
   return { early, stop: () => clearInterval(timer) };

@@ -109,7 +109,7 @@ const written: readonly Scenario[] = [
     ...operatorGuideScenarios,
     ...mongodbSequences,
     ...cassandraSequences,
-  ].map((one): Scenario => ({ ...one, group: 'operators' })),
+  ].map((scenario): Scenario => ({ ...scenario, group: 'operators' })),
   wholeLifeScenario,
   movedMemberScenario,
   ...lostLeaderVolumeScenarios,
@@ -119,17 +119,17 @@ export const scenarios: readonly Scenario[] = [
   ...written,
   ...written
     .filter(({ alsoWithoutController }) => alsoWithoutController)
-    .map((one): Scenario => ({
-      ...one,
-      name: `${one.name}-sts`,
+    .map((scenario): Scenario => ({
+      ...scenario,
+      name: `${scenario.name}-sts`,
       needsRealCluster: true,
       withoutController: true,
     })),
   ...written
     .filter(({ alsoWithRestic }) => alsoWithRestic)
-    .map((one): Scenario => ({
-      ...one,
-      name: `${one.name}-restic`,
+    .map((scenario): Scenario => ({
+      ...scenario,
+      name: `${scenario.name}-restic`,
       rows: [],
       needsRealCluster: true,
       usesRestic: true,

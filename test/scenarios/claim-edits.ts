@@ -66,7 +66,8 @@ const claimEdits: Scenario = {
     await paste(stage, quotedIn(text));
     await namespace.until(
       'the printed commands have changed the PVCs',
-      () => excluded().join() === 'true,true' && !claims().some((one) => one?.metadata.labels?.old),
+      () =>
+        excluded().join() === 'true,true' && !claims().some((claim) => claim?.metadata.labels?.old),
     );
     expect(quotedIn((await askWhy(stage, db.word)).text)).toEqual([]);
   },

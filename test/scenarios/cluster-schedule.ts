@@ -41,9 +41,9 @@ export const clusterScheduleScenario: Scenario = {
       expect(await run('backup')).toMatch(/^1\/ /);
       expect([db.stops, other.stops]).toEqual([[], ['db-0']]);
       expect(await unprotected()).not.toContain(namespace.name);
-      for (const one of [namespace, other.namespace])
+      for (const testNamespace of [namespace, other.namespace])
         expect(await run('backup-verify')).toMatch(
-          new RegExp(`^1/ .*namespace ${one.name}\n.*verified `, 's'),
+          new RegExp(`^1/ .*namespace ${testNamespace.name}\n.*verified `, 's'),
         );
       for (const check of ['age', 'verified'])
         expect(await run(`backup-${check}`)).toMatch(/^1\/ /);

@@ -20,7 +20,9 @@ async function startBalancer({ cluster, directory }: Stage) {
   const listener = createServer((client) => {
     const onward = connect(Number(port), hostname);
     for (const end of [client, onward])
-      end.on('error', () => {}).on('close', () => [client, onward].map((one) => one.destroy()));
+      end
+        .on('error', () => {})
+        .on('close', () => [client, onward].map((socket) => socket.destroy()));
     client.pipe(onward).pipe(client);
     client.setTimeout(IDLE_MS, () => {
       balancer.cuts++;
@@ -58,7 +60,7 @@ export const everydayScenarios: readonly Scenario[] = [
         start('get', 'pod/db-0', '-w', '-o', 'name'),
       ] as const;
       const [log, exec, table, single] = streams;
-      const show = () => streams.map((one) => one.output()).join('\n---\n');
+      const show = () => streams.map((stream) => stream.output()).join('\n---\n');
       try {
         // The silence is the subject of this test.
         await sleep(QUIET_MS);
@@ -66,7 +68,7 @@ export const everydayScenarios: readonly Scenario[] = [
         await say('second');
         exec.child.stdin?.write('typed\n');
         await namespace.kubectl('label', 'pod/db-0', 'seen=yes');
-        const counts = () => streams.map((one) => one.output().split('\n').length - 1);
+        const counts = () => streams.map((stream) => stream.output().split('\n').length - 1);
         const hasAll = () => [2, 1, 3, 2].every((lines, at) => counts()[at]! >= lines);
         await until('each command has printed the news', hasAll, { seconds: 60, show });
         expect([log.output(), exec.output(), single.output()]).toEqual([
@@ -76,7 +78,7 @@ export const everydayScenarios: readonly Scenario[] = [
         ]);
         expect(table.output()).toMatch(/^NAME .*\ndb-0 .*\ndb-0 .*\n$/);
       } finally {
-        await Promise.all(streams.map((one) => one.stop()));
+        await Promise.all(streams.map((stream) => stream.stop()));
         balancer.close();
       }
     },

@@ -66,7 +66,7 @@ async function damageVolumes({ namespace, directory, location }: Stage): Promise
     return;
   }
   const files = readdirSync(directory, { recursive: true, encoding: 'utf8' });
-  for (const file of files.filter((one) => one.includes('/files.tar')))
+  for (const file of files.filter((candidate) => candidate.includes('/files.tar')))
     appendFileSync(join(directory, file), 'x');
 }
 

@@ -54,7 +54,7 @@ const redis: RefreshedDatabase = {
 const sql = (namespace: TestNamespace, pod: string, ...queries: string[]) =>
   namespace.shell(
     pod,
-    `psql -h /tmp -U postgres -qAt -v ON_ERROR_STOP=1 ${queries.map((one) => `-c '${one}'`).join(' ')}`,
+    `psql -h /tmp -U postgres -qAt -v ON_ERROR_STOP=1 ${queries.map((query) => `-c '${query}'`).join(' ')}`,
     'postgresql',
   );
 

@@ -87,14 +87,15 @@ class Production {
     await this.stopWriting();
     await expectRows(this.#db, namespace, { has: this.#acknowledged, lacks: [-1, -2] });
     expect(namespace.stops.filter(({ pod }) => members.includes(pod))).toEqual([]);
-    const addressesIn = (one: TestNamespace) => members.map((pod) => one.pod(pod)?.status?.podIP);
+    const addressesIn = (testNamespace: TestNamespace) =>
+      members.map((pod) => testNamespace.pod(pod)?.status?.podIP);
     const ofCopies = [...this.#addressesOfCopies, ...this.#copies.flatMap(addressesIn)];
     const clients = new Set<string | undefined>();
     for (const pod of members)
       for (const [, address] of (await namespace.kubectl('logs', pod)).matchAll(connection))
         clients.add(address);
     // The log would show a copy, because it shows the members of production.
-    expect(addressesIn(namespace).filter((one) => clients.has(one))).not.toEqual([]);
+    expect(addressesIn(namespace).filter((address) => clients.has(address))).not.toEqual([]);
     expect(new Set(ofCopies.filter(Boolean)).size).toBeGreaterThan(1);
     expect(ofCopies.filter((one) => clients.has(one))).toEqual([]);
   }

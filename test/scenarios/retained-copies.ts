@@ -61,7 +61,7 @@ export const retainedCopiesScenario: Scenario = {
     const namesOf = async (kinds: string) => {
       const list = await api.kubectl(['get', kinds, '-o', 'json']);
       const { items } = JSON.parse(list) as { items: { metadata: { name: string } }[] };
-      const own = items.filter((one) => JSON.stringify(one).includes(name));
+      const own = items.filter((item) => JSON.stringify(item).includes(name));
       return own.map(({ metadata }) => metadata.name).sort();
     };
     afterwards(async () => {

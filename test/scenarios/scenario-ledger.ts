@@ -61,7 +61,9 @@ export async function counted<T>(
     volumes: () => volumesOf(scenario),
     backedUp: () => backedUpFiles(location, { ...process.env, ...resticVariables([location]) }),
   });
-  ledger.declareLoss((_volume, path) => [STAGING, changing, loses].some((one) => one?.test(path)));
+  ledger.declareLoss((_volume, path) =>
+    [STAGING, changing, loses].some((pattern) => pattern?.test(path)),
+  );
   await ledger.record();
   const [outcome] = await Promise.allSettled([withoutLedger(action)]);
   const missing = await ledger.missing();

@@ -90,7 +90,7 @@ export const twoClusterScenarios: readonly Scenario[] = [
       const moved = db.copyIn(peer);
       const claim = () => namespace.claim('data-db-0')?.metadata;
       const isOwnedBy = (kind: string) =>
-        claim()?.ownerReferences?.some((one) => one.kind === kind);
+        claim()?.ownerReferences?.some((reference) => reference.kind === kind);
 
       await holdFirstPod(namespace, true);
       const words = [...ordinalWords, ...move, '-n', namespace.name];

@@ -105,9 +105,9 @@ export const whoseFilesScenarios: readonly Scenario[] = [
       await saved.expectData([0]);
       await namespace.ordinal(...undo.split(' '), '--min-ready=1s');
       await namespace.kubectl('scale', photos.word, '--replicas=1');
-      for (const one of [wiki, photos]) {
-        await one.running([0]);
-        await one.expectData([0]);
+      for (const set of [wiki, photos]) {
+        await set.running([0]);
+        await set.expectData([0]);
       }
     },
   },

@@ -182,7 +182,7 @@ export async function replaceDamaged({ users, history, database }: Cluster): Pro
     .resource(persistentVolumeClaims)
     .delete({ namespace: NAMESPACE, name: nameOf(claim) });
   const user = [...history.objects(pods).values()].find((pod) =>
-    pod.spec?.volumes?.some((one) => one.persistentVolumeClaim?.claimName === nameOf(claim)),
+    pod.spec?.volumes?.some((volume) => volume.persistentVolumeClaim?.claimName === nameOf(claim)),
   );
   if (user) await users.client.resource(pods).delete({ namespace: NAMESPACE, name: nameOf(user) });
 }

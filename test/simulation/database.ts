@@ -227,7 +227,7 @@ export class Database {
     const { world } = this.#cluster;
     return new Promise((resolve, reject) => {
       world.schedule(HOOK_MS, () => {
-        const member = this.#members().find((one) => uidOf(one.pod) === uidOf(pod));
+        const member = this.#members().find((candidate) => uidOf(candidate.pod) === uidOf(pod));
         if (!member || this.#isDown(member.volume)) reject(new Error('no container runs'));
         else resolve(this.#answer(member, command));
       });
@@ -264,7 +264,7 @@ export class Database {
 
   /** What the nodes tell of the volumes of a pod. */
   readonly measure = (pod: Pod): Promise<ReadonlyMap<string, FillLevel>> => {
-    const member = this.#members().find((one) => uidOf(one.pod) === uidOf(pod));
+    const member = this.#members().find((candidate) => uidOf(candidate.pod) === uidOf(pod));
     const levels = new Map<string, FillLevel>();
     const claim = member && this.#claimOf(member.volume);
     if (claim && namespaceOf(claim) === namespaceOf(pod)) {

@@ -137,7 +137,9 @@ function wasShared(claimName: string, set: StatefulSet, history: History): boole
     const pod = storedObjectOf<Pod>(entry).object;
     const owner = controllerOf(pod)?.name ?? nameOf(set);
     if (owner === nameOf(set)) return false;
-    return pod.spec?.volumes?.some((one) => one.persistentVolumeClaim?.claimName === claimName);
+    return pod.spec?.volumes?.some(
+      (volume) => volume.persistentVolumeClaim?.claimName === claimName,
+    );
   });
 }
 

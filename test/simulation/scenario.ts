@@ -244,7 +244,7 @@ export function scenarioOf(seed: number): Scenario {
   };
 }
 
-const without = (names: readonly string[], name: string) => names.filter((one) => one !== name);
+const without = (names: readonly string[], name: string) => names.filter((other) => other !== name);
 
 /**
  * Every other one keeps a quorum, and every other one resizes members where it can. Some are

@@ -65,7 +65,9 @@ describe('determinism', () => {
   });
 
   test('other seeds give other traces', async () => {
-    const digests = [await run(scenarioOf(5)), await run(scenarioOf(6))].map((one) => one.digest);
+    const digests = [await run(scenarioOf(5)), await run(scenarioOf(6))].map(
+      (result) => result.digest,
+    );
     expect(new Set(digests).size).toBe(2);
   });
 });

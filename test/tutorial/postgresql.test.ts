@@ -63,7 +63,9 @@ const env = {
 /** Ordinal's messages depend on whether kubectl is on the PATH. */
 function programsWithoutKubectl(): Map<string, string> {
   const programs = new Map<string, string>();
-  const directories = (process.env['PATH'] ?? '').split(delimiter).filter((one) => existsSync(one));
+  const directories = (process.env['PATH'] ?? '')
+    .split(delimiter)
+    .filter((part) => existsSync(part));
   for (const directory of directories.toReversed())
     for (const name of readdirSync(directory)) programs.set(name, resolve(directory, name));
   programs.delete('kubectl');
@@ -86,10 +88,10 @@ afterAll(async () => {
 });
 
 function withQuestions(commands: PageCommand[]): PageCommand[] {
-  return commands.flatMap((one, index) => {
-    const { section } = one;
+  return commands.flatMap((pageCommand, index) => {
+    const { section } = pageCommand;
     const questions = commands[index + 1]?.section === section ? [] : (QUESTIONS[section] ?? []);
-    return [one, ...questions.map(([command, shown]) => ({ section, command, shown }))];
+    return [pageCommand, ...questions.map(([command, shown]) => ({ section, command, shown }))];
   });
 }
 

@@ -55,7 +55,7 @@ const recorded = (file: string): Stored[] =>
 
 function resourceOf({ apiVersion, kind }: KubernetesObject): ResourceDefinition<Stored> {
   const [group = '', version = ''] = apiVersion.split('/');
-  const builtIn = builtinResources.find((one) => one.kind === kind);
+  const builtIn = builtinResources.find((definition) => definition.kind === kind);
   return builtIn ?? defineResource({ group, version, kind, plural: `${kind.toLowerCase()}s` });
 }
 

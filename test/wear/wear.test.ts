@@ -88,7 +88,7 @@ class Run {
       samples.push((await once(this.#child, 'message'))[0] as Sample);
     }
     const median = (key: keyof Sample) =>
-      samples.map((one) => one[key]).sort((a, b) => a - b)[SAMPLES >> 1]!;
+      samples.map((sample) => sample[key]).sort((a, b) => a - b)[SAMPLES >> 1]!;
     const heapMiB = median('heapBytes') / MIB;
     const timers = median('timers');
     const sockets = median('sockets');
@@ -113,7 +113,7 @@ class Run {
   async #metrics() {
     const text = await (await fetch(this.#metricsUrl)).text();
     const totals = text.match(/(?<=^controller_runtime_reconcile_total\S* )\d+/gm) ?? [];
-    const calls = [...totals].reduce((sum, one) => sum + Number(one), 0);
+    const calls = [...totals].reduce((sum, total) => sum + Number(total), 0);
     return { calls, series: text.match(/^[^#\n].*(?= )/gm)?.toSorted() ?? [] };
   }
 }

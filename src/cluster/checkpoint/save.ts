@@ -185,7 +185,7 @@ async function copyVolumes(
 async function dropZeros(folder: string): Promise<void> {
   const { live } = classifyVolumeFiles(readDirectoryOrEmpty(folder));
   const disks = readDirectoryOrEmpty(folder).filter((name) =>
-    live.some((one) => name === `${one}.disk`),
+    live.some((volume) => name === `${volume}.disk`),
   );
   // A failure of `fallocate` is harmless: the checkpoint is only larger.
   for (const disk of disks)

@@ -46,7 +46,7 @@ export async function findImages(directory: DataDirectory, names: readonly strin
   const { store } = await openImages(directory);
   const found = names.map((name) => findByName(store, name));
   const list = readRecords(store).flatMap(({ id, config, manifestDigest }): SavedImage[] => {
-    const image = found.find((one) => one?.id === id);
+    const image = found.find((storedImage) => storedImage?.id === id);
     return image
       ? [{ config, manifestDigest, references: image.references, repoDigests: image.repoDigests }]
       : [];

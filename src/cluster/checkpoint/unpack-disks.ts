@@ -59,8 +59,10 @@ async function diskAt(body: BodyReader, offset: number): Promise<Disk | undefine
   const bytes = Number(sparse?.['realsize']);
   const isConsistent =
     Number.isSafeInteger(bytes) &&
-    extents.every((one) => one.bytes % BLOCK_BYTES === 0 && one.offset + one.bytes <= bytes) &&
-    extents.reduce((sum, one) => sum + one.bytes, mapBytes) === size;
+    extents.every(
+      (range) => range.bytes % BLOCK_BYTES === 0 && range.offset + range.bytes <= bytes,
+    ) &&
+    extents.reduce((sum, range) => sum + range.bytes, mapBytes) === size;
   if (!isConsistent) return undefined;
   const dataOffset = mapOffset + mapBytes;
   const end = mapOffset + size;

@@ -128,7 +128,8 @@ const isForTenants = ({ spec }: CustomResourceDefinition) =>
 function lacksDnsService({ store }: DefaultObjects): boolean {
   const { metadata, spec } = dnsObjects().service;
   return !listObjects(store, services, '').some(
-    (one) => keyOf(one) === keyOf({ metadata }) || one.spec?.clusterIP === spec?.clusterIP,
+    (service) =>
+      keyOf(service) === keyOf({ metadata }) || service.spec?.clusterIP === spec?.clusterIP,
   );
 }
 

@@ -49,8 +49,8 @@ export function createIngress(
     resource: ResourceDefinition<T>,
     concerns: (object: T) => boolean = () => true,
   ) => loadWhenNeeded({ resource, concerns, load: async () => () => routing }, context);
-  const isTouched = (one: KubernetesObject) =>
-    nameOf(one) !== OWN_CLASS || one.metadata.generation !== 1;
+  const isTouched = (object: KubernetesObject) =>
+    nameOf(object) !== OWN_CLASS || object.metadata.generation !== 1;
   return inSequence([
     ...(Object.values(http.asked).some(Boolean) ? [routing] : []),
     ...(servesIngresses ? [createDefaultClassKeeper(context), when(ingresses)] : []),

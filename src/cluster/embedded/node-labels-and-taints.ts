@@ -49,7 +49,7 @@ export function withLabelsAndTaints(
   );
   const replaced = [...before.taints, ...marks.taints];
   const taints = (spec?.taints ?? []).filter(
-    (one) => !replaced.some((other) => isSameTaint(one, other)),
+    (taint) => !replaced.some((other) => isSameTaint(taint, other)),
   );
   return {
     ...rest,

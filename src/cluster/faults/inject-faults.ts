@@ -65,7 +65,7 @@ export async function injectFaults(
   // Break all targets concurrently, so that several nodes lose power at the same moment.
   for (const breakage of wanted) {
     const results = await Promise.allSettled(
-      targets.map((one) => breakTarget(client, one, breakage)),
+      targets.map((target) => breakTarget(client, target, breakage)),
     );
     for (const result of results) if (result.status === 'rejected') throw result.reason;
   }

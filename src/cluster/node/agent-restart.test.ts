@@ -27,8 +27,8 @@ test('a restarted kubelet adopts running containers without a restart or a loss 
     .create(testPod('web-0', { containers: [testContainer('main', { readinessProbe })] }));
   await until('container', () => harness.runtime.listContainers().length === 1);
   await harness.advance(1000);
-  const before = await harness.untilPod('web-0', 'ready', (one) =>
-    isPodConditionTrue(one, 'Ready'),
+  const before = await harness.untilPod('web-0', 'ready', (pod) =>
+    isPodConditionTrue(pod, 'Ready'),
   );
   await harness.stopAgent();
   await harness.startAgent();
@@ -43,7 +43,7 @@ test('a restarted kubelet adopts running containers without a restart or a loss 
 
 test("an exec during the kubelet's start waits until the running containers are known", async () => {
   await harness.client.resource(pods).create(testPod('web-0'));
-  await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
+  await harness.untilPod('web-0', 'ready', (pod) => isPodConditionTrue(pod, 'Ready'));
   await harness.stopAgent();
   const { runtime } = harness;
   const recovering = vi.spyOn(runtime, 'listContainers').mockReturnValue([]);
@@ -61,7 +61,7 @@ test("an exec during the kubelet's start waits until the running containers are 
 
 test('a restarted kubelet removes the sandbox of a pod that was deleted while it was down', async () => {
   await harness.client.resource(pods).create(testPod('web-0'));
-  await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
+  await harness.untilPod('web-0', 'ready', (pod) => isPodConditionTrue(pod, 'Ready'));
   await harness.stopAgent();
   await harness.client
     .resource(pods)

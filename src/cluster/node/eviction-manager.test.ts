@@ -41,7 +41,7 @@ beforeEach(async () => {
     };
     const evict = () => {
       seen.push(`evict ${uid}`);
-      running = running.filter((one) => one.pod !== pod);
+      running = running.filter((other) => other.pod !== pod);
     };
     running.push({ pod, evict });
   }

@@ -14,7 +14,7 @@ test('the ConfigMap volume of an idle pod is updated when the ConfigMap changes'
   await harness.client
     .resource(pods)
     .create(testPod('web-0', { volumes: [{ name: 'own', configMap: { name: 'settings' } }] }));
-  await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
+  await harness.untilPod('web-0', 'ready', (pod) => isPodConditionTrue(pod, 'Ready'));
   const files = readdirSync(harness.stateDir, { recursive: true, encoding: 'utf8' });
   const file = join(harness.stateDir, files.find((path) => path.endsWith('/own/a')) ?? '');
   for (const a of ['two', 'one']) {

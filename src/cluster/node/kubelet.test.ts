@@ -130,7 +130,7 @@ describe('pod life', () => {
   test('deleting a pod stops it with its grace period, writes the final status and removes the object', async () => {
     await start();
     await create(testPod('web-0'));
-    await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
+    await harness.untilPod('web-0', 'ready', (pod) => isPodConditionTrue(pod, 'Ready'));
     const { signals } = harness.runtime.container('main');
     const seen: (string | undefined)[] = [];
     harness.api.beforeRequest = (request) => {
@@ -147,7 +147,7 @@ describe('pod life', () => {
   test('a second delete with a shorter grace period is honoured', async () => {
     await start({ onTerm: () => false });
     await create(testPod('web-0'));
-    await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
+    await harness.untilPod('web-0', 'ready', (pod) => isPodConditionTrue(pod, 'Ready'));
     const { signals } = harness.runtime.container('main');
     await remove('web-0', 300);
     await until('TERM', () => signals.length === 1);
@@ -161,7 +161,7 @@ describe('pod life', () => {
   test('a pod deleted by force is killed at once', async () => {
     await start({ onTerm: () => false });
     await create(testPod('web-0'));
-    await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
+    await harness.untilPod('web-0', 'ready', (pod) => isPodConditionTrue(pod, 'Ready'));
     const { signals } = harness.runtime.container('main');
     await remove('web-0', 0);
     await until('killed', () => signals.includes('KILL'));
@@ -171,18 +171,18 @@ describe('pod life', () => {
   test('SS-952: a crashing container waits in CrashLoopBackOff and counts its restarts', async () => {
     await start();
     await create(testPod('web-0'));
-    await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
+    await harness.untilPod('web-0', 'ready', (pod) => isPodConditionTrue(pod, 'Ready'));
     harness.runtime.exit('main', 3);
     await harness.untilPod(
       'web-0',
       'restarted',
-      (one) => one.status?.containerStatuses?.[0]?.restartCount === 1,
+      (pod) => pod.status?.containerStatuses?.[0]?.restartCount === 1,
     );
     harness.runtime.exit('main', 3);
     const waiting = await harness.untilPod(
       'web-0',
       'in back-off',
-      (one) => one.status?.containerStatuses?.[0]?.state?.waiting !== undefined,
+      (pod) => pod.status?.containerStatuses?.[0]?.state?.waiting !== undefined,
     );
     const [status] = waiting.status?.containerStatuses ?? [];
     expect(status?.state?.waiting).toEqual({
@@ -196,7 +196,7 @@ describe('pod life', () => {
     await harness.untilPod(
       'web-0',
       'back',
-      (one) => one.status?.containerStatuses?.[0]?.restartCount === 2,
+      (pod) => pod.status?.containerStatuses?.[0]?.restartCount === 2,
     );
     await until('event', () => reasons().includes('BackOff'));
   });
@@ -205,11 +205,11 @@ describe('pod life', () => {
     await start({ onStart: ({ name }) => (name === 'bad' ? 2 : 0) });
     await create(testPod('good', { restartPolicy: 'Never', containers: [testContainer('ok')] }));
     await create(testPod('worse', { restartPolicy: 'Never', containers: [testContainer('bad')] }));
-    const good = await harness.untilPod('good', 'over', (one) => one.status?.phase === 'Succeeded');
+    const good = await harness.untilPod('good', 'over', (pod) => pod.status?.phase === 'Succeeded');
     expect(good.status?.containerStatuses?.[0]?.state?.terminated?.reason).toBe('Completed');
     const conditions = good.status?.conditions?.find(({ type }) => type === 'Ready');
     expect(conditions).toMatchObject({ status: 'False', reason: 'PodCompleted' });
-    await harness.untilPod('worse', 'over', (one) => one.status?.phase === 'Failed');
+    await harness.untilPod('worse', 'over', (pod) => pod.status?.phase === 'Failed');
     expect(harness.runtime.listContainers()).toHaveLength(2);
   });
 
@@ -222,8 +222,8 @@ describe('pod life', () => {
       },
     });
     const messages: (string | undefined)[] = [];
-    const seen = (one: Pod) => {
-      const terminated = one.status?.containerStatuses?.[0]?.state?.terminated;
+    const seen = (pod: Pod) => {
+      const terminated = pod.status?.containerStatuses?.[0]?.state?.terminated;
       if (terminated) messages.push(terminated.message);
       return terminated !== undefined;
     };
@@ -250,7 +250,7 @@ describe('pod life', () => {
       testContainer('init-2'),
     ];
     await create(testPod('web-0', { initContainers }));
-    await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
+    await harness.untilPod('web-0', 'ready', (pod) => isPodConditionTrue(pod, 'Ready'));
     expect(started).toEqual(['init-1', 'side', 'init-2', 'main']);
   });
 
@@ -289,13 +289,13 @@ describe('pod life', () => {
   test('SS-949: a pod re-created under its name waits until the old one has gone', async () => {
     await start();
     await create(testPod('web-0'));
-    await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
+    await harness.untilPod('web-0', 'ready', (pod) => isPodConditionTrue(pod, 'Ready'));
     await remove('web-0', 0);
     await create(testPod('web-0'));
     await harness.untilPod(
       'web-0',
       'ready again',
-      (one) => isPodConditionTrue(one, 'Ready') && one.status?.podIP !== '127.9.0.1',
+      (pod) => isPodConditionTrue(pod, 'Ready') && pod.status?.podIP !== '127.9.0.1',
     );
     expect(
       harness.runtime.listContainers().filter(({ state }) => state === 'running'),
@@ -311,7 +311,7 @@ describe('probes and hooks', () => {
     await start({ onExec: () => ({ exitCode: healthy ? 0 : 1, stdout: Buffer.from('sick') }) });
     const livenessProbe = { exec: { command: ['ok'] }, periodSeconds: 1, failureThreshold: 2 };
     await create(testPod('web-0', { containers: [testContainer('main', { livenessProbe })] }));
-    await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
+    await harness.untilPod('web-0', 'ready', (pod) => isPodConditionTrue(pod, 'Ready'));
     healthy = false;
     await harness.advance(3000);
     healthy = true;
@@ -337,10 +337,10 @@ describe('probes and hooks', () => {
     expect(status('web-0')?.ready).toBe(false);
     ready = true;
     await harness.advance(1000);
-    await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
+    await harness.untilPod('web-0', 'ready', (pod) => isPodConditionTrue(pod, 'Ready'));
     ready = false;
     await harness.advance(1000);
-    await harness.untilPod('web-0', 'unready', (one) => !isPodConditionTrue(one, 'Ready'));
+    await harness.untilPod('web-0', 'unready', (pod) => !isPodConditionTrue(pod, 'Ready'));
     expect(status('web-0')?.restartCount).toBe(0);
   });
 
@@ -358,7 +358,7 @@ describe('probes and hooks', () => {
     });
     const lifecycle = { preStop: { exec: { command: ['drain'] } } };
     await create(testPod('web-0', { containers: [testContainer('main', { lifecycle })] }));
-    await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
+    await harness.untilPod('web-0', 'ready', (pod) => isPodConditionTrue(pod, 'Ready'));
     await remove('web-0');
     await until('object gone', () => harness.pod('web-0') === undefined);
     expect(order).toEqual(['drain', 'TERM']);
@@ -369,7 +369,7 @@ describe('probes and hooks', () => {
     await start();
     const lifecycle = { preStop: { sleep: { seconds: 5 } } };
     await create(testPod('web-0', { containers: [testContainer('main', { lifecycle })] }));
-    await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
+    await harness.untilPod('web-0', 'ready', (pod) => isPodConditionTrue(pod, 'Ready'));
     const { signals } = harness.runtime.container('main');
     await remove('web-0');
     await harness.advance(4500);
@@ -403,7 +403,7 @@ describe('volumes', () => {
       .resource(configMaps)
       .create({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { a: 'b' } });
     await harness.advance(2000);
-    await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
+    await harness.untilPod('web-0', 'ready', (pod) => isPodConditionTrue(pod, 'Ready'));
   });
 
   test('a pod that exceeds activeDeadlineSeconds fails', async () => {
@@ -423,7 +423,7 @@ describe('writing statuses', () => {
   test('a pod that starts and stops quickly causes one status write for the start and one for the stop', async () => {
     await start();
     await create(testPod('web-0'));
-    await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
+    await harness.untilPod('web-0', 'ready', (pod) => isPodConditionTrue(pod, 'Ready'));
     expect(statusWrites()).toBe(1);
     await remove('web-0');
     await until('end', () => harness.pod('web-0') === undefined);
@@ -475,25 +475,25 @@ describe('third-party conditions', () => {
     await start();
     const set = async (type: string, value: string) => {
       const pod = harness.pod('web-0') ?? testPod('none');
-      const others = (pod.status?.conditions ?? []).filter((one) => one.type !== type);
+      const others = (pod.status?.conditions ?? []).filter((condition) => condition.type !== type);
       const conditions = [...others, { type, status: value }];
       const status = { ...pod.status, conditions };
       await harness.client.resource(pods).updateStatus({ ...pod, status });
     };
     await create(testPod('web-0', { readinessGates: [{ conditionType: 'x.y/gate' }] }));
-    await harness.untilPod('web-0', 'running', (one) => isPodConditionTrue(one, 'ContainersReady'));
+    await harness.untilPod('web-0', 'running', (pod) => isPodConditionTrue(pod, 'ContainersReady'));
     await set('x.y/gate', 'True');
-    await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
+    await harness.untilPod('web-0', 'ready', (pod) => isPodConditionTrue(pod, 'Ready'));
     await set('x.y/gate', 'False');
     const closed = await harness.untilPod(
       'web-0',
       'unready',
-      (one) => !isPodConditionTrue(one, 'Ready'),
+      (pod) => !isPodConditionTrue(pod, 'Ready'),
     );
     expect(isPodConditionTrue(closed, 'x.y/gate')).toBe(false);
     await set('x.y/gate', 'True');
-    await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
+    await harness.untilPod('web-0', 'ready', (pod) => isPodConditionTrue(pod, 'Ready'));
     await set('Ready', 'False');
-    await harness.untilPod('web-0', 'ready again', (one) => isPodConditionTrue(one, 'Ready'));
+    await harness.untilPod('web-0', 'ready again', (pod) => isPodConditionTrue(pod, 'Ready'));
   });
 });

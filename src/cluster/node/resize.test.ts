@@ -24,12 +24,15 @@ const condition = (pod: Pod, wanted: string) =>
 async function startPod(name: string, more: Partial<Container> = {}): Promise<Pod> {
   const containers = [testContainer('main', { resources: cpu('1'), ...more })];
   await harness.client.resource(pods).create(testPod(name, { containers }));
-  return harness.untilPod(name, 'ready', (one) => isPodConditionTrue(one, 'Ready'));
+  return harness.untilPod(name, 'ready', (pod) => isPodConditionTrue(pod, 'Ready'));
 }
 
 async function resize(name: string, text: string): Promise<void> {
   const pod = await harness.client.resource(pods).get({ namespace: 'default', name });
-  const containers = (pod.spec?.containers ?? []).map((one) => ({ ...one, resources: cpu(text) }));
+  const containers = (pod.spec?.containers ?? []).map((container) => ({
+    ...container,
+    resources: cpu(text),
+  }));
   await harness.client.resource(pods).update({ ...pod, spec: { ...pod.spec, containers } });
 }
 
@@ -49,7 +52,7 @@ test('API-706: the resources of a running container are resized in place', async
   expect(harness.runtime.container('main').config.limits).toMatchObject({ cpuMillis: 2000 });
   expect(status(after)).toMatchObject({ restartCount: 0, allocatedResources: { cpu: '2' } });
   expect(status(after)?.containerID).toBe(status(before)?.containerID);
-  await harness.untilPod('web-0', 'done', (one) => !isPodConditionTrue(one, 'PodResizeInProgress'));
+  await harness.untilPod('web-0', 'done', (pod) => !isPodConditionTrue(pod, 'PodResizeInProgress'));
 });
 
 test('API-706: a resize that the runtime refuses is reported with the reason Error', async () => {
@@ -60,11 +63,11 @@ test('API-706: a resize that the runtime refuses is reported with the reason Err
     .spyOn(harness.runtime, 'updateContainer')
     .mockRejectedValue(new Error('in use'));
   await resize('web-0', '2');
-  const failed = await harness.untilPod('web-0', 'failed', (one) => !!progress(one)?.reason);
+  const failed = await harness.untilPod('web-0', 'failed', (pod) => !!progress(pod)?.reason);
   expect(progress(failed)).toMatchObject({ reason: 'Error', message: 'in use' });
   update.mockRestore();
   await resize('web-0', '3');
-  await harness.untilPod('web-0', 'resized', (one) => hasCpu('3')(one) && !progress(one));
+  await harness.untilPod('web-0', 'resized', (pod) => hasCpu('3')(pod) && !progress(pod));
 });
 
 test('API-706: a container is restarted if its resizePolicy requires it', async () => {
@@ -72,7 +75,7 @@ test('API-706: a container is restarted if its resizePolicy requires it', async 
   const resizePolicy = [{ resourceName: 'cpu', restartPolicy: 'RestartContainer' }];
   await startPod('web-0', { resizePolicy });
   await resize('web-0', '2');
-  await harness.untilPod('web-0', 'restarted', (one) => status(one)?.restartCount === 1);
+  await harness.untilPod('web-0', 'restarted', (pod) => status(pod)?.restartCount === 1);
   expect(harness.runtime.container('main').config.limits).toMatchObject({ cpuMillis: 2000 });
 });
 

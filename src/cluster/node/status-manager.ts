@@ -180,7 +180,9 @@ export class StatusManager {
 
   /** The newest object known, so that most writes need no extra read. */
   #newest(pod: Pod, known: Pod | undefined): Pod {
-    const candidates = [known, this.#options.cached(pod), pod].filter((one) => one !== undefined);
+    const candidates = [known, this.#options.cached(pod), pod].filter(
+      (candidate) => candidate !== undefined,
+    );
     const version = (one: Pod) => BigInt(one.metadata.resourceVersion ?? '0');
     return candidates.reduce((a, b) => (version(b) > version(a) ? b : a));
   }

@@ -68,7 +68,9 @@ function storageOf(
   if (mountPath === undefined) return { storage: isImageVolume ? 'imageVolume' : 'container' };
   const mount = allContainers(pod)
     .find(({ name }) => name === container)
-    ?.volumeMounts?.find((one) => [one.mountPath, `/${one.mountPath}`].includes(mountPath));
+    ?.volumeMounts?.find((volumeMount) =>
+      [volumeMount.mountPath, `/${volumeMount.mountPath}`].includes(mountPath),
+    );
   const volume = pod.spec?.volumes?.find(({ name }) => name === mount?.name);
   if (!volume) return undefined;
   if (claimNameOf(pod, volume) !== undefined) return { storage: 'claim', volume: volume.name };

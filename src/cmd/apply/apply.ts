@@ -72,7 +72,9 @@ async function assertNamespace(
   placeOf: PlaceOf,
 ): Promise<void> {
   const kinds = new KindFinder(client);
-  for (const other of manifests.filter((one) => !['', namespace].includes(namespaceOf(one)))) {
+  for (const other of manifests.filter(
+    (object) => !['', namespace].includes(namespaceOf(object)),
+  )) {
     if ((await kinds.find(other))?.namespaced === false) continue;
     const message = `${placeOf(other, '')}: ${kindAndNameOf(other)} is in the namespace ${namespaceOf(other)}, not in ${namespace}; nothing was applied`;
     const action = 'omit --namespace, or remove the namespace from the manifest';

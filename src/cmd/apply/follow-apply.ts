@@ -39,12 +39,12 @@ export async function followApply(
   const { client } = cluster;
   const stopping = new AbortController();
   const { signal } = stopping;
-  const placeOf = (one: KubernetesObject) => namespaceOf(one) || cluster.namespace;
+  const placeOf = (object: KubernetesObject) => namespaceOf(object) || cluster.namespace;
   const workloads = manifests.filter(hasRollout);
   // The watches begin before the change, so that they miss no pod.
   const watches = await Promise.all(
     [...new Set(workloads.map(placeOf))].map((namespace) => {
-      const own = workloads.filter((one) => placeOf(one) === namespace);
+      const own = workloads.filter((object) => placeOf(object) === namespace);
       return printEvents({ ...cluster, namespace }, own, signal);
     }),
   );
@@ -66,7 +66,7 @@ export async function followApply(
   const awaited = new Set(outcomes.map(({ object }) => uidOf(object)));
   const others = applied
     .map(({ object }) => object)
-    .filter((one) => mayRunPods(one) && !awaited.has(uidOf(one)));
+    .filter((object) => mayRunPods(object) && !awaited.has(uidOf(object)));
   if (others.length > 0)
     write(`\n${terminalLine(`--wait did not wait for ${others.map(kindAndNameOf).join(', ')}`)}\n`);
   assertFinished(outcomes, timeoutMs);
@@ -80,11 +80,11 @@ async function printEvents(
 ) {
   const names = new Set([
     '',
-    ...workloads.map((one) => `${one.kind}/${nameOf(one)}`),
-    ...workloads.filter(isDatabase).map((one) => `OrdinalSet/${nameOf(one)}`),
+    ...workloads.map((object) => `${object.kind}/${nameOf(object)}`),
+    ...workloads.filter(isDatabase).map((object) => `OrdinalSet/${nameOf(object)}`),
   ]);
   const tell = (event: ClusterEvent, atMs: number) => {
-    if (![event.object, ...event.owners].some((one) => names.has(one))) return;
+    if (![event.object, ...event.owners].some((name) => names.has(name))) return;
     write(`${eventLine(event, atMs)}\n`);
   };
   let ended = Promise.resolve();

@@ -99,10 +99,13 @@ export async function printBackups(
     );
   }
   const summaries: Summary[] = [];
-  for (const one of backups) {
-    const isArchived = one.isArchived === true || (await place.isArchived?.(one.name)) === true;
-    if (one.hasDamagedVerifications) warn(damagedVerificationsWarning(one.name));
-    summaries.push(summaryOf({ ...one, isArchived }, held, clusters.get(one.name)));
+  for (const listedBackup of backups) {
+    const isArchived =
+      listedBackup.isArchived === true || (await place.isArchived?.(listedBackup.name)) === true;
+    if (listedBackup.hasDamagedVerifications) warn(damagedVerificationsWarning(listedBackup.name));
+    summaries.push(
+      summaryOf({ ...listedBackup, isArchived }, held, clusters.get(listedBackup.name)),
+    );
   }
   const isAsked = (namespace: string) =>
     (set ?? options.namespace) === undefined || scopes.includes(namespaceScope(namespace));
@@ -110,7 +113,7 @@ export async function printBackups(
   const own = named.filter(({ info }) => !here || clusterOriginOf(info, here) === 'own');
   const namespaces = namespacesIn(own)
     .filter(isAsked)
-    .map((one) => namespaceSummary(one, own));
+    .map((namespace) => namespaceSummary(namespace, own));
   if (options.output === 'json')
     printJson({ backups: summaries, ...(namespaces.length > 0 && { namespaces }) });
   else {
@@ -140,10 +143,10 @@ function printSummaries(
   const header = ['NAME', 'CREATED', 'CONTENTS', 'SIZE', 'STATE', 'VERIFICATION', 'CLUSTER'];
   print(textTable([header, ...summaries.map(rowOf)]));
   printNamespaces(namespaces);
-  for (const one of backups) {
-    for (const { what, reason } of one.info?.leftOut ?? [])
-      print(`${one.name} lacks ${what}: ${reason}\n`);
-    if (failedVerificationOf(one)) print(`${failedVerificationText(one)}\n`);
+  for (const backup of backups) {
+    for (const { what, reason } of backup.info?.leftOut ?? [])
+      print(`${backup.name} lacks ${what}: ${reason}\n`);
+    if (failedVerificationOf(backup)) print(`${failedVerificationText(backup)}\n`);
   }
 }
 
@@ -200,11 +203,11 @@ function namespaceSummary(namespace: string, backups: readonly DescribedBackup[]
 
 function printNamespaces(namespaces: readonly ReturnType<typeof namespaceSummary>[]): void {
   if (namespaces.length === 0) return;
-  const rows = namespaces.map((one) => [
-    one.namespace,
-    one.state,
-    one.lastComplete ?? 'none',
-    one.lastVerified ?? 'none',
+  const rows = namespaces.map((namespace) => [
+    namespace.namespace,
+    namespace.state,
+    namespace.lastComplete ?? 'none',
+    namespace.lastVerified ?? 'none',
   ]);
   print(
     `\n${textTable([['NAMESPACE', 'IN THE LAST BACKUP', 'LAST COMPLETE', 'LAST VERIFIED'], ...rows])}`,
@@ -234,7 +237,7 @@ function printHolds(
         );
         continue;
       }
-      const { info } = all.findLast((one) => one.info?.breaks?.includes(hold)) ?? {};
+      const { info } = all.findLast((backup) => backup.info?.breaks?.includes(hold)) ?? {};
       const advice =
         hold.state === 'settled'
           ? 'The data has been restored or has returned since. If you no longer need this backup, run'
@@ -263,7 +266,10 @@ function summaryOf(backup: ListedBackup, held: Holds, cluster: string | undefine
     archived: isArchived,
     held: held.has(name),
     afterBreak: !!info?.breaks?.some(
-      (one) => one.state !== 'settled' && !isOnlySmaller(one) && held.has(one.before),
+      (historyBreak) =>
+        historyBreak.state !== 'settled' &&
+        !isOnlySmaller(historyBreak) &&
+        held.has(historyBreak.before),
     ),
     leftOut: info?.leftOut ?? [],
     verification: failedVerificationOf(backup) ? 'failed' : verified,

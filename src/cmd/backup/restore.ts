@@ -106,7 +106,7 @@ export async function restoreFrom(
   print(
     'The namespace also had these, which were not restored. Apply them again, with the Secrets and permissions that they need:\n',
   );
-  for (const one of result.toApplyAgain) print(`  ${one}\n`);
+  for (const line of result.toApplyAgain) print(`  ${line}\n`);
 }
 
 function kubectlCommand(options: RestoreCommandOptions, ...args: string[]): string {
@@ -137,11 +137,11 @@ function isolationText(isolation: CopyIsolation): string {
   const { namespace, notIsolated, lift, reachIfLifted, rejoinMesh = [], cleanUp = [] } = isolation;
   const lines = [
     `NetworkPolicies let the pods of namespace ${namespace} reach only each other and DNS.`,
-    ...notIsolated.map((one) => `Not isolated: ${one}.`),
+    ...notIsolated.map((reason) => `Not isolated: ${reason}.`),
     'Applying manifests or a Helm chart to the copy can end the isolation, because their NetworkPolicies, CronJobs and writable mounts return.',
     'Do not delete its pods with --force, because some network plugins stop blocking such a pod before it has stopped.',
     "Without the isolation, the copy can use the original's credentials and change its data.",
-    ...reachIfLifted.map((one) => `Would then reach the original: ${one}.`),
+    ...reachIfLifted.map((reason) => `Would then reach the original: ${reason}.`),
     'To lift the isolation anyway, run:',
     `  ${lift}`,
     `The copy opts out of service meshes. To opt in again after that, remove ${MESH_KEYS.join(', ')} from the labels and annotations of its pod templates${rejoinMesh.length > 0 ? ", or return to the original's values with:" : '.'}`,
@@ -158,7 +158,7 @@ async function printPlan(
 ): Promise<void> {
   const { backup, decision, objects: planned } = await previewRestore(cluster, options);
   const write = commandWriter(options);
-  const objects = planned.map((one) => ({ ...one, remark: write.message(one.remark) }));
+  const objects = planned.map((object) => ({ ...object, remark: write.message(object.remark) }));
   if (options.output === 'json') {
     // Only names are printed, because the objects include Secrets.
     const named = objects.map(({ object: { kind, metadata }, ...rest }) => ({

@@ -82,6 +82,6 @@ export function argumentsToRepeatRun(command: Command, hide: (text: string) => s
     const value = command.getOptionValue(attribute) as string | number | string[];
     if (option.isBoolean()) return [flag];
     if (DURATIONS.includes(name)) return [flag, goDurationText(Number(value))];
-    return [value].flat().flatMap((one) => [flag, valueOf(name, String(one))]);
+    return [value].flat().flatMap((item) => [flag, valueOf(name, String(item))]);
   });
 }

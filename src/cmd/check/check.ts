@@ -82,7 +82,7 @@ export async function check(command: Command): Promise<number> {
   let folder: ReturnType<typeof selfDeletingFolder> | undefined;
   try {
     refuseArguments(command.args);
-    const partner = command.parent?.commands.find((one) => one.name() === 'lint');
+    const partner = command.parent?.commands.find((candidate) => candidate.name() === 'lint');
     const optionsFile = applyOptionsFile(command, { partner });
     const { file, accepted = [], acceptedInCheck = [] } = optionsFile ?? {};
     if (file !== undefined) warn(`using the options in ${file}`);
@@ -96,7 +96,7 @@ export async function check(command: Command): Promise<number> {
     const http = httpEntriesFromFile(optionsFile);
     const passwords = [flags.password, ...http.map(({ credentials }) => credentials.password)];
     const tokens = http.flatMap(({ requests }) => secretsInRequests(requests));
-    const secrets = new Set([...passwords.filter((one) => one !== undefined), ...tokens]);
+    const secrets = new Set([...passwords.filter((password) => password !== undefined), ...tokens]);
     return await run({ command, flags, tools, accepted, limits, http, secrets }).finally(() =>
       showProgress(''),
     );
@@ -118,10 +118,10 @@ function judgeAgain(path: string, flags: CheckFlags, limits: CheckTolerances): n
   const given = Object.fromEntries(
     Object.entries(limits).filter(([, value]) => value !== undefined),
   );
-  const histories = record.histories.map((one) => ({
-    ...one,
-    comparesFiles: one.comparesFiles && flags.workload !== 'none',
-    limits: { ...one.limits, ...given },
+  const histories = record.histories.map((history) => ({
+    ...history,
+    comparesFiles: history.comparesFiles && flags.workload !== 'none',
+    limits: { ...history.limits, ...given },
   }));
   const report = reportOf(
     { ...record, histories },
@@ -188,7 +188,7 @@ async function run(invocation: Invocation): Promise<number> {
     const cause = errorMessage(tools.signal.aborted ? tools.signal.reason : error);
     const skip = { cause, isError: true, isInterrupted: tools.signal.aborted };
     const histories = namesOf(work).map(
-      (name) => finished.find((one) => one.name === name) ?? skippedHistory(name, skip),
+      (name) => finished.find((history) => history.name === name) ?? skippedHistory(name, skip),
     );
     await finish({ histories, notes: [], exploration: found?.exploration }, false);
     throw error;
@@ -243,7 +243,7 @@ async function printFindings(
   });
   if (!found) return { findings: [] };
   const inSecrets = settingsInSecrets(allSettings(flags), found.change);
-  for (const text of inSecrets.filter((one) => canBeHidden(one) && !isPlainWord(one)))
+  for (const text of inSecrets.filter((secret) => canBeHidden(secret) && !isPlainWord(secret)))
     secrets.add(text);
   const applications = unreadDeclarations(found.change.renders.current);
   const report = {

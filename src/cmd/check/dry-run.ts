@@ -23,8 +23,8 @@ export function dryRunStores(
   choice: WorkloadChoice,
   { setup, context }: Pick<CheckFlags, 'setup' | 'context'>,
 ): StoreSummary[] {
-  const lasting = objects.filter((one) =>
-    hookEventsOf(one).every((on) => on.endsWith('install') || on.endsWith('upgrade')),
+  const lasting = objects.filter((object) =>
+    hookEventsOf(object).every((on) => on.endsWith('install') || on.endsWith('upgrade')),
   );
   const subject = checkedApplicationOf(lasting);
   const problem = choice.commands ? undefined : httpProblemOf(subject, choice);

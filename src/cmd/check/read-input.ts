@@ -27,7 +27,7 @@ import { readSchedule } from './saved-files.ts';
 const RANDOM_SEEDS = 1_000_000;
 
 export function checkWorkOf({ only, skip, explore, seed, replay, context }: CheckFlags): CheckWork {
-  if ([only ?? skip, explore, replay].filter((one) => one !== undefined).length > 1) {
+  if ([only ?? skip, explore, replay].filter((choice) => choice !== undefined).length > 1) {
     throw inputError('use only one of --explore, --replay, and --only with --skip');
   }
   if (seed !== undefined && explore === undefined)

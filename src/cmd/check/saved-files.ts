@@ -41,11 +41,11 @@ export function readRecord(path: string): CheckRecord {
   const text = readUserFile(fileOf(path, HISTORY_MIB_MAX));
   try {
     const record = JSON.parse(text) as CheckRecord;
-    const isKnown = (one: unknown) =>
-      isJsonObject(one) &&
-      HISTORY_FORMATS.some((format) => format === one['format']) &&
-      typeof one['name'] === 'string' &&
-      Object.hasOwn(RUN_DESCRIPTIONS, one['name']);
+    const isKnown = (item: unknown) =>
+      isJsonObject(item) &&
+      HISTORY_FORMATS.some((format) => format === item['format']) &&
+      typeof item['name'] === 'string' &&
+      Object.hasOwn(RUN_DESCRIPTIONS, item['name']);
     if (
       !Array.isArray(record.histories) ||
       !record.histories.every(isKnown) ||

@@ -52,7 +52,7 @@ export async function userClusterSource(
   const start = async (): Promise<CheckedCluster> => {
     const namespace = `ordinal-check-${nameSuffix(systemRandom)}`;
     const rendered = await Promise.all(
-      versions.map((one) => renderSource({ ...one, namespace }, tools)),
+      versions.map((source) => renderSource({ ...source, namespace }, tools)),
     );
     const shared = await clusterScoped(client, rendered.flat(), { ...flags, namespace });
     const folder = mkdtempSync(join(tools.folder, 'namespace-'));

@@ -98,7 +98,7 @@ const SUBCOMMANDS: Readonly<Record<BackupVerb, (command: Command) => Command>> =
 };
 
 export function addSubcommands(parent: Command, except: BackupVerb | undefined): void {
-  for (const verb of BACKUP_VERBS.filter((one) => one !== except)) {
+  for (const verb of BACKUP_VERBS.filter((backupVerb) => backupVerb !== except)) {
     SUBCOMMANDS[verb](parent.command(verb))
       .addOption(outputOption())
       .showHelpAfterError('(see --help)');

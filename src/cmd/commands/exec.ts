@@ -32,7 +32,7 @@ function optionOfProgram(argv: readonly string[], [pod, program]: readonly [stri
   const isValue = (at: number) =>
     /^(-[it]*[cn]|--container|--namespace|--context|--kubeconfig)$/.test(own[at - 1] ?? '');
   const find = (word: string, after: number) =>
-    own.findIndex((one, at) => at > after && one === word && !isValue(at));
+    own.findIndex((candidate, at) => at > after && candidate === word && !isValue(at));
   const start = find(program, find(pod, find('exec', 1)));
   return start < 0 ? undefined : own.slice(start + 1).find((word) => /^-[itc]/.test(word));
 }

@@ -112,10 +112,10 @@ const PLATFORMS = ['linux/amd64', 'linux/arm64'];
 
 /** In a fixed order, so that the same platforms give the same index. */
 function platformList(text: string): string[] {
-  const given = text.split(',').map((one) => one.trim());
-  if (given.some((one) => !PLATFORMS.includes(one)))
+  const given = text.split(',').map((part) => part.trim());
+  if (given.some((platform) => !PLATFORMS.includes(platform)))
     throw new InvalidArgumentError(`Allowed choices are ${PLATFORMS.join(', ')}.`);
-  return PLATFORMS.filter((one) => given.includes(one));
+  return PLATFORMS.filter((platform) => given.includes(platform));
 }
 
 type ControllerOptions = Omit<ControllerImageOptions, 'dataDir' | 'report'>;

@@ -166,7 +166,9 @@ function earlierOptions(): Option[] {
     new Option('--extract-to <folder>').argParser(nonEmpty),
   ];
   for (const mode of modes) {
-    const others = modes.filter((one) => one !== mode).map((one) => one.attributeName());
+    const others = modes
+      .filter((option) => option !== mode)
+      .map((option) => option.attributeName());
     mode.conflicts([
       ...RESTORE_OPTIONS,
       ...others,

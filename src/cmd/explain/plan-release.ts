@@ -46,7 +46,8 @@ export async function planRelease(flags: ApplicationFlags, setting: Setting) {
     const appliedOf = (object: KubernetesObject) => applied.get(identityOf(object));
     // Helm does not update the CRDs of a chart's crds folder, which are not in the release.
     const wanted = upgraded.filter(
-      (one) => !isHook(one) && (one.kind !== 'CustomResourceDefinition' || appliedOf(one)),
+      (object) =>
+        !isHook(object) && (object.kind !== 'CustomResourceDefinition' || appliedOf(object)),
     );
     const printed = result.findings.filter(({ accepted }) => accepted === undefined);
     const given = printed.flatMap(({ steps }) =>
@@ -55,15 +56,16 @@ export async function planRelease(flags: ApplicationFlags, setting: Setting) {
     const staying = new Set(wanted.map(identityOf));
     const { live, effect } = result.change;
     const dropped = previous.filter(
-      (one) => !isHook(one) && !staying.has(identityOf(one)) && live.has(identityOf(one)),
+      (object) =>
+        !isHook(object) && !staying.has(identityOf(object)) && live.has(identityOf(object)),
     );
     const forecasts = await forecast(cluster.client, wanted.map(managed), {
       ...options,
       appliedOf,
       given,
-      pruned: dropped.filter((one) => leavingOf(one, effect).change === 'delete'),
+      pruned: dropped.filter((object) => leavingOf(object, effect).change === 'delete'),
     });
-    const leaving = dropped.map((one) => leavingOf(one, effect));
+    const leaving = dropped.map((object) => leavingOf(object, effect));
     return {
       result: { ...result, findings: withForecastDeletions(result, forecasts, setting.accepted) },
       forecasts: forecasts.map((one) => ({

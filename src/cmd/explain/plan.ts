@@ -54,7 +54,7 @@ export async function runPlan(command: Command): Promise<number> {
     text: () =>
       [
         forecastText(forecasts),
-        ...leaving.map((one) => `${terminalLine(removedObjectLine(one))}\n`),
+        ...leaving.map((object) => `${terminalLine(removedObjectLine(object))}\n`),
         hasFindings ? `\n${lintText(report)}` : '',
       ].join(''),
   }[flags.output]();

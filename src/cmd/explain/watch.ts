@@ -48,8 +48,8 @@ export async function watch(words: readonly string[], options: WatchCommandOptio
 function concerns({ object, owners }: ClusterEvent, wanted: WhyOptions['object']): boolean {
   if (!wanted || object === '') return true;
   const { kind, name } = wanted;
-  return [object, ...owners].some((one) =>
-    name === undefined ? one.startsWith(`${kind}/`) : one === `${kind}/${name}`,
+  return [object, ...owners].some((key) =>
+    name === undefined ? key.startsWith(`${kind}/`) : key === `${kind}/${name}`,
   );
 }
 

@@ -124,7 +124,9 @@ export function planText(
   const sum = (of: (member: MemberForecast) => number) =>
     members.reduce((total, member) => total + of(member), 0);
   const downs = members.map(({ downSeconds }) => downSeconds);
-  const downSeconds = record.isAtOnce ? Math.max(0, ...downs) : sum((one) => one.downSeconds);
+  const downSeconds = record.isAtOnce
+    ? Math.max(0, ...downs)
+    : sum((forecast) => forecast.downSeconds);
   const total = timeText(sum(({ copySeconds }) => copySeconds) + downSeconds);
   const pace = record.isAtOnce ? 'all members together' : 'one member at a time';
   return [

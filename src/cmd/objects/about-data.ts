@@ -32,7 +32,7 @@ export async function confirmRisks(
 
 export function printKeptClaims({ kept }: DataReview, options: ClusterOptions): void {
   for (const namespace of new Set(kept.map(namespaceOf))) {
-    const names = kept.filter((one) => namespaceOf(one) === namespace).map(nameOf);
+    const names = kept.filter((claim) => namespaceOf(claim) === namespace).map(nameOf);
     printNote(
       `These PVCs remain, and a pod with the same name gets its data back: ${names.join(', ')}. To delete them and their data:`,
     );

@@ -88,11 +88,11 @@ export async function deleteObjects(
     const place = resource.namespaced ? ` from ${namespaceOf(object)} namespace` : '';
     await printLine(`${qualifiedKind(resource)} "${nameOf(object)}" deleted${place}`);
   };
-  for (const one of found) await deleteOne(one).catch(passingRefusalsTo(onError));
+  for (const object of found) await deleteOne(object).catch(passingRefusalsTo(onError));
   // After a refusal, the advice could be about the PVCs of a set that still runs.
   // Orphaned pods still use their PVCs, and their set is usually created again.
   if (deleted.length === found.length && !orphans) printKeptClaims(review, options);
-  for (const one of options.wait ? deleted : []) await untilGone(client, one, options);
+  for (const object of options.wait ? deleted : []) await untilGone(client, object, options);
 }
 
 async function select(
@@ -120,7 +120,9 @@ async function select(
     .flatMap(({ objects }) => objects)
     .filter(({ metadata }) => matches(wanted, metadata.labels ?? {}));
   const selections = await selectByManifests(cluster, manifests, onError);
-  const other = selections.find((one) => namespace && !['', namespace].includes(one.namespace));
+  const other = selections.find(
+    (selection) => namespace && !['', namespace].includes(selection.namespace),
+  );
   if (!other) return selections;
   throw argumentError(
     `${qualifiedKind(other.resource)}/${other.name} is in the namespace ${other.namespace}, not in ${namespace}; nothing was deleted`,

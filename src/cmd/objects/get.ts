@@ -75,7 +75,7 @@ async function printTables(client: Client, selections: readonly Selection[], opt
   }
   await write([...byKind.values()].map((rows) => textTable(rows)).join('\n'));
   if (byKind.size > 0 || process.exitCode) return;
-  const namespace = selections.find((one) => one.namespace !== '')?.namespace;
+  const namespace = selections.find((selection) => selection.namespace !== '')?.namespace;
   printNote(namespace ? `No resources found in ${namespace} namespace.` : 'No resources found');
 }
 
@@ -114,7 +114,7 @@ async function printObjects(
 ) {
   const found = await readSelected(client, selections, reportRefusal);
   if (format === 'name' || (selections.length === 1 && selections[0]?.name)) {
-    return await write(found.map((one) => objectText(one, format)).join(''));
+    return await write(found.map((object) => objectText(object, format)).join(''));
   }
   const items = found.map(({ object }) => withoutManagedFields(object));
   await write(

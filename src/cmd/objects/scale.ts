@@ -32,7 +32,9 @@ export async function scale(words: readonly string[], options: ScaleOptions): Pr
   const selections = await selectByArguments(cluster, words, { isChange: true });
   if (selections.some(({ name }) => !name)) throw argumentError('no name was given');
   const found = await readSelected(client, selections, reportRefusal);
-  const changes = await Promise.all(found.map((one) => changeOf(client, one, options.replicas)));
+  const changes = await Promise.all(
+    found.map((object) => changeOf(client, object, options.replicas)),
+  );
   const review = await reviewScaling(cluster, changes, {
     clock: systemClock,
     writeStep: stepWriter(options),

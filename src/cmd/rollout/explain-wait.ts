@@ -20,11 +20,11 @@ export async function explainWaits(target: RolloutTarget, writeStep: WriteStep):
     // The wait goes on without an explanation, for example if the user may not list pods.
     const answers = await why(client, { clock, namespace, writeStep, object }).catch(() => []);
     const causes = answers
-      .flatMap((one) => [one, ...one.members])
-      .flatMap((one) =>
-        one.waits
-          .filter((wait) => needsUser(wait, one.object))
-          .map(({ reason }) => `${one.object} ${reason}`),
+      .flatMap((explanation) => [explanation, ...explanation.members])
+      .flatMap((report) =>
+        report.waits
+          .filter((wait) => needsUser(wait, report.object))
+          .map(({ reason }) => `${report.object} ${reason}`),
       );
     if (causes.some((cause) => !told.has(cause)))
       process.stderr.write(explanationText(answers, clock.now()));

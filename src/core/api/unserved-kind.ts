@@ -25,13 +25,16 @@ export function unservedKindMessage(
   { served, manifests }: KnownKinds,
 ): string | undefined {
   const group = groupOf(apiVersion);
-  const isDefinedHere = manifests.some((one) => {
-    const { spec } = one as Partial<CustomResourceDefinition>;
+  const isDefinedHere = manifests.some((object) => {
+    const { spec } = object as Partial<CustomResourceDefinition>;
     return (
-      one.kind === 'CustomResourceDefinition' && spec?.group === group && spec.names?.kind === kind
+      object.kind === 'CustomResourceDefinition' &&
+      spec?.group === group &&
+      spec.names?.kind === kind
     );
   });
-  const isBuiltIn = !group.includes('.') || builtinResources.some((one) => one.group === group);
+  const isBuiltIn =
+    !group.includes('.') || builtinResources.some((definition) => definition.group === group);
   if (isDefinedHere || (!isBuiltIn && served.length === 0)) return undefined;
   const meant = similarKind({ apiVersion, kind }, served);
   if (meant?.kind === kind && meant.apiVersion === apiVersion) return undefined;
@@ -47,14 +50,14 @@ export function similarKind(
   served: readonly string[],
 ): Kind | undefined {
   const candidates = [
-    ...served.map((one) => ({ kind: one, apiVersion })),
-    ...[...builtinResources, ordinalSets].map((one) => ({
-      kind: one.kind,
-      apiVersion: groupVersion(one),
+    ...served.map((servedKind) => ({ kind: servedKind, apiVersion })),
+    ...[...builtinResources, ordinalSets].map((definition) => ({
+      kind: definition.kind,
+      apiVersion: groupVersion(definition),
     })),
   ];
   return (
-    candidates.find((one) => one.kind === kind) ??
-    candidates.find((one) => isSpeltLike(kind, one.kind))
+    candidates.find((candidate) => candidate.kind === kind) ??
+    candidates.find((candidate) => isSpeltLike(kind, candidate.kind))
   );
 }

@@ -43,7 +43,9 @@ function resourceOf(
   served: readonly ResourceDefinition[],
 ): ResourceDefinition {
   const { apiVersion, kind } = object;
-  const found = served.find((one) => one.kind === kind && groupVersion(one) === apiVersion);
+  const found = served.find(
+    (definition) => definition.kind === kind && groupVersion(definition) === apiVersion,
+  );
   if (found) return found;
   const message = `${kind} ${keyOf(object)}: the cluster does not serve this kind in ${apiVersion}`;
   throw new OrdinalError('ORD_MANIFEST', message, {

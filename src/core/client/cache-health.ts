@@ -56,7 +56,7 @@ export async function untilCachesUsable(
     const pause = new AbortController();
     const wake = () => pause.abort();
     const empty = (informers.initial?.() ?? []).filter(({ hasSynced }) => !hasSynced);
-    if (empty.length > 0) void Promise.all(empty.map((one) => one.synced())).then(wake);
+    if (empty.length > 0) void Promise.all(empty.map((informer) => informer.synced())).then(wake);
     signal.addEventListener('abort', wake, { once: true });
     await sleep(clock, CHECK_MS, pause.signal);
     signal.removeEventListener('abort', wake);

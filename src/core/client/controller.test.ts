@@ -284,7 +284,7 @@ test('the signals of past calls are collected, unless background work still need
   await expect.poll(() => given.length).toBe(200);
   await new Promise(setImmediate);
   collect();
-  expect(given.filter((one) => one.deref()).length).toBeLessThan(50);
+  expect(given.filter((reference) => reference.deref()).length).toBeLessThan(50);
   expect(held?.aborted).toBe(false);
   await running.stop();
   expect(held?.aborted).toBe(true);

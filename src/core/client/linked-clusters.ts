@@ -93,7 +93,7 @@ export function followLinks(
     async stop() {
       isStopped = true;
       const open = [...followed.values()].flatMap((one) => one.open ?? []);
-      for (const one of followed.values()) one.open = undefined;
+      for (const other of followed.values()) other.open = undefined;
       await Promise.all(open.map(({ transport }) => transport.close()));
     },
   };

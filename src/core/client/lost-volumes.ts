@@ -13,5 +13,5 @@ export async function withoutLostVolumes(
 ): Promise<readonly PersistentVolume[]> {
   if (!volumes.some(({ spec }) => spec?.nodeAffinity)) return volumes;
   const list = await listAll(client.resource(nodes), {}).catch(ignoring(isForbidden));
-  return volumes.filter((one) => !isPinnedToMissingNode(one, list?.items ?? []));
+  return volumes.filter((volume) => !isPinnedToMissingNode(volume, list?.items ?? []));
 }

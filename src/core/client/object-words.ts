@@ -19,7 +19,7 @@ export function parseObjectArguments(
     : names.map((name) => [first, name]);
   if (words.length > 0 && pairs.length === 0) throw unknown(first, resources);
   return pairs.map(([type = '', name = '', ...rest]) => {
-    const resource = resources.find((one) => namesResource(one, type.toLowerCase()));
+    const resource = resources.find((definition) => namesResource(definition, type.toLowerCase()));
     if (resource && name !== '' && rest.length === 0 && !name.includes('/')) {
       return { resource, name };
     }
@@ -60,17 +60,21 @@ export function namesResource(
  */
 export function resourcesNamed(served: readonly NamedResource[], type: string): NamedResource[] {
   const preferences = [
-    (one: NamedResource) => namesResource({ ...one, shortNames: [] }, type),
-    (one: NamedResource) => type.endsWith(`.${one.group}`),
+    (resource: NamedResource) => namesResource({ ...resource, shortNames: [] }, type),
+    (resource: NamedResource) => type.endsWith(`.${resource.group}`),
   ];
-  let fitting = served.filter((one) => namesResource(one, type));
+  let fitting = served.filter((resource) => namesResource(resource, type));
   for (const isPreferred of preferences)
     if (fitting.some(isPreferred)) fitting = fitting.filter(isPreferred);
-  const builtin = fitting.find((one) => builtinResources.some(({ group }) => group === one.group));
+  const builtin = fitting.find((resource) =>
+    builtinResources.some(({ group }) => group === resource.group),
+  );
   if (builtin) return [builtin];
   // The best version of each kind comes first.
   return fitting
-    .filter((one, at) => fitting.findIndex((other) => fullName(other) === fullName(one)) === at)
+    .filter(
+      (resource, at) => fitting.findIndex((other) => fullName(other) === fullName(resource)) === at,
+    )
     .sort((a, b) => Number(a.group > b.group) - Number(a.group < b.group));
 }
 

@@ -18,21 +18,22 @@ export function isTransient(error: unknown): boolean {
 /** A dry run counts as a read. */
 export function withRepeatedReads(cluster: OpenCluster, clock: Clock): OpenCluster {
   const { transport } = cluster.client;
-  const request = async (one: TransportRequest) => {
-    const isRead = one.method === 'GET' || one.query?.['dryRun'] !== undefined;
+  const request = async (transportRequest: TransportRequest) => {
+    const isRead =
+      transportRequest.method === 'GET' || transportRequest.query?.['dryRun'] !== undefined;
     for (const pauseMs of isRead ? PAUSES_MS : []) {
       try {
-        return await transport.request(one);
+        return await transport.request(transportRequest);
       } catch (error) {
         if (!isTransient(error)) throw error;
       }
-      await keepAlive(clock, sleep(clock, pauseMs, one.signal));
+      await keepAlive(clock, sleep(clock, pauseMs, transportRequest.signal));
     }
-    return await transport.request(one);
+    return await transport.request(transportRequest);
   };
   const client = createClient({
     request,
-    watch: (one, handler) => transport.watch(one, handler),
+    watch: (transportRequest, handler) => transport.watch(transportRequest, handler),
     close: () => transport.close(),
   });
   return { ...cluster, client };

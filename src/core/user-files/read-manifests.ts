@@ -48,7 +48,7 @@ function parsed(text: string, name: string): ManifestFile {
     // Fails again at the faulty document, this time with the line at which that starts.
     let line = 1;
     for (const document of text.split(/^---(?=\s|$)/m)) {
-      const start = document.split('\n').findIndex((one) => /^\s*[^\s#]/.test(one));
+      const start = document.split('\n').findIndex((candidate) => /^\s*[^\s#]/.test(candidate));
       objectsOf(document, `${name}:${line + Math.max(start, 0)}`);
       line += document.split('\n').length - 1;
     }

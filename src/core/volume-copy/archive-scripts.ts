@@ -117,7 +117,7 @@ export function packScript(
   path: string,
   { kind, compression, excluded = [] }: ArchiveFormat,
 ): string {
-  const own = excluded.map((one) => ` '--exclude=./${one}'`).join('');
+  const own = excluded.map((entry) => ` '--exclude=./${entry}'`).join('');
   const options = `${IN_RECORDS} ${WITH_CHECKPOINTS} ${EXCLUSIONS}${own}`;
   const read =
     kind === 'raw' ? `cat ${path}` : `${TAR_CREATE} ${options} --file=- --directory=${path} .`;
@@ -126,7 +126,7 @@ export function packScript(
 
 /** The start of an expression of `find .` that skips these paths. */
 export const findPruneExpression = (paths: readonly string[]) =>
-  paths.map((one) => `-path './${one}' -prune -o`).join(' ');
+  paths.map((path) => `-path './${path}' -prune -o`).join(' ');
 
 /** Prints a record for each file: type, links, inode, ctime, mtime, size and name. */
 export function listScript(path: string, excluded: readonly string[] = []): string {

@@ -153,7 +153,7 @@ export async function checkWritable(
     .toString()
     .split('\n')
     .filter(Boolean)
-    .map((one) => `.${one.slice(path.length)}`);
+    .map((line) => `.${line.slice(path.length)}`);
   if (exitCode === 0 && closed.length === 0) return;
   const message =
     exitCode === 0

@@ -28,7 +28,7 @@ async function nodeOutlook(client: Client, { node, reason }: Unscheduled): Promi
     const { items } = await listAll(client.resource(nodes), {});
     if (!node && (!items.some(acceptsOrdinaryPods) || (await hasAutoscaler(client, items))))
       return 'come';
-    const usable = items.filter((one) => !node || nameOf(one) === node);
+    const usable = items.filter((other) => !node || nameOf(other) === node);
     return usable.every(isReady) ? 'none' : 'return';
   } catch (error) {
     if (!isForbidden(error)) throw error;

@@ -64,7 +64,7 @@ export async function checkTools(
 ): Promise<ImageTools> {
   const tools = new Set((await outputOf(shell, LIST_TOOLS_SCRIPT)).split('\n'));
   const has = (tool: string) => tools.has(tool) || (tool === 'gzip' && tools.has('zstd'));
-  const missing = [...new Set(uses.flatMap((use) => NEEDS[use]))].filter((one) => !has(one));
+  const missing = [...new Set(uses.flatMap((use) => NEEDS[use]))].filter((tool) => !has(tool));
   if (missing.length > 0) {
     const message = `the image of the helper pod has no ${missing.join(' and no ')}`;
     const action = 'choose another one with --image; on Alpine, add the packages tar and coreutils';

@@ -10,7 +10,9 @@ export function scaledResource(
   definitions: readonly CustomResourceDefinition[],
 ): ResourceDefinition {
   const all = [...builtinResources, ...definitions.flatMap(namesOfDefinition)];
-  const resource = all.find((one) => one.kind === kind && groupVersion(one) === apiVersion);
+  const resource = all.find(
+    (definition) => definition.kind === kind && groupVersion(definition) === apiVersion,
+  );
   if (resource === undefined) {
     throw new Error(`no matches for kind "${kind}" in version "${apiVersion}"`);
   }

@@ -13,7 +13,7 @@ export async function readMissingClaimWarnings(
   objects: readonly KubernetesObject[],
 ): Promise<string[]> {
   const warnings: string[] = [];
-  for (const set of objects.filter((one) => one.kind === 'OrdinalSet' && isStopped(one))) {
+  for (const set of objects.filter((object) => object.kind === 'OrdinalSet' && isStopped(object))) {
     const listing = listAll(client.resource(persistentVolumeClaims), {
       namespace: namespaceOf(set),
     });

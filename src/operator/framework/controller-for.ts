@@ -104,7 +104,7 @@ function rightsFor<T extends KubernetesObject>(
 ): Right[] {
   const read = [resource, ...owns, ...watches.map((watched) => watched.resource)];
   return [
-    ...read.map((one) => may(one, 'get', 'list', 'watch')),
+    ...read.map((definition) => may(definition, 'get', 'list', 'watch')),
     ...owns.map((owned) => may(owned, 'create', 'patch')),
     ...(resource.subresources.includes('status') ? [may([resource, 'status'], 'update')] : []),
     // OpenShift requires this permission for setting `blockOwnerDeletion`.
@@ -123,12 +123,12 @@ function createFor<T extends KubernetesObject>(
   const { clock, logger, metrics, informers } = context;
   const name = resource.singular;
   const informer = informers.informer(resource);
-  const owned = owns.map((one) => informers.informer(one));
+  const owned = owns.map((definition) => informers.informer(definition));
   const candidates = (namespace?: string) => informer.lister.list(namespace);
-  const watched = watches.map((one) => {
-    const { labelSelector } = one;
-    const other = informers.informer(one.resource, labelSelector ? { labelSelector } : {});
-    return { other, watch: watchMapped(other, (object) => one.wakes(object, candidates)) };
+  const watched = watches.map((watch) => {
+    const { labelSelector } = watch;
+    const other = informers.informer(watch.resource, labelSelector ? { labelSelector } : {});
+    return { other, watch: watchMapped(other, (object) => watch.wakes(object, candidates)) };
   });
   const caches = [informer, ...owned, ...watched.map(({ other }) => other)];
   const finalizers = new FinalizerKeeper(context.client.resource(resource), options.finalizers);

@@ -16,10 +16,10 @@ function setUp() {
     keep: (options: Partial<SnapshotOptions>) =>
       keepSnapshots(cluster.owner, { ...usual, ...options }, cluster),
     finishAll: async () => {
-      for (const one of all())
+      for (const snapshot of all())
         await cluster.client
           .resource(volumeSnapshots)
-          .updateStatus({ ...one, status: { readyToUse: true } });
+          .updateStatus({ ...snapshot, status: { readyToUse: true } });
     },
   };
 }

@@ -99,7 +99,7 @@ export async function keepSnapshots(
     dueMs: schedule ? cronTimes(schedule).next(madeMs(ready ?? owner)) : undefined,
   });
   const asked = `${nameOf(owner)}-${request}`;
-  const isAsked = request !== undefined && !all.some((one) => nameOf(one) === asked);
+  const isAsked = request !== undefined && !all.some((snapshot) => nameOf(snapshot) === asked);
   const dueMs = schedule && cronTimes(schedule).next(madeMs(scheduled[0] ?? owner));
   if (!isAsked && !(dueMs && dueMs <= clock.now())) {
     const [last] = all;

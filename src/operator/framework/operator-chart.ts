@@ -130,9 +130,9 @@ function inChart(object: KubernetesObject): object {
     ...Object.fromEntries(Object.keys(POD_VALUES).map((name) => [name, value(name)])),
     // Merged, so that a node affinity in the values does not put the replicas on one node.
     affinity: chartAction(`toJson (mergeOverwrite (fromJson ${ownAffinity}) .Values.affinity)`),
-    containers: spec.template.spec.containers.map((one) => ({
-      ...one,
-      args: [...(one.args ?? []), EXTRA_ARGS],
+    containers: spec.template.spec.containers.map((container) => ({
+      ...container,
+      args: [...(container.args ?? []), EXTRA_ARGS],
       resources: value('resources'),
     })),
   };

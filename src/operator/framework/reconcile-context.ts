@@ -92,7 +92,7 @@ export function reconcileContext<T extends KubernetesObject>(
   const { recorder, operatorName: fieldManager = resource.singular } = context;
   const client = context.client as NamedClient;
   const cached = <O extends KubernetesObject>(wanted: ResourceDefinition<O>) => {
-    const cache = caches.find((one) => isSame(one.resource, wanted));
+    const cache = caches.find((informer) => isSame(informer.resource, wanted));
     if (!cache) throw undeclared(wanted, '`owns` or `watches`');
     return cache.lister as Lister<Named<O>>;
   };
@@ -105,7 +105,7 @@ export function reconcileContext<T extends KubernetesObject>(
     setGauges,
     connection: context.connection ?? NO_CONNECTION,
     async own<O extends KubernetesObject>(owned: ResourceDefinition<O>, parts: object) {
-      if (!owns.some((one) => isSame(one, owned))) throw undeclared(owned, '`owns`');
+      if (!owns.some((definition) => isSame(definition, owned))) throw undeclared(owned, '`owns`');
       const { name, namespace } = object.metadata;
       const metadata = {
         name,

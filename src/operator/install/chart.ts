@@ -30,7 +30,11 @@ export function controllerChart(options: InstallOptions): Record<string, string>
     const objects = databaseOperatorObjects(name, place);
     return [
       name,
-      { objects: objects.map((one) => (outlivesController(one) ? keptByHelm(one) : one)) },
+      {
+        objects: objects.map((object) =>
+          outlivesController(object) ? keptByHelm(object) : object,
+        ),
+      },
     ];
   });
   return chartFiles({
@@ -42,7 +46,9 @@ export function controllerChart(options: InstallOptions): Record<string, string>
     resources: CONTROLLER_RESOURCES,
     values: { kinds: { default: options.kinds, schema: KINDS_SCHEMA } },
     templates: {
-      controller: { objects: all.filter((one) => !outlivesController(one) && !isPermissions(one)) },
+      controller: {
+        objects: all.filter((object) => !outlivesController(object) && !isPermissions(object)),
+      },
       ...Object.fromEntries([ALL_KINDS, ...ALL_KINDS.map((kind) => [kind])].map(permissionsFor)),
       definition: {
         objects: all.filter(outlivesController).map(keptByHelm),

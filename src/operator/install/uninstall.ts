@@ -52,7 +52,7 @@ export async function uninstall(options: UninstallOptions): Promise<void> {
   await removeAll(run, running.filter(isDeployment));
   await removeAll(
     run,
-    running.filter((one) => !isDeployment(one) && !isClusterWide(one)),
+    running.filter((object) => !isDeployment(object) && !isClusterWide(object)),
   );
   await removeAll(run, running.filter(isClusterWide).toReversed());
   if (!run.crds) return;
@@ -80,7 +80,7 @@ async function findInstalled(client: Client, namespace: string): Promise<Kuberne
   for (const name of OPERATOR_NAMES) {
     const found = await readAll(client, databaseOperatorObjects(name, place));
     // A third-party operator may have the same name, such as mongodb-operator.
-    const isOurs = found.some((one) => !outlivesController(one) && grantsDatabases(one));
+    const isOurs = found.some((object) => !outlivesController(object) && grantsDatabases(object));
     installed.push(...(isOurs ? found : found.filter(outlivesController)));
   }
   return installed;
@@ -90,7 +90,7 @@ async function findInstalled(client: Client, namespace: string): Promise<Kuberne
 async function readAll(client: Client, objects: KubernetesObject[]): Promise<KubernetesObject[]> {
   const leaseOf = ({ metadata }: KubernetesObject) => ({ kind: leases.kind, metadata });
   const held = objects.filter(({ kind }) => kind === 'Deployment').map(leaseOf);
-  const found = await Promise.all([...objects, ...held].map((one) => read(client, one)));
+  const found = await Promise.all([...objects, ...held].map((object) => read(client, object)));
   return found.filter((object) => object !== undefined);
 }
 
@@ -173,7 +173,7 @@ function read(client: Client, object: Named): Promise<KubernetesObject | undefin
 }
 
 function apiOf(client: Client, { kind }: Named) {
-  const resource = builtinResources.find((one) => one.kind === kind);
+  const resource = builtinResources.find((definition) => definition.kind === kind);
   return client.resource(assertDefined<ResourceDefinition>(resource, `the resource of ${kind}`));
 }
 

@@ -73,7 +73,9 @@ export function cronJobOf(
     image,
     args: args.map(literal),
     ...(env && { env }),
-    ...(secrets.length > 0 && { envFrom: secrets.map((one) => ({ secretRef: { name: one } })) }),
+    ...(secrets.length > 0 && {
+      envFrom: secrets.map((secret) => ({ secretRef: { name: secret } })),
+    }),
     ...common,
   }));
   const pod = {

@@ -62,7 +62,9 @@ export function permissionsOf(plan: SchedulePlan): object[] {
     roleRef: { apiGroup: RBAC, kind, name: role },
     subjects: [{ kind: 'ServiceAccount', name, namespace }],
   });
-  const stops = plan.flags.backup.some((one) => /^--(without-snapshots|allow-downtime)$/.test(one));
+  const stops = plan.flags.backup.some((flag) =>
+    /^--(without-snapshots|allow-downtime)$/.test(flag),
+  );
   const rules = [
     ...(plan.isWide ? [rule('*', '*', ['list']), ...SET_RULES] : SET_RULES),
     ...HELPER_RULES,

@@ -68,7 +68,8 @@ export function planBackupSchedule(wanted: BackupSchedule) {
   if (!verify && wanted.flags.verify.length > 0) {
     throw refusal('--no-verify starts no copy', 'omit --run, --run-in and --without-isolation');
   }
-  const has = (flag: string) => wanted.flags.verify.some((one) => one.startsWith(`${flag}=`));
+  const has = (flag: string) =>
+    wanted.flags.verify.some((argument) => argument.startsWith(`${flag}=`));
   if (has('--run-in') && !has('--run')) throw refusal('--run-in needs a command', 'add --run');
   // A namespace's schedule uses `backup` as the middle part, because repeating the namespace's name
   // could exceed the length limit.
@@ -100,8 +101,8 @@ function checkCombination({
     const action = 'use --restic-secret for a restic: target, and --key-secret for any other';
     throw refusal('the Secret does not fit the target', action);
   }
-  const ofOne = [...flags.backup, ...flags.verify].find((one) =>
-    /^--(run|before|after)\b/.test(one),
+  const ofOne = [...flags.backup, ...flags.verify].find((argument) =>
+    /^--(run|before|after)\b/.test(argument),
   );
   if (set === undefined && ofOne) {
     const action = "omit it; pods can have hooks in Velero's annotations, and readiness probes";

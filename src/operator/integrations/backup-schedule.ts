@@ -98,7 +98,7 @@ function ofApplication(plan: SchedulePlan, set: string): Jobs {
  */
 function ofCluster(plan: SchedulePlan): Jobs {
   const { location, name, namespace, scratch, maxAge, flags } = plan;
-  const excluded = plan.excludeNamespace?.map((one) => `--exclude-namespace=${one}`) ?? [];
+  const excluded = plan.excludeNamespace?.map((pattern) => `--exclude-namespace=${pattern}`) ?? [];
   const about = [location, '--all-namespaces', ...excluded];
   const { backup, verify } = commandsOf(plan, about);
   backup.push(`--namespace=${namespace}`, `--cronjob=${name}-backup`, ...flags.retention);

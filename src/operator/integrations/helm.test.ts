@@ -5,7 +5,8 @@ import { postRender } from './helm.ts';
 const OURS = { apiVersion: 'apps.ordinal.dev/v1alpha1', kind: 'OrdinalSet' };
 const set = (name: string) =>
   `apiVersion: apps/v1\nkind: StatefulSet\nmetadata: { name: ${name} }\n`;
-const objects = (text: string): unknown[] => parseAllDocuments(text).map((one) => one.toJS());
+const objects = (text: string): unknown[] =>
+  parseAllDocuments(text).map((document) => document.toJS());
 
 test("postRender() changes a StatefulSet's apiVersion and kind, and no other byte", () => {
   const rest =

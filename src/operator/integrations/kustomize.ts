@@ -24,7 +24,7 @@ export async function kustomizeComponent(): Promise<Record<string, string>> {
 
 /** This schema replaces kustomize's own schema, so it has to describe the built-in kinds too. */
 async function schema(): Promise<object> {
-  const versions = servedGroups(builtinResources).flatMap((one) => one.versions);
+  const versions = servedGroups(builtinResources).flatMap((servedGroup) => servedGroup.versions);
   const { swagger, info, definitions } = await openApiV2(versions, VERSION);
   // Fields that only an OrdinalSet has need no schema: maps are merged and lists are replaced.
   const ordinalSet = {

@@ -80,7 +80,7 @@ function contentOf(folder: string): string[] {
 }
 
 function placesOf(name: string, folder: string): string[] {
-  return [folder, ...foldersAbove(folder)].map((one) => join(one, 'node_modules', name));
+  return [folder, ...foldersAbove(folder)].map((parent) => join(parent, 'node_modules', name));
 }
 
 function foldersAbove(path: string): string[] {

@@ -234,7 +234,9 @@ function namesakesOf(claim: PersistentVolumeClaim, { sets }: SetCaches) {
   return originsOfClaim(claim).flatMap(({ template, set: name }) => {
     const set = name && sets.get({ namespace: namespaceOf(claim), name });
     if (!set) return [];
-    const isInSpec = (set.spec?.volumeClaimTemplates ?? []).some((one) => nameOf(one) === template);
+    const isInSpec = (set.spec?.volumeClaimTemplates ?? []).some(
+      (other) => nameOf(other) === template,
+    );
     return { set, isInSpec, isInStatus: set.status?.claimTemplatesWithPVCs?.includes(template) };
   });
 }

@@ -76,7 +76,8 @@ export class UnlabelledDependents {
 
   /** Notes the pods that a sync could not create because their names are taken. */
   noteFailure(key: string, error: unknown): void {
-    if (error instanceof AggregateError) for (const one of error.errors) this.noteFailure(key, one);
+    if (error instanceof AggregateError)
+      for (const other of error.errors) this.noteFailure(key, other);
     if (!isAlreadyExists(error)) return;
     const { kind, name } = (error as StatusError).status.details ?? {};
     if (kind === 'pods' && name) this.#of(key).pods.add(name);

@@ -152,7 +152,9 @@ export function undo(
     }
     const history = await readHistory(target, set);
     const previous = previousRevision(set, history);
-    const usable = history.filter((one) => allowFailed || failureOf(set, one) === undefined);
+    const usable = history.filter(
+      (candidate) => allowFailed || failureOf(set, candidate) === undefined,
+    );
     const wanted = number
       ? revisionNumbered(history, number)
       : (previousRevision(set, usable) ?? previous);

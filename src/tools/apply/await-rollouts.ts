@@ -54,7 +54,7 @@ export async function awaitRollouts(
   const { clock, signal, timeoutMs } = waiting;
   const startMs = monotonicMs(clock);
   const open = new Set(
-    applied.filter(({ object }) => hasRollout(object)).map((one) => follower(one, waiting)),
+    applied.filter(({ object }) => hasRollout(object)).map((object) => follower(object, waiting)),
   );
   const outcomes: RolloutOutcome[] = [];
   while (open.size > 0 && !outcomes.some(({ is }) => is === 'stuck')) {
@@ -116,7 +116,7 @@ function follower({ object: applied, kind, outcome }: AppliedObject, waiting: Ro
 function hasNoProbe(object: KubernetesObject): boolean {
   const { replicas, template } = (object as Deployment).spec ?? {};
   const containers = (replicas === 0 ? undefined : template?.spec?.containers) ?? [];
-  return containers.some((one) => !one.readinessProbe && !one.startupProbe);
+  return containers.some((container) => !container.readinessProbe && !container.startupProbe);
 }
 
 const areReady = (explanations: readonly Explanation[]) =>

@@ -22,11 +22,11 @@ export function manifestLineOfProblem(
       return isSeq(items) ? items.items : [contents];
     },
   );
-  const isMeant = (one: unknown) =>
-    isMap(one) &&
-    one.get('kind') === manifest.kind &&
-    one.getIn(['metadata', 'name']) === nameOf(manifest) &&
-    (one.getIn(['metadata', 'namespace']) ?? '') === (manifest.metadata.namespace ?? '');
+  const isMeant = (candidate: unknown) =>
+    isMap(candidate) &&
+    candidate.get('kind') === manifest.kind &&
+    candidate.getIn(['metadata', 'name']) === nameOf(manifest) &&
+    (candidate.getIn(['metadata', 'namespace']) ?? '') === (manifest.metadata.namespace ?? '');
   let value = roots.find(isMeant);
   let found = value;
   for (const segment of undecodablePath(manifest) ?? pathIn(problem)) {

@@ -31,8 +31,8 @@ export async function findRefused(
   const namespaces = new Set(manifests.filter(({ kind }) => kind === 'Namespace').map(nameOf));
   const defined = new Set(manifests.map(definedKindOf));
   const refused: RefusedManifest[] = [];
-  for (const one of all) {
-    const { manifest, forecast } = one;
+  for (const forecastManifest of all) {
+    const { manifest, forecast } = forecastManifest;
     const { refusal, untried, change, namespace = '' } = forecast;
     const isServed = defined.has(groupKindOf(manifest)) || (await kinds.find(manifest));
     const reason = [
@@ -43,9 +43,9 @@ export async function findRefused(
         `the namespace ${namespace} does not exist; add a Namespace object to the manifests`,
       !isServed &&
         `the API server has no kind ${manifest.kind} in ${manifest.apiVersion}; install its CustomResourceDefinition first`,
-      change === 'create' && isSet(manifest) && (await takenName(client, one, all)),
+      change === 'create' && isSet(manifest) && (await takenName(client, forecastManifest, all)),
     ].find((text) => typeof text === 'string');
-    if (reason !== undefined) refused.push({ ...one, reason });
+    if (reason !== undefined) refused.push({ ...forecastManifest, reason });
   }
   return refused;
 }

@@ -131,6 +131,6 @@ async function examine(given: OpenCluster, change: ObjectChange, options: Change
     losses: losses.map(plain),
     ofLint: messagesOf(remarks?.losses),
     warnings: [...otherWarningsOf(forecast ?? {}).map(plain), ...messagesOf(remarks?.warnings)],
-    failure: failures.find((one) => !isForbidden(one)) ?? failures[0],
+    failure: failures.find((failure) => !isForbidden(failure)) ?? failures[0],
   };
 }

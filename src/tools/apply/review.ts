@@ -56,11 +56,11 @@ export async function reviewApply(
       textsOf(one).map((message) => ({ object: one.object.toLowerCase(), message })),
     );
   const changed = all.filter(
-    (one) => one.forecast.change === 'update' && isWorkloadOrVolume(one.manifest),
+    (manifest) => manifest.forecast.change === 'update' && isWorkloadOrVolume(manifest.manifest),
   );
   await assertClaimsAreReadable(cluster, changed).catch(onUnfinished);
   const causes = failures
-    .filter((one) => changed.length > 0 || !isForbidden(one))
+    .filter((failure) => changed.length > 0 || !isForbidden(failure))
     .map(uncheckedText);
   const unchecked = [...new Set(causes)].map((message) => ({ object: 'the manifests', message }));
   const losses = [...(ofLint?.losses ?? []), ...ofForecasts((one) => one.losses ?? [])];
@@ -69,7 +69,7 @@ export async function reviewApply(
 }
 
 export const otherWarningsOf = ({ warnings = [], losses = [] }: Partial<Forecast>) =>
-  warnings.filter((one) => !losses.includes(one));
+  warnings.filter((warning) => !losses.includes(warning));
 
 /** Each manifest has a forecast, which those of an operator's sets may follow. */
 function withManifests(forecasts: readonly Forecast[], manifests: readonly KubernetesObject[]) {
@@ -92,7 +92,9 @@ async function assertClaimsAreReadable(
       isDatabase(manifest) ||
       /"(persistentVolumeClaim|volumeClaimTemplates)":/.test(jsonText(manifest)),
   );
-  for (const namespace of new Set(withClaims.flatMap((one) => one.forecast.namespace ?? []))) {
+  for (const namespace of new Set(
+    withClaims.flatMap((manifest) => manifest.forecast.namespace ?? []),
+  )) {
     await client.resource(persistentVolumeClaims).list({ namespace, limit: 1 });
   }
 }

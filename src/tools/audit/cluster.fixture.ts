@@ -112,8 +112,10 @@ export function backupVerdictOf(
 ) {
   const { volumes, findings } = audit(objects, { unread });
   const { severity, message } =
-    findings.find((one) => one.rule === 'no-backup' && one.object.endsWith(`/${name}`)) ?? {};
-  const { backup } = volumes.find((one) => one.object === `pvc/${name}`) ?? {};
+    findings.find(
+      (finding) => finding.rule === 'no-backup' && finding.object.endsWith(`/${name}`),
+    ) ?? {};
+  const { backup } = volumes.find((row) => row.object === `pvc/${name}`) ?? {};
   return [backup, severity, message].filter(Boolean).join(' ');
 }
 

@@ -29,9 +29,10 @@ function verdict(name: string, objects: Objects, options = {}) {
   const { volumes, findings } = audit(objects.flat(), options);
   const { severity, rule, message } =
     findings.find(
-      (one) => /^(no-backup|backup-too-old)$/.test(one.rule) && one.object.endsWith(`/${name}`),
+      (finding) =>
+        /^(no-backup|backup-too-old)$/.test(finding.rule) && finding.object.endsWith(`/${name}`),
     ) ?? {};
-  const { backup } = volumes.find((one) => one.object === `pvc/${name}`) ?? {};
+  const { backup } = volumes.find((row) => row.object === `pvc/${name}`) ?? {};
   return [backup, severity, rule, message].filter(Boolean).join(' ');
 }
 const FOUND = /^found$/;

@@ -42,7 +42,7 @@ const groupOf = (resource: string) => resource.slice(resource.indexOf('.') + 1);
 
 /** The API groups whose objects are in their backup tool's own namespace. */
 const CENTRAL_GROUPS = new Set(
-  BACKUP_SOURCES.flatMap((one) => (one.isCentral ? one.resources.map(groupOf) : [])),
+  BACKUP_SOURCES.flatMap((source) => (source.isCentral ? source.resources.map(groupOf) : [])),
 );
 
 /** Throws if the namespace does not exist, or if its PVCs cannot be listed. */
@@ -91,7 +91,9 @@ export async function readInventory(
   ]);
   objects.set(CLAIMS, claims).set('namespaces', scratch);
   const found = { objects, gaps, namespace, usage: new Map() };
-  const further = new Set(BACKUP_SOURCES.flatMap((one) => one.furtherResources?.(found) ?? []));
+  const further = new Set(
+    BACKUP_SOURCES.flatMap((source) => source.furtherResources?.(found) ?? []),
+  );
   const [{ usage, gap }, nodeCount] = await Promise.all([
     readUsage((objects.get('pods') ?? []) as Pod[], reading),
     countNodes(reading),
@@ -150,12 +152,14 @@ async function scratchNamespaces(name: string | undefined, { client, signal }: U
 async function servedKinds(client: Client, wanted: readonly string[], gaps: UnreadResource[]) {
   if (wanted.length === 0) return [];
   const groups = new Set(wanted.map(groupOf));
-  const { kinds, failures } = await discoverKinds(client, (one) => groups.has(groupIn(one)));
+  const { kinds, failures } = await discoverKinds(client, (apiVersion) =>
+    groups.has(groupIn(apiVersion)),
+  );
   const served = kinds.flatMap(([best]) =>
     best && wanted.includes(qualifiedResource(best)) ? best : [],
   );
   for (const resource of wanted.filter(
-    (name) => !served.some((one) => qualifiedResource(one) === name),
+    (name) => !served.some((definition) => qualifiedResource(definition) === name),
   )) {
     const failure = [...failures].find(([version]) => groupIn(version) === groupOf(resource));
     if (failure) gaps.push({ resource, reason: errorMessage(failure[1]) });
@@ -185,7 +189,9 @@ async function readOwners(objects: Map<string, KubernetesObject[]>, { client, li
   const seen = new Set<string>();
   for (let depth = 0; depth < OWNER_DEPTH_MAX; depth++) {
     const references = owned.flatMap(({ metadata }) => metadata.ownerReferences ?? []);
-    const types = references.filter(isCustom).map((one) => `${groupOfReference(one)}/${one.kind}`);
+    const types = references
+      .filter(isCustom)
+      .map((reference) => `${groupOfReference(reference)}/${reference.kind}`);
     const wanted = new Set([...ofCatalog, ...types].filter((type) => !seen.has(type)));
     if (wanted.size === 0) return;
     for (const type of wanted) seen.add(type);

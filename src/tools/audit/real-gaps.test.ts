@@ -159,7 +159,9 @@ describe.each(CLUSTERS)('$name', ({ report, errors, claims, gaps, others }) => {
 });
 
 test('at least four of five errors in the sample clusters are for volumes that really lack a backup', () => {
-  const errors = CLUSTERS.flatMap((one) => one.errors);
-  const real = CLUSTERS.flatMap((one) => one.errors.filter((key) => one.gaps.includes(key)));
+  const errors = CLUSTERS.flatMap((cluster) => cluster.errors);
+  const real = CLUSTERS.flatMap((cluster) =>
+    cluster.errors.filter((key) => cluster.gaps.includes(key)),
+  );
   expect(real.length / errors.length).toBeGreaterThanOrEqual(4 / 5);
 });

@@ -95,9 +95,9 @@ test.each([
 });
 
 test("a PVC that is excluded from Velero still gets an error if its operator's backup is broken", () => {
-  const objects = cloudNativePg('shop/db', { archiving: 'False' }).map((one) => ({
-    ...one,
-    metadata: { ...one.metadata, labels: { ...one.metadata.labels, ...EXCLUDED } },
+  const objects = cloudNativePg('shop/db', { archiving: 'False' }).map((object) => ({
+    ...object,
+    metadata: { ...object.metadata, labels: { ...object.metadata.labels, ...EXCLUDED } },
   }));
   expect(aboutBackups([...objects, baseBackup('shop/db', 3)])).toMatchObject([
     { severity: 'error' },

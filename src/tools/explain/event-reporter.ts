@@ -119,7 +119,9 @@ export class EventReporter {
       void readClaimUsage(this.#options.client, facts.pods).then((fills) => (this.#fills = fills));
     }
     this.#reportTurns(facts.sets ?? []);
-    for (const [key, clusterEvent] of explainAll(facts).flatMap((one) => [...describeWaits(one)])) {
+    for (const [key, clusterEvent] of explainAll(facts).flatMap((explanation) => [
+      ...describeWaits(explanation),
+    ])) {
       // A problem found by the first poll is reported at once, because no cache lags behind another
       // yet.
       const unseen = { seen: this.#looks === 1 ? POLLS_TO_REPORT - 1 : 0, lastLook: 0 };

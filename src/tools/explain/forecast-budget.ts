@@ -22,7 +22,7 @@ export async function notesOnNewBudget(
   ]);
   const budgets = [
     wanted,
-    ...(stored?.items ?? []).filter((one) => nameOf(one) !== nameOf(wanted)),
+    ...(stored?.items ?? []).filter((budget) => nameOf(budget) !== nameOf(wanted)),
   ];
   const all = podList?.items ?? [];
   const selected = all.filter(({ metadata }) => budgetSelectsLabels(wanted, metadata.labels));

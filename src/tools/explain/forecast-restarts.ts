@@ -147,7 +147,9 @@ function removedKeyWarning(workload: KubernetesObject, keys: readonly ConfigKey[
   const removed = keys.find(
     ({ kind, name, key, isRemoved }) =>
       isRemoved &&
-      required.some((one) => one.kind === kind && one.name === name && one.keys.includes(key)),
+      required.some(
+        (object) => object.kind === kind && object.name === name && object.keys.includes(key),
+      ),
   );
   if (!removed) return undefined;
   const { kind, name, key } = removed;

@@ -90,10 +90,12 @@ export async function forecastSetChange(
   const needed = objectsNeededBy(stall && before ? before : wanted, facts);
   const exists = await readExistence(
     client,
-    needed.filter((one) => !comesWith(one, manifests)),
+    needed.filter((object) => !comesWith(object, manifests)),
   );
-  for (const one of needed) if (comesWith(one, pruned)) exists.set(neededObjectKey(one), false);
-  for (const one of needed) if (comesWith(one, manifests)) exists.set(neededObjectKey(one), true);
+  for (const object of needed)
+    if (comesWith(object, pruned)) exists.set(neededObjectKey(object), false);
+  for (const object of needed)
+    if (comesWith(object, manifests)) exists.set(neededObjectKey(object), true);
   const forecast = forecastSet({ ...change, live: before, wanted, stall }, { ...facts, exists });
   const notes = [...forecast.notes, ...notesOnWaitingEdit(live, before)];
   return { ...writeForecast({ ...forecast, notes }, write), ...refusal };
@@ -111,8 +113,10 @@ export function notesOnWaitingEdit(live: AnySet | undefined, running: AnySet | u
 
 const comesWith = ({ kind, namespace, name }: NeededObject, all: readonly KubernetesObject[]) =>
   all.some(
-    (one) =>
-      one.kind === kind && nameOf(one) === name && ['', namespace].includes(namespaceOf(one)),
+    (object) =>
+      object.kind === kind &&
+      nameOf(object) === name &&
+      ['', namespace].includes(namespaceOf(object)),
   );
 
 function faultOf(wanted: AnySet, before: AnySet | undefined, { kind, facts }: Context) {

@@ -298,7 +298,9 @@ export async function forecastChange(
 }
 
 function maskSecrets(changes: readonly FieldChange[], { kind }: KubernetesObject) {
-  return changes.map((one) => (kind === 'Secret' || showsSecret(one) ? masked(one) : one));
+  return changes.map((change) =>
+    kind === 'Secret' || showsSecret(change) ? masked(change) : change,
+  );
 }
 
 /**
@@ -316,12 +318,12 @@ async function notesOnClaims(
   if (!Array.isArray(volumes) || !changes.some(stopsPods)) return [];
   const api = client.resource(persistentVolumeClaims);
   const namespace = namespaceOf(live);
-  const names = volumes.flatMap((one) => one.persistentVolumeClaim?.claimName ?? []);
+  const names = volumes.flatMap((volume) => volume.persistentVolumeClaim?.claimName ?? []);
   const found = await Promise.all(
     names.map((name) => api.get({ namespace, name }).catch(ignoring(isNotFoundOrForbidden))),
   );
   return terminatingClaimWarnings(
-    found.filter((one) => one !== undefined),
+    found.filter((claim) => claim !== undefined),
     'its pods',
   );
 }

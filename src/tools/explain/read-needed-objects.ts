@@ -12,7 +12,7 @@ export async function readExistence(
   objects: readonly NeededObject[],
 ): Promise<Map<string, boolean>> {
   const exists = new Map<string, boolean>();
-  for (const [key, needed] of new Map(objects.map((one) => [neededObjectKey(one), one]))) {
+  for (const [key, needed] of new Map(objects.map((object) => [neededObjectKey(object), object]))) {
     const resource: ResourceDefinition = needed.kind === 'Secret' ? secrets : configMaps;
     await unlessForbidden([], resource, async () => {
       const found = await client.resource(resource).get(needed).catch(ignoring(isNotFound));

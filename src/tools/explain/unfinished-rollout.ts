@@ -27,7 +27,7 @@ export async function notesOnUnchangedSet(set: AnySet, context: Context) {
   const warnings = await readMissingClaimWarnings(context.client, [set]);
   const notes = [
     ...(await notesOnRollout(set, context)),
-    ...warnings.map((one) => `warning: ${one}`),
+    ...warnings.map((warning) => `warning: ${warning}`),
   ];
   return { ...(notes.length > 0 && { notes }), ...(warnings.length > 0 && { warnings }) };
 }
@@ -44,7 +44,7 @@ async function notesOnRollout(set: AnySet, context: Context): Promise<string[]> 
   if (problem === undefined) return warnings;
   const [command] = context.write({ how: '', commands: [whyCommand(set)] }).commands;
   const bringsClaim = context.manifests.some(
-    (one) => one.kind === 'PersistentVolumeClaim' && isClaimOfSet(set, nameOf(one)),
+    (object) => object.kind === 'PersistentVolumeClaim' && isClaimOfSet(set, nameOf(object)),
   );
   const outlook = bringsClaim
     ? 'the manifests include a PVC of the set; if that does not fix this,'
@@ -64,7 +64,7 @@ async function obstacleOf(set: AnySet, { client, clock }: Context): Promise<stri
   const isScalingDown = findCondition(set.status?.conditions, 'Ready')?.reason === 'ScalingDown';
   // A set whose status looks complete is not examined, so that a plan of many healthy sets does not
   // list the pods of each.
-  if (counts.every((one) => one === count) && !set.status?.leavingMembers && !isScalingDown)
+  if (counts.every((other) => other === count) && !set.status?.leavingMembers && !isScalingDown)
     return undefined;
   const kind = set.kind === 'OrdinalSet' ? 'OrdinalSet' : 'StatefulSet';
   const object = { kind, name: nameOf(set) } as const;

@@ -71,7 +71,10 @@ export async function whyConnection(
   };
   const report = explainConnection({
     from: partyOf(addressOf(pod), pod),
-    servers: found.servers.map((one) => ({ party: partyOf(one.address, one.pod), port: one.port })),
+    servers: found.servers.map((server) => ({
+      party: partyOf(server.address, server.pod),
+      port: server.port,
+    })),
     protocol: found.protocol,
     policies: lists.flatMap(({ items }) => items),
     dns: to.kind === 'Service' ? dns : undefined,
@@ -159,15 +162,18 @@ async function readService(client: Client, to: ConnectionQuery['to']): Promise<F
 function portOf(service: Service, { name, port, protocol }: ConnectionDestination): ServicePort {
   const all = service.spec?.ports ?? [];
   const fitting = all.filter(
-    (one) =>
-      (port === undefined ? all.length === 1 : port === one.port || port === one.name) &&
-      (protocol === undefined || protocol === (one.protocol ?? 'TCP')),
+    (other) =>
+      (port === undefined ? all.length === 1 : port === other.port || port === other.name) &&
+      (protocol === undefined || protocol === (other.protocol ?? 'TCP')),
   );
-  const chosen = fitting.find((one) => (one.protocol ?? 'TCP') === 'TCP') ?? fitting[0];
+  const chosen =
+    fitting.find((servicePort) => (servicePort.protocol ?? 'TCP') === 'TCP') ?? fitting[0];
   if (chosen) return chosen;
   const asked = `${port}${protocol === undefined ? '' : `/${protocol}`}`;
   const problem = port === undefined ? 'needs a port' : `has no port ${asked}`;
-  const known = all.map((one) => `${one.port}/${one.protocol ?? 'TCP'}`).join(', ');
+  const known = all
+    .map((servicePort) => `${servicePort.port}/${servicePort.protocol ?? 'TCP'}`)
+    .join(', ');
   throw new OrdinalError('ORD_WHY_WHAT', `the Service ${name} ${problem}`, {
     action: known === '' ? 'specify one of its pods: pod/NAME:PORT' : `specify one of ${known}`,
   });

@@ -65,19 +65,29 @@ export async function why(client: Client, options: WhyOptions): Promise<Explanat
   const facts = { ...read, isOverdue: options.isOverdue };
   const write = options.writeStep ?? writeStep;
   const owners = kind ? [] : await readOwners(client, facts.sets ?? []);
-  const ofOwners = owners.map((one) => explainCustom(one, facts)).filter(hasProblem);
+  const ofOwners = owners.map((owner) => explainCustom(owner, facts)).filter(hasProblem);
   const asked = custom
     ? await explainCustoms(client, { ...custom, namespace }, facts)
     : explainAsked(options, facts);
   const restores = (
     facts.claims ? await readUnfinishedRestores(client, { ...facts, claims: facts.claims }) : []
-  ).filter((one) => question.name === undefined || restoreAffects(one, question.name));
+  ).filter((restore) => question.name === undefined || restoreAffects(restore, question.name));
   const ofNamespaces = kind ? [] : await explainNamespaces(client, namespace);
-  return [...ofNamespaces, ...ofOwners, ...asked, ...restores.map(explainRestore)].map((one) => {
-    const { object: name, namespace: place, severity, summary, waits, members, notes } = one;
-    const told = { object: name, namespace: place, severity, summary, waits, members, unread };
-    return writeExplanation(notes ? { ...told, notes } : told, write);
-  });
+  return [...ofNamespaces, ...ofOwners, ...asked, ...restores.map(explainRestore)].map(
+    (explanation) => {
+      const {
+        object: name,
+        namespace: place,
+        severity,
+        summary,
+        waits,
+        members,
+        notes,
+      } = explanation;
+      const told = { object: name, namespace: place, severity, summary, waits, members, unread };
+      return writeExplanation(notes ? { ...told, notes } : told, write);
+    },
+  );
 }
 
 /** Those that are terminating. Many users may not read namespaces, so a refusal is not reported. */
@@ -176,5 +186,7 @@ async function readOwners(
     return uidOf(object) === owner.uid ? [object] : [];
   });
   const unseen = ignoring(isNotFoundOrForbidden);
-  return (await Promise.all(reads.map((read) => read.catch(unseen)))).flatMap((one) => one ?? []);
+  return (await Promise.all(reads.map((read) => read.catch(unseen)))).flatMap(
+    (objects) => objects ?? [],
+  );
 }

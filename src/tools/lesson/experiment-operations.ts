@@ -64,7 +64,9 @@ export class ExperimentOperations {
   async setNewVersion(set: string): Promise<void> {
     const { objects, name } = this.#stage.find(`statefulset/${set}`);
     const { spec } = (await objects.get(name)) as StatefulSet;
-    const old = spec?.template.spec?.containers[0]?.env?.find((one) => one.name === 'VERSION');
+    const old = spec?.template.spec?.containers[0]?.env?.find(
+      (variable) => variable.name === 'VERSION',
+    );
     const value = String((Number(old?.value) || 1) + 1);
     this.#kubectlOr(['set', 'env', `statefulset/${set}`, `VERSION=${value}`], {
       args: ['apply', '-f', `${set}.yaml`],
@@ -210,7 +212,7 @@ export class ExperimentOperations {
 
   async untilProbeFails(name: string): Promise<void> {
     await this.#stage.until(`the probe of ${name} has failed`, async () => {
-      const pod = (await this.#stage.pods()).find((one) => nameOf(one) === name);
+      const pod = (await this.#stage.pods()).find((candidate) => nameOf(candidate) === name);
       const fieldSelector = `involvedObject.uid=${pod ? uidOf(pod) : 'none'},reason=Unhealthy`;
       const { items } = await this.#stage.cluster.client
         .resource(events)

@@ -88,7 +88,7 @@ export class LessonObjects {
   /** Resolves a target such as `statefulset/db` to its API resource and name. */
   find(target: string) {
     const [type = '', name = ''] = target.split('/');
-    const resource = RESOURCES.find((one) => namesResource(one, type.toLowerCase()));
+    const resource = RESOURCES.find((definition) => namesResource(definition, type.toLowerCase()));
     assert(resource !== undefined, `the lesson has no ${type}`);
     return { objects: this.cluster.client.resource(resource), name: { name, namespace } };
   }
@@ -178,7 +178,7 @@ export class LessonObjects {
       const running = await this.settled(targetOf(workload));
       const wipes = running.map((pod) => this.exec(nameOf(pod), ['rm', '-f', NOTE_FILE]));
       const outcomes = await Promise.allSettled(wipes);
-      return outcomes.every((one) => one.status === 'fulfilled' && one.value.isDone);
+      return outcomes.every((result) => result.status === 'fulfilled' && result.value.isDone);
     });
   }
 

@@ -78,7 +78,9 @@ export async function startLesson(
 }
 
 function experimentOf(id: string) {
-  const experiment = STEPS.flatMap(({ experiments }) => experiments).find((one) => one.id === id);
+  const experiment = STEPS.flatMap(({ experiments }) => experiments).find(
+    (candidate) => candidate.id === id,
+  );
   const performances: Readonly<Record<string, ExperimentScript>> = EXPERIMENT_SCRIPTS;
   const performance = experiment && performances[id];
   if (performance) return { ...experiment, ...performance };

@@ -46,14 +46,14 @@ export function lintApplications(
   const isUpgrade = revisions.previous !== undefined;
   const unused = unusedAcceptEntries(options, { findings, changed, isUpgrade });
   return {
-    findings: findings.filter((one) => one.accepted === undefined).map(writeFinding),
-    accepted: findings.flatMap((one) =>
-      one.accepted === undefined ? [] : { ...writeFinding(one), reason: one.accepted },
+    findings: findings.filter((finding) => finding.accepted === undefined).map(writeFinding),
+    accepted: findings.flatMap((finding) =>
+      finding.accepted === undefined ? [] : { ...writeFinding(finding), reason: finding.accepted },
     ),
     examined: totalOf(examined),
-    applications: changed.map((one) => ({
-      ...writeApplication(one),
-      ...(repaired.has(one.application.id) && { brokenBase: true as const }),
+    applications: changed.map((change) => ({
+      ...writeApplication(change),
+      ...(repaired.has(change.application.id) && { brokenBase: true as const }),
     })),
     ...(isUpgrade && { compared: true }),
     ...(unused.length > 0 && { unusedEntries: unused.map(acceptEntryText) }),
@@ -65,7 +65,7 @@ export function lintApplications(
  * but merging this one changes it.
  */
 function versionOf(id: string, { previous = [] }: ApplicationsByRevision): string {
-  const old = previous.find((one) => one.id === id);
+  const old = previous.find((application) => application.id === id);
   const version = JSON.stringify([id, old?.parent, old?.targets?.(), old?.files?.()]);
   return createHash('sha256').update(version).digest('hex').slice(0, 12);
 }

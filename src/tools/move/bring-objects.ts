@@ -53,7 +53,9 @@ export async function createTargetObjects(
     warn(`the Helm release has later revisions in ${to.name}, so its history there is kept`);
   for (const object of restoreSteps(portableObjectsOf(survey.objects)).before) {
     const words = `${object.kind} ${nameOf(object)}`;
-    const same = present.find((one) => one.kind === object.kind && nameOf(one) === nameOf(object));
+    const same = present.find(
+      (other) => other.kind === object.kind && nameOf(other) === nameOf(object),
+    );
     if (isRelease(object) && hasOwnRelease) continue;
     // The default ServiceAccount always exists, and gets the pull secrets added.
     if (same && words !== 'ServiceAccount default') {

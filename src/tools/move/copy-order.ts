@@ -20,7 +20,7 @@ export interface CopyRoute {
 
 export function copyRequestOf({ from, to, record }: CopyRoute, ordinal: number): CopyRequest {
   const names = claimNamesOf(from.set, ordinal, record);
-  const pod = from.pods.find((one) => nameOf(one) === podNameOf(from.set, ordinal));
+  const pod = from.pods.find((candidate) => nameOf(candidate) === podNameOf(from.set, ordinal));
   const isActive = !isOfflineMember(record, ordinal);
   return {
     claims: from.claims.filter(

@@ -122,7 +122,7 @@ async function markClaims(
   { set, claims }: SideView,
   { record, copyOf, sources = [] }: ClaimMarks,
 ): Promise<void> {
-  const names = new Set(membersOf(record).flatMap((one) => claimNamesOf(set, one, record)));
+  const names = new Set(membersOf(record).flatMap((member) => claimNamesOf(set, member, record)));
   for (const claim of claims) {
     if (!names.has(nameOf(claim)) || (annotationOf(claim, COPY_OF_ANNOTATION) ?? null) === copyOf)
       continue;
@@ -130,7 +130,7 @@ async function markClaims(
     // The annotation decides whether a move may overwrite the data. The patch has preconditions, so
     // that a delayed request cannot alter a PVC that has changed since.
     const { uid, resourceVersion } = claim.metadata;
-    const source = sources.find((one) => nameOf(one) === name.name);
+    const source = sources.find((pvc) => nameOf(pvc) === name.name);
     const origin = source && originMark(source, claim.spec?.volumeName ?? '');
     const annotations = { [COPY_OF_ANNOTATION]: copyOf, [COPIED_FROM_ANNOTATION]: null, ...origin };
     const body = { metadata: { uid, resourceVersion, annotations } };

@@ -17,7 +17,9 @@ export async function protectClaims(site: MoveCluster, claims: readonly Persiste
 
 export async function releaseClaims(site: MoveCluster, side: SideView, record: MoveRecord) {
   for (const claim of keptClaims(side, record)) {
-    await changeOwners(site, claim, (owners) => owners.filter((one) => !isNamespace(one)));
+    await changeOwners(site, claim, (owners) =>
+      owners.filter((reference) => !isNamespace(reference)),
+    );
   }
 }
 

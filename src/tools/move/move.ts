@@ -404,7 +404,7 @@ class Mover {
     }
     const { ordinals = [] } = transfer ?? view.record.stopped ?? {};
     const names = podNames(view, {
-      ordinals: ordinals.filter((one) => !isOfflineMember(record, one)),
+      ordinals: ordinals.filter((ordinal) => !isOfflineMember(record, ordinal)),
     });
     const tell: MoveOptions['tell'] = (event) => names.length > 0 && this.#options.tell(event);
     if (type === 'stop') tell({ type: 'stops', pods: names });

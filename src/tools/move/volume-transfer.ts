@@ -181,7 +181,7 @@ export class VolumeTransfer {
   ): Promise<void> {
     const api = site.client.resource(persistentVolumeClaims);
     const name = namespacedName(claim);
-    const there = view[to].claims.find((one) => nameOf(one) === name.name);
+    const there = view[to].claims.find((pvc) => nameOf(pvc) === name.name);
     const room = effectiveSizeOf(claim);
     const original = view.home.set;
     if (!there) {

@@ -36,7 +36,9 @@ export async function readClaims(
 ): Promise<KnownClaims> {
   // A cluster-scoped object can own PVCs in any namespace.
   const places = new Set(
-    targets.map((one) => (groupKindOf(one) === '/Namespace' ? nameOf(one) : namespaceOf(one))),
+    targets.map((object) =>
+      groupKindOf(object) === '/Namespace' ? nameOf(object) : namespaceOf(object),
+    ),
   );
   const list = async <T extends KubernetesObject>(
     resource: ResourceDefinition<T>,
@@ -48,7 +50,7 @@ export async function readClaims(
     return (await Promise.all(lists)).flatMap(({ items }) => items);
   };
   // Only the owners below a custom resource cannot be told from the PVCs and the targets alone.
-  const needsOwners = targets.some((one) => !isBuiltIn(one) || definedKindOf(one));
+  const needsOwners = targets.some((object) => !isBuiltIn(object) || definedKindOf(object));
   const unseen = ignoring(needsOwners ? isNotFound : isNotFoundOrForbidden);
   const claims = await list(persistentVolumeClaims, places);
   const targetSets = targets.filter(({ kind }) => /^(Stateful|Ordinal)Set$/.test(kind));
@@ -74,7 +76,7 @@ export async function readClaims(
   const withSet = claims.map((claim) => {
     const namespace = namespaceOf(claim);
     const set = sets.find(
-      (one) => namespaceOf(one) === namespace && isClaimOfSet(one, nameOf(claim)),
+      (object) => namespaceOf(object) === namespace && isClaimOfSet(object, nameOf(claim)),
     );
     const links = isDetached(claim) ? [] : [claim, ...(set ? [set] : [])].flatMap(operatorLinksOf);
     const operators = links.map(({ of: { group, kind }, name }) => ({
@@ -98,7 +100,10 @@ async function readOwners(
 ): Promise<FindObject> {
   const kinds = new KindFinder(client);
   const known = new Map<string, KubernetesObject | undefined>(
-    objects.map((one) => [idOf({ ...one, name: nameOf(one) }, namespaceOf(one)), one]),
+    objects.map((object) => [
+      idOf({ ...object, name: nameOf(object) }, namespaceOf(object)),
+      object,
+    ]),
   );
   // The loop also visits the owners that it adds.
   for (const object of known.values()) {

@@ -25,7 +25,7 @@ export async function reviewDeletion(
   const review = await reviewData(client, targets, (known) =>
     fatesAfterDeletion(targets, known, { orphans }),
   );
-  const pods = targets.filter((one): one is Pod => groupKindOf(one) === '/Pod');
+  const pods = targets.filter((object): object is Pod => groupKindOf(object) === '/Pod');
   try {
     const ofPods = stopLossesOf(await examineStops(cluster, pods));
     const warnings = [...ofPods.warnings];

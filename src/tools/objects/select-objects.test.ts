@@ -21,7 +21,9 @@ async function request({ path }: { path: string }) {
       groups: Object.keys(SERVED).map((groupVersion) => ({ versions: [{ groupVersion }] })),
     };
   const resources = SERVED[path.slice('/apis/'.length)] ?? [];
-  return { resources: resources.map((one) => ({ ...one, namespaced: true, verbs: ['list'] })) };
+  return {
+    resources: resources.map((resource) => ({ ...resource, namespaced: true, verbs: ['list'] })),
+  };
 }
 
 async function kindOf(type: string, isChange: boolean) {

@@ -79,7 +79,7 @@ const EVERYWHERE = builtinResources.filter(({ group }) => group === '' || group 
 function resourceFinder(client: Client, isChange: boolean) {
   let discovery: Promise<Discovery> | undefined;
   return async (type: string): Promise<ResourceDefinition[]> => {
-    const known = EVERYWHERE.find((one) => namesResource(one, type));
+    const known = EVERYWHERE.find((definition) => namesResource(definition, type));
     if (known) return [known];
     const { kinds, failures } = await (discovery ??= discoverKinds(client, undefined, ['list']));
     const fitting = resourcesNamed(kinds.flat(), type);

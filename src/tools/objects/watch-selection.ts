@@ -52,9 +52,9 @@ export async function watchSelection(
     };
     const startMs = monotonicMs(clock);
     const failure = await new Promise<Error | undefined>((end, reject) => {
-      const event = (one: WatchEvent) => {
-        if (one.type !== 'ERROR') return take(one);
-        const error = new StatusError(one.object as unknown as Status);
+      const event = (watchEvent: WatchEvent) => {
+        if (watchEvent.type !== 'ERROR') return take(watchEvent);
+        const error = new StatusError(watchEvent.object as unknown as Status);
         // A server's own failure may pass, but an expired version means that events are lost.
         ((error.status.code ?? 0) >= 500 ? end : reject)(error);
       };

@@ -54,7 +54,7 @@ export async function findOwners(
   const absent = new Set<OwnerMark>();
   let owned = [...objects, ...autoscalers];
   for (let depth = 0; depth < DEPTH_MAX && owned.length > 0; depth++) {
-    const marks = new Map(owned.flatMap(ownerMarksOf).map((one) => [JSON.stringify(one), one]));
+    const marks = new Map(owned.flatMap(ownerMarksOf).map((mark) => [JSON.stringify(mark), mark]));
     owned = [];
     for (const mark of marks.values()) {
       const owner = await lookup.find(mark);
@@ -69,8 +69,8 @@ export async function findOwners(
     owners: [...owners.values()].toReversed().toSorted((a, b) => isOperator(a) - isOperator(b)),
     absent: [...absent],
     autoscalers: autoscalers
-      .filter((one) => !controllerOf(one))
-      .map((one) => `HorizontalPodAutoscaler ${nameOf(one)}`),
+      .filter((autoscaler) => !controllerOf(autoscaler))
+      .map((autoscaler) => `HorizontalPodAutoscaler ${nameOf(autoscaler)}`),
   };
 }
 
@@ -93,7 +93,8 @@ async function autoscalersOf(client: Client, objects: readonly KubernetesObject[
   const list = await api.list({ namespace }).catch(ignoring(isNotFoundOrForbidden));
   return (list?.items ?? []).filter(({ spec }) =>
     objects.some(
-      (one) => one.kind === spec?.scaleTargetRef.kind && nameOf(one) === spec.scaleTargetRef.name,
+      (object) =>
+        object.kind === spec?.scaleTargetRef.kind && nameOf(object) === spec.scaleTargetRef.name,
     ),
   );
 }
@@ -111,7 +112,9 @@ class OwnerLookup {
   /** An owner that the user may not read is assumed to be active. */
   async find(mark: OwnerMark): Promise<Owner | undefined> {
     const { tool, group, kind, name } = mark;
-    const definition = (await this.#kindsOf(group)).find((one) => one.kind === kind);
+    const definition = (await this.#kindsOf(group)).find(
+      (resourceDefinition) => resourceDefinition.kind === kind,
+    );
     if (!definition?.namespaced) return undefined;
     const live = await this.#read(definition, mark).catch((error: unknown) => {
       if (!isForbidden(error)) throw error;
@@ -135,7 +138,7 @@ class OwnerLookup {
       namespace === undefined
         ? (await api.list({ fieldSelector: `metadata.name=${name}` })).items
         : [await api.get({ namespace, name }).catch(ignoring(isNotFound))];
-    return candidates.find((one) => one && deploysTo(one, this.#namespace) !== false);
+    return candidates.find((object) => object && deploysTo(object, this.#namespace) !== false);
   }
 
   #kindsOf(group: string): Promise<ResourceDefinition[]> {
@@ -168,7 +171,7 @@ function deploysTo(owner: KubernetesObject, namespace: string): boolean | undefi
   const { spec, status } = owner as Deployer;
   const declared = [namespaceOf(owner), spec?.destination?.namespace, spec?.targetNamespace];
   const listed = [
-    ...(status?.resources ?? []).map((one) => one.namespace),
+    ...(status?.resources ?? []).map((resource) => resource.namespace),
     ...(status?.inventory?.entries ?? []).map(({ id }) => id?.split('_')[0]),
   ].filter(Boolean);
   if ([...declared, ...listed].includes(namespace)) return true;

@@ -42,7 +42,7 @@ export async function suspendClaimOwners(
       listAll(client.resource(kind), { namespace }).catch(ignoring(isNotFoundOrForbidden)),
     ),
   );
-  const users = lists.flatMap((list) => list?.items ?? []).filter((one) => uses(one, from));
+  const users = lists.flatMap((list) => list?.items ?? []).filter((object) => uses(object, from));
   const { owners, absent } = await findOwners(client, [claim, ...users]);
   const danger = `would create PVC ${from} again, empty, and start the application on it`;
   const change = `its source has PVC ${to} in place of ${from}`;
@@ -51,11 +51,11 @@ export async function suspendClaimOwners(
       `the marks of ${tool} name ${kind} ${name}, which was not found in this cluster. If it runs elsewhere, suspend it until ${change}: it ${danger}`,
     );
   }
-  for (const { title } of owners.filter((one) => !canSuspend(one))) {
+  for (const { title } of owners.filter((owner) => !canSuspend(owner))) {
     warn(`${title} may create PVC ${from} again, empty; stop it until its object names PVC ${to}`);
   }
   const known = owners.filter(canSuspend);
-  const active = known.filter((one) => !isSuspended(one));
+  const active = known.filter((owner) => !isSuspended(owner));
   const parents = fluxParentWarnings(known);
   for (const parent of parents) warn(parent);
   if (active.length > 0 && !suspend) {
@@ -72,7 +72,7 @@ export async function suspendClaimOwners(
   });
   const all = [
     ...recorded,
-    ...known.filter((one) => isSuspended(one) && !isSuspendedByOrdinal(one)),
+    ...known.filter((owner) => isSuspended(owner) && !isSuspendedByOrdinal(owner)),
   ];
   if (all.length === 0) return;
   const titles = all.map(({ title }) => title).join(' and ');

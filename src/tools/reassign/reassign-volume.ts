@@ -106,9 +106,10 @@ async function readSnapshot(
   const old = request.volume === undefined || isItsClaim ? named : undefined;
   const volumes = client.resource(persistentVolumes);
   const begun = known ? [] : (await listAll(volumes, {})).items;
-  const resumed = begun.find((one) => isBeingReassigned(one, request));
+  const resumed = begun.find((candidate) => isBeingReassigned(candidate, request));
   // If the old PVC is gone, look for its retained volume. A rollback may have deleted the PVC.
-  const released = old || resumed ? [] : begun.filter((one) => formerClaimOf(one, request));
+  const released =
+    old || resumed ? [] : begun.filter((candidate) => formerClaimOf(candidate, request));
   if (released.length > 1) {
     const problem = `the retained volumes ${released.map(nameOf).join(', ')} all had a PVC ${from}`;
     throw new OrdinalError('ORD_REASSIGN', problem, { action: 'name the right one as pv/NAME' });

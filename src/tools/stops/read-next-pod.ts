@@ -92,7 +92,7 @@ async function readSuccession(client: Client, running: RunningMember): Promise<S
   const api = client.resource<AnySet>(known.kind === 'OrdinalSet' ? ordinalSets : statefulSets);
   const { last: live } = await poll(
     () => api.get(namespacedName(known)).catch(ignoring(isNotFoundOrForbidden)),
-    (one) => !one?.status?.updateRevision || isObserved(one),
+    (set) => !set?.status?.updateRevision || isObserved(set),
     { timeoutMs: OBSERVED_MS_MAX },
   );
   if (!live?.status?.updateRevision) return { pod, next: { ...pod, spec: template.spec } };

@@ -58,7 +58,9 @@ function loginCommands(server: Mongod) {
   const commands: Commands = {
     saslStart({ payload, $db }) {
       const [, first, name, nonce] = /^n,,(n=([^,]*),r=(.*))$/.exec(String(payload)) ?? [];
-      const user = server.disk.data?.users.find((one) => one['user'] === name && one['db'] === $db);
+      const user = server.disk.data?.users.find(
+        (document) => document['user'] === name && document['db'] === $db,
+      );
       const known = name === '__system' && $db === 'local' ? server.key : user?.['pwd'];
       password = typeof known === 'string' ? known : refuse('AuthenticationFailed', 'failed');
       const challenge = `r=${nonce}more,s=${SALT.toString('base64')},i=4096`;
@@ -143,8 +145,10 @@ function dataCommands(sets: ReplicaSets, server: Mongod): Commands {
     const roles = (command['roles'] ?? []) as { role: string }[];
     const unknown = roles.find(({ role }) => !ROLES.includes(role));
     if (unknown) refuse('RoleNotFound', `Could not find role: ${unknown.role}@${String(db)}`);
-    const stored = data.users.find((one) => one['user'] === user && one['db'] === db);
-    data.users = data.users.filter((one) => one !== stored);
+    const stored = data.users.find(
+      (document) => document['user'] === user && document['db'] === db,
+    );
+    data.users = data.users.filter((document) => document !== stored);
     if (!command['dropUser']) data.users.push({ ...stored, ...command, user, db });
   };
   return {

@@ -49,7 +49,7 @@ class PlayedNode {
 
   async #start(pod: Pod) {
     const { namespace = '', name = '', uid } = pod.metadata;
-    const volume = pod.spec?.volumes?.find((one) => one.name === 'key');
+    const volume = pod.spec?.volumes?.find((candidate) => candidate.name === 'key');
     const keyfile = { namespace, name: volume?.secret?.secretName ?? '' };
     const { data } = await this.#client.resource(secrets).get(keyfile);
     const podIP = `192.0.2.${++this.#addresses % 250}`;

@@ -65,7 +65,8 @@ test('snapshots follow their schedule, and only old scheduled snapshots are dele
       { client, clock },
     );
     const { items } = await api.list({ namespace });
-    for (const one of items) await api.updateStatus({ ...one, status: { readyToUse: true } });
+    for (const snapshot of items)
+      await api.updateStatus({ ...snapshot, status: { readyToUse: true } });
     return { said, names: items.map(({ metadata }) => metadata.name) };
   };
   expect((await after(0)).names).toEqual(['a-mine']);

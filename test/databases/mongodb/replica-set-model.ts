@@ -164,7 +164,9 @@ export class ReplicaSets {
 
   stepDown(server: Mongod): void {
     if (!server.isPrimary) refuse('NotWritablePrimary', "not primary so can't step down");
-    const successors = this.#peersOf(server).filter((one) => one !== server && this.#mayLead(one));
+    const successors = this.#peersOf(server).filter(
+      (mongod) => mongod !== server && this.#mayLead(mongod),
+    );
     if (successors.length === 0) refuse('ExceededTimeLimit', 'No electable secondaries caught up');
     for (const successor of successors) successor.hasSteppedDown = false;
     Object.assign(server, { isPrimary: false, hasSteppedDown: true });
@@ -172,7 +174,9 @@ export class ReplicaSets {
 
   #checkChange(server: Mongod, old: Config, config: Config): void {
     if (config.version <= old.version) incompatible('the version must be greater');
-    const [before, after] = [old, config].map((one) => votersOf(one).map(({ _id }) => _id));
+    const [before, after] = [old, config].map((setConfig) =>
+      votersOf(setConfig).map(({ _id }) => _id),
+    );
     const changed = [...(before ?? []), ...(after ?? [])].filter(
       (id) => !before?.includes(id) || !after?.includes(id),
     );
@@ -228,7 +232,7 @@ export class ReplicaSets {
     const { data } = server.disk;
     const peers = this.#peersOf(server);
     if (!data || !this.#mayLead(server) || peers.some(({ isPrimary }) => isPrimary)) return;
-    const others = peers.filter((one) => one !== server && this.#mayLead(one));
+    const others = peers.filter((mongod) => mongod !== server && this.#mayLead(mongod));
     const isAhead = ({ disk }: Mongod) => (disk.data?.oplog.length ?? 0) > data.oplog.length;
     if (others.some(isAhead) || (server.hasSteppedDown && others.length > 0)) return;
     server.isPrimary = true;

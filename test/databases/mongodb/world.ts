@@ -135,7 +135,9 @@ export class Database {
       everyMs: this.#world.pollMs ?? 50,
       show: () => JSON.stringify(seen?.status),
     });
-    const votes = status?.members.map((one) => `${one.name.split('-').at(-1)}:${one.votes}`);
+    const votes = status?.members.map(
+      (member) => `${member.name.split('-').at(-1)}:${member.votes}`,
+    );
     const message = findCondition(status?.conditions, type)?.message ?? '';
     return {
       primary: status?.primary ?? '',

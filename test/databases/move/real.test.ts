@@ -63,7 +63,7 @@ async function setUp(namespace: string, given: { set: string; manifest: string; 
       await expect.poll(missing, { timeout: 60_000, interval: 1000 }).toEqual([]);
     },
     remove: () =>
-      Promise.all([old, next].map((one) => one.run(['delete', 'namespace', namespace]))),
+      Promise.all([old, next].map((server) => server.run(['delete', 'namespace', namespace]))),
   };
 }
 
@@ -72,7 +72,7 @@ async function logsOf(namespace: string): Promise<string> {
   const asked = [
     ['get', 'pods', '-o', 'wide'],
     ['logs', '-l', 'app=db', '--prefix', '--tail', '60'],
-  ].flatMap((words) => [old, next].map((one) => one.run([...words, '-n', namespace])));
+  ].flatMap((words) => [old, next].map((server) => server.run([...words, '-n', namespace])));
   return (await Promise.all(asked)).map(({ stdout }) => stdout).join('');
 }
 

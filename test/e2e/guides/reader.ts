@@ -107,7 +107,7 @@ export class Reader {
 
   /** Runs the next command under a heading, and compares its output with that of the page. */
   async next(section: string, { exitCode = 0 } = {}): Promise<void> {
-    const step = this.#ahead.find((one) => one.section === section);
+    const step = this.#ahead.find((command) => command.section === section);
     if (!step) throw new Error(`${this.#path} has no further command under "${section}"`);
     this.#ahead.splice(this.#ahead.indexOf(step), 1);
     const printed = await this.run(step.command, exitCode);
@@ -126,7 +126,7 @@ export class Reader {
     const lines = printed.split('\n');
     for (const line of shown.split('\n')) {
       const wanted = constantPart(line, VARYING);
-      const index = lines.findIndex((one) => constantPart(one, VARYING) === wanted);
+      const index = lines.findIndex((candidate) => constantPart(candidate, VARYING) === wanted);
       const real = index === -1 ? [] : (lines.splice(index, 1)[0]?.match(BACKUP_TIME) ?? []);
       for (const [position, name] of (line.match(BACKUP_TIME) ?? []).entries()) {
         const value = real[position];

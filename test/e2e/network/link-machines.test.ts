@@ -48,7 +48,7 @@ describeUnless(noPods ?? noMounts, 'a link between two machines', () => {
     await ip(near, `addr add ${NEAR}/24 dev eth0`, 'link set eth0 up');
     await ip(far, `addr add ${FAR}/24 dev eth0`, 'link set eth0 up');
     await Promise.all(
-      [near, far].map(async (one, index) => startMember(await one.start(), index * 2)),
+      [near, far].map(async (server, index) => startMember(await server.start(), index * 2)),
     );
     const port = new URL(far.ready.server).port;
     const forwarder = await startChild([...far.prefix, process.execPath, '--eval', FORWARD, port]);

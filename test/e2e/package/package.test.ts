@@ -81,7 +81,7 @@ test('it has the licence of each package in its bundles', () => {
   const withPaths = readdirSync(dist).filter((name) => /\.map$|^(age|aws)-.*\.cjs$/.test(name));
   const named = /(?:^\/\/ |"\.\.\/)\S*?node_modules\/((?:@[\w.-]+\/)?[\w.-]+)\/(?!node_modules)/gm;
   const found = withPaths.flatMap((name) =>
-    Array.from(read(name).matchAll(named), (one) => one[1]),
+    Array.from(read(name).matchAll(named), (match) => match[1]),
   );
   expect(found).toEqual(expect.arrayContaining(['yaml', 'age-encryption', '@smithy/core']));
 

@@ -61,7 +61,10 @@ describeUnless(
         umoci insert --rootless --image base:${architecture} node /usr/local/bin/node
         cat base/index.json`),
         )
-          .manifests.map((one: object) => ({ ...one, platform: { os: 'linux', architecture } }))
+          .manifests.map((manifest: object) => ({
+            ...manifest,
+            platform: { os: 'linux', architecture },
+          }))
           .at(-1);
       });
       const mediaType = 'application/vnd.oci.image.index.v1+json';

@@ -67,7 +67,7 @@ export function crashingBackups(server: TestServer, random: Random) {
   const endLeases = async (): Promise<void> => {
     const columns = 'jsonpath={range .items[*]}{.metadata.namespace} {.metadata.name}{"\\n"}{end}';
     const found = await server.kubectl('get', 'jobs', '--all-namespaces', '--output', columns);
-    for (const line of found.split('\n').filter((one) => one !== '')) {
+    for (const line of found.split('\n').filter((candidate) => candidate !== '')) {
       const [namespace = '', name = ''] = line.split(' ');
       const patch = '{"spec":{"activeDeadlineSeconds":1}}';
       // Some are gone by now.

@@ -166,7 +166,9 @@ describeWithPods('ordinal check', () => {
   });
 });
 
-const hasHelm = (process.env['PATH'] ?? '').split(':').some((one) => existsSync(join(one, 'helm')));
+const hasHelm = (process.env['PATH'] ?? '')
+  .split(':')
+  .some((part) => existsSync(join(part, 'helm')));
 
 /** A chart with the set of `project`, and a Job that runs after its installation. */
 function chartWithHook(name: string, pod: object) {

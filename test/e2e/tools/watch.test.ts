@@ -114,7 +114,9 @@ test('watch of one object reports only it and its pods, also as JSON', async () 
   await createSet('db');
   await says('db-0 was created');
   const lines = following.output().split('\n').slice(0, -1);
-  expect(lines.filter((one) => one.startsWith('{')).map((one) => JSON.parse(one))).toContainEqual(
+  expect(
+    lines.filter((candidate) => candidate.startsWith('{')).map((one) => JSON.parse(one)),
+  ).toContainEqual(
     expect.objectContaining({ object: 'Pod/db-0', reason: 'Made', owners: ['StatefulSet/db'] }),
   );
   expect(following.output()).not.toContain('other');

@@ -51,7 +51,7 @@ function usageOf(path: string) {
 /** Why the driver refuses one more mount. `modes` has `ro` or `rw` for each existing one. */
 function refusalOf(driver: string, modes: readonly string[], mode: string): string | undefined {
   if (driver === EXCLUSIVE_DRIVER && modes.length > 0) return 'device already mounted';
-  if (driver === ONE_MODE_DRIVER && modes.some((one) => one !== mode))
+  if (driver === ONE_MODE_DRIVER && modes.some((other) => other !== mode))
     return "can't mount, would change RO state";
   return undefined;
 }
@@ -68,8 +68,8 @@ async function serveDriver(name: string): Promise<void> {
     handler(NODE_PUBLISH_VOLUME, ({ volumeId = '', targetPath = '', readonly }) => {
       if (isMounted(targetPath)) return {};
       const mode = readonly ? 'ro' : 'rw';
-      const modes = [...mounts.values()].flatMap((one) =>
-        one.volumeId === volumeId ? one.mode : [],
+      const modes = [...mounts.values()].flatMap((mount) =>
+        mount.volumeId === volumeId ? mount.mode : [],
       );
       const refusal = refusalOf(name, modes, mode);
       if (refusal) throw new Error(refusal);

@@ -67,7 +67,8 @@ export async function followPlan(situation: Change, stage: Stage): Promise<void>
   await untilWhy(stage, db.word, [
     'nothing is pending',
     async ({ reasons }) => {
-      if (situation.mayNeedWhy) await paste(stage, commandsOf(reasons.flatMap((one) => one.opens)));
+      if (situation.mayNeedWhy)
+        await paste(stage, commandsOf(reasons.flatMap((reason) => reason.opens)));
       return reasons.length === 0;
     },
   ]);

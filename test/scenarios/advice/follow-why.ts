@@ -16,7 +16,7 @@ export async function followWhy(problem: Problem, stage: Stage): Promise<void> {
     `why reports ${[...reasons, ...says].join(', ')}`,
     ({ reasons: found, text }) =>
       problem.mayNotArise ??
-      (reasons.every((reason) => found.some((one) => one.reason === reason)) &&
+      (reasons.every((reason) => found.some((other) => other.reason === reason)) &&
         says.every((words) => words.test(text))),
   ]);
   const fewestReady = namespace.watchReady(db.written.map((one) => db.podName(one)));
@@ -61,7 +61,7 @@ function chosenSteps({ reasons }: Answer, { declines }: Problem): PrintedStep[] 
     .filter(({ how }) => !declines?.test(how))
     .map(({ how, commands }) => ({
       how,
-      commands: commands.filter((one) => !declines?.test(one)),
+      commands: commands.filter((command) => !declines?.test(command)),
     }));
 }
 

@@ -149,4 +149,4 @@ const problems: readonly Problem[] = [
   },
 ];
 
-export const nodeProblems = problems.map((one): Problem => ({ ...one, runsAlone: true }));
+export const nodeProblems = problems.map((problem): Problem => ({ ...problem, runsAlone: true }));

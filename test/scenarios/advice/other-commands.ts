@@ -59,7 +59,7 @@ const reassign: Scenario & Pick<Problem, 'keeps'> = {
     const { spec: ofMember } = db.edit({}).spec.template;
     const spec = {
       restartPolicy: 'Never',
-      containers: ofMember.containers.map((one) => ({ ...one, command: ['true'] })),
+      containers: ofMember.containers.map((container) => ({ ...container, command: ['true'] })),
       volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data-db-0' } }],
     };
     await namespace.apply([{ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'done' }, spec }]);

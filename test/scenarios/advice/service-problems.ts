@@ -140,5 +140,5 @@ const connections: readonly Problem[] = [
 
 export const serviceProblems = [
   ...names,
-  ...connections.map((one) => ({ ...one, about: 'service/db', solved: hasEndpoint })),
-].map((one): Problem => ({ ...one, ownsServices: true }));
+  ...connections.map((problem) => ({ ...problem, about: 'service/db', solved: hasEndpoint })),
+].map((problem): Problem => ({ ...problem, ownsServices: true }));

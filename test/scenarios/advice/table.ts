@@ -31,12 +31,12 @@ export const problems: readonly Problem[] = [
 type Row = Scenario & Pick<Problem, 'isQuick' | 'declines' | 'edit' | 'keeps'>;
 
 const rows: readonly Row[] = [
-  ...problems.map((one): Row => ({ ...one, run: (stage) => followWhy(one, stage) })),
+  ...problems.map((problem): Row => ({ ...problem, run: (stage) => followWhy(problem, stage) })),
   passwordWithNewline,
-  ...changes.map((one): Row => ({
-    ...one,
-    name: `plan-${one.name}`,
-    run: (stage) => followPlan(one, stage),
+  ...changes.map((change): Row => ({
+    ...change,
+    name: `plan-${change.name}`,
+    run: (stage) => followPlan(change, stage),
   })),
   changeOfKind,
   renamedTemplate,

@@ -103,10 +103,13 @@ export async function askWhy(stage: Stage, about: string): Promise<Answer> {
     ...waits,
     ...members.flatMap((member) => member.waits),
   ]);
-  const notes = all.flatMap((one) => one.notes ?? []);
+  const notes = all.flatMap((explanation) => explanation.notes ?? []);
   const lines = reasons.flatMap(({ reason, message, opens }) => [
     `${reason}: ${message}`,
-    ...opens.flatMap(({ how, commands }) => [`  ${how}`, ...commands.map((one) => `    ${one}`)]),
+    ...opens.flatMap(({ how, commands }) => [
+      `  ${how}`,
+      ...commands.map((command) => `    ${command}`),
+    ]),
   ]);
   return { reasons, notes, text: [...lines, ...notes].join('\n') };
 }

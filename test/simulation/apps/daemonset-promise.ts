@@ -61,10 +61,10 @@ export class DaemonSetPromise {
     if (!isDaemon(pod)) return;
     const { world, staleness } = this.#context;
     const other = this.#pods().find(
-      (one) =>
-        uidOf(one) !== uidOf(pod) &&
-        nodeOf(one) === nodeOf(pod) &&
-        (this.#sinceMs.get(uidOf(one)) ?? Infinity) < staleness.sinceMs,
+      (candidate) =>
+        uidOf(candidate) !== uidOf(pod) &&
+        nodeOf(candidate) === nodeOf(pod) &&
+        (this.#sinceMs.get(uidOf(candidate)) ?? Infinity) < staleness.sinceMs,
     );
     if (!other) return;
     world.fail('oneDaemonANode', `${nameOf(pod)} comes to ${nodeOf(pod)} beside ${nameOf(other)}`);
@@ -80,7 +80,7 @@ export class DaemonSetPromise {
     if ((this.#readyMs.get(uidOf(pod)) ?? 0) > staleness.sinceMs) return;
     // Of two on one node, one is too many.
     const isDouble = this.#pods().some(
-      (one) => uidOf(one) !== uidOf(pod) && nodeOf(one) === nodeOf(pod) && isLiving(one),
+      (other) => uidOf(other) !== uidOf(pod) && nodeOf(other) === nodeOf(pod) && isLiving(other),
     );
     if (isDouble) return;
     this.#down.add(nodeOf(pod));

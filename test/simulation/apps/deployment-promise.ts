@@ -56,11 +56,11 @@ export class DeploymentPromise {
     const isAvailable = (one: Pod) => isUp(one, deployment as unknown as StatefulSet, world.nowMs);
     if (!isAvailable(pod)) return;
     const left = [...history.objects(pods).values()].filter(
-      (one) =>
-        isOfReplicaSet(one) &&
-        !isTerminating(one) &&
-        !this.#deleted.has(uidOf(one)) &&
-        isAvailable(one),
+      (object) =>
+        isOfReplicaSet(object) &&
+        !isTerminating(object) &&
+        !this.#deleted.has(uidOf(object)) &&
+        isAvailable(object),
     ).length;
     const { sinceMs } = staleness;
     const unheardOf = [...this.#lostMs.values()].filter((atMs) => atMs >= sinceMs).length;

@@ -49,7 +49,7 @@ export class JobPromise {
   created(pod: Pod): void {
     const { history, world, staleness } = this.#context;
     const job = [...history.objects(jobs).values()].find(
-      (one) => uidOf(one) === controllerOf(pod)?.uid,
+      (object) => uidOf(object) === controllerOf(pod)?.uid,
     );
     if (!job) return;
     const { completions = 1, backoffLimit = 6 } = job.spec ?? {};

@@ -76,7 +76,7 @@ export class Command {
     const { site, namespace } = options;
     const transport = {
       ...site.client.transport,
-      request: (one: TransportRequest) => this.#request(one),
+      request: (request: TransportRequest) => this.#request(request),
     };
     const exec = (call: ExecCommand) => this.#exec(call);
     this.cluster = { client: createClient(transport), connection: { server: '' }, namespace, exec };
@@ -157,7 +157,7 @@ export class Command {
     if (original.includes('/proc/')) return await time.hold(this.#stop(original));
     let script = original;
     for (const { name, mountPath } of spec?.containers[0]?.volumeMounts ?? []) {
-      const claim = spec?.volumes?.find((one) => one.name === name)?.persistentVolumeClaim;
+      const claim = spec?.volumes?.find((volume) => volume.name === name)?.persistentVolumeClaim;
       if (!claim) continue;
       const directory = await site.directoryOf(call.namespace, claim.claimName);
       if (original.includes(mountPath)) this.#options.onScript?.(original, directory);

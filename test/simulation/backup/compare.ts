@@ -87,7 +87,7 @@ function excusesFor(part: string, original: KubernetesObject, sets: readonly Dra
     return [...ofClaim, ...(volumeName ? [word(`PersistentVolume ${volumeName}`)] : [])];
   const owners = ownerReferences.flatMap(({ apiVersion, kind, name }) => {
     const left = sets.filter(
-      (one) => one.isLeftBehind && one.needs.some((need) => nameOf(need) === name),
+      (set) => set.isLeftBehind && set.needs.some((need) => nameOf(need) === name),
     );
     const places = [{ name }, { name, namespace }].map((metadata) => ({
       apiVersion,
@@ -165,7 +165,7 @@ async function ofOtherPods({ target }: Comparison): Promise<Difference[]> {
   const texts = target.pods
     .filter(({ status }) => status?.phase !== 'Running')
     .map((pod) => `${keyOf(pod)} does not run: ${pod.status?.conditions?.[0]?.message}`);
-  for (const pod of target.pods.filter((one) => nameOf(one) === 'aid')) {
+  for (const pod of target.pods.filter((candidate) => nameOf(candidate) === 'aid')) {
     const files = describeVolume(await target.directoryOf(namespaceOf(pod), 'aid-scratch'));
     if (files.length > 0) texts.push('a generic ephemeral volume has old files');
   }

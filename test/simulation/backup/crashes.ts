@@ -66,11 +66,14 @@ export class Crashes {
 
   /** Returns false if the pod no longer runs. */
   #report(pod: Pod, change: Partial<ContainerStatus>): boolean {
-    const live = this.#site.pods.find((one) => uidOf(one) === uidOf(pod));
+    const live = this.#site.pods.find((other) => uidOf(other) === uidOf(pod));
     if (!live || isTerminating(live)) return false;
     const status = {
       conditions: [{ type: 'Ready', status: change.ready ? 'True' : 'False' }],
-      containerStatuses: live.status?.containerStatuses?.map((one) => ({ ...one, ...change })),
+      containerStatuses: live.status?.containerStatuses?.map((containerStatus) => ({
+        ...containerStatus,
+        ...change,
+      })),
     };
     void this.#site
       .patch(live, { metadata: { uid: uidOf(live) }, status }, '/status')

@@ -21,9 +21,10 @@ const POLICIES = ['networking.k8s.io/v1', 'NetworkPolicy'] as const;
 /** Turns the site into a cluster of another distribution, which has this plugin. */
 function withPlugin({ site }: SmallApplication, cluster: OpenCluster, plugin: Plugin): OpenCluster {
   const isOpen = async ({ namespace, pod }: { namespace: string; pod: string }) => {
-    const labels = site.pods.find((one) => nameOf(one) === pod)?.metadata.labels;
+    const labels = site.pods.find((other) => nameOf(other) === pod)?.metadata.labels;
     const selecting = ((await site.list(...POLICIES)) as NetworkPolicy[]).filter(
-      (one) => namespaceOf(one) === namespace && matchesSelector(one.spec?.podSelector, labels),
+      (policy) =>
+        namespaceOf(policy) === namespace && matchesSelector(policy.spec?.podSelector, labels),
     );
     const allowsAll = ({ spec }: NetworkPolicy) => JSON.stringify(spec?.egress) === '[{}]';
     return !plugin.enforces || selecting.length === 0 || selecting.some(allowsAll);
@@ -33,7 +34,7 @@ function withPlugin({ site }: SmallApplication, cluster: OpenCluster, plugin: Pl
     probes.set(pod, { namespace, pod });
     if (script.startsWith('NODE_IP='))
       return (await isOpen({ namespace, pod })) ? 'api-server kubelet' : (plugin.spares ?? '');
-    const both = [...probes.values()].filter((one) => one.namespace === namespace);
+    const both = [...probes.values()].filter((probe) => probe.namespace === namespace);
     const isBlocked = (await Promise.all(both.map(isOpen))).includes(false);
     return script.includes('127.0.0.1') || !isBlocked ? 'open' : '';
   };
@@ -104,14 +105,16 @@ describe.skipIf(!hasGnuTar)('an isolated copy', () => {
         await restore(cluster, { ...options, ...REHEARSAL });
         const { notExamined } = await verifyBackup(cluster, options);
         for (const clauses of [notExamined, isolation!.notIsolated])
-          expect(clauses.some((one) => one.includes('first seconds'))).toBe(!targets);
+          expect(clauses.some((clause) => clause.includes('first seconds'))).toBe(!targets);
         expect(isolation!.lift).toContain('configmap');
       });
       expect(outcome).toMatch(/^ok/);
       expect(outcome).not.toContain('other contents');
       expect(gatedIn.size).toBe(targets ? 2 : 0);
       const maps = (await site.list('v1', 'ConfigMap')) as ConfigMap[];
-      expect(maps.find((one) => nameOf(one) === 'ordinal-isolated')?.data).toMatchObject({
+      expect(
+        maps.find((configMap) => nameOf(configMap) === 'ordinal-isolated')?.data,
+      ).toMatchObject({
         targets,
       });
       expect((await site.list(...POLICIES)).map(nameOf)).toEqual([

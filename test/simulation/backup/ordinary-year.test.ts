@@ -128,7 +128,7 @@ test('previews that are not excluded hold their backups until the printed comman
     expect(location.names).toEqual(expect.arrayContaining([...unreleased, beforeLoss]));
     expect(location.names.length).toBeLessThanOrEqual(2 * story.keptMax + 2);
     if (isWrong) continue;
-    const { breaks = [] } = location.backups.find((one) => one.name === name)!.info!;
+    const { breaks = [] } = location.backups.find((backup) => backup.name === name)!.info!;
     expect(breaks.filter(({ group }) => released.has(group))).toEqual([]);
     const warning = location.remarks.find((text) => text.startsWith('warning')) ?? '';
     replaceCommands(warning, ({ args }) => {
@@ -144,7 +144,7 @@ test('previews that are not excluded hold their backups until the printed comman
 test('a pattern releases no namespace that is still backed up, and the advice takes the narrowest', async () => {
   const location = new NightlyLocation();
   const night = (...names: string[]) =>
-    location.night(Object.fromEntries(names.map((one) => [one, 'healthy'])), { keep: 1 });
+    location.night(Object.fromEntries(names.map((name) => [name, 'healthy'])), { keep: 1 });
   await night('shop-live', 'shop-production');
   location.contents.set('shop-live', ofSize(0));
   for (const number of [1, 2, 3, 4, 5]) await night('shop-live', `shop-pr-${number}`);

@@ -53,7 +53,7 @@ export class Place {
   async originals(): Promise<string[]> {
     const metadata = { namespace: this.namespace, name: `data-${this.name}-0` };
     return originalsOf(await this.app.site.get({ ...CLAIM, metadata })).map(
-      (one) => `${one.namespace}/${one.name}`,
+      (original) => `${original.namespace}/${original.name}`,
     );
   }
 

@@ -122,10 +122,15 @@ export class RandomCluster {
       podManagementPolicy: this.#pick(['OrderedReady', 'Parallel']),
       persistentVolumeClaimRetentionPolicy: retention,
       template: await templateOf('old'),
-      volumeClaimTemplates: templates.map((one) => ({ metadata: { name: one }, spec: CLAIM_SPEC })),
+      volumeClaimTemplates: templates.map((template) => ({
+        metadata: { name: template },
+        spec: CLAIM_SPEC,
+      })),
     };
     const set = await this.#create(type, name, { spec });
-    const claims = members.flatMap((member) => templates.map((one) => `${one}-${member}`));
+    const claims = members.flatMap((member) =>
+      templates.map((template) => `${template}-${member}`),
+    );
     this.objects.push(...claims.map((claim) => this.#address('v1/PersistentVolumeClaim', claim)));
     await this.#untilReady(set, replicas);
     const held = this.#heldRollout(set.kind, replicas);
@@ -138,8 +143,9 @@ export class RandomCluster {
       await this.#site.patch(set, { metadata: { annotations }, spec: kept });
     }
     // Once no member is meant to run the old template, a set no longer needs its ConfigMap.
-    const isSpare = (one: Address) => !!held && !held.needsOld && nameOf(one) === `${name}-old`;
-    const needs = this.objects.slice(first).filter((one) => !isSpare(one));
+    const isSpare = (address: Address) =>
+      !!held && !held.needsOld && nameOf(address) === `${name}-old`;
+    const needs = this.objects.slice(first).filter((address) => !isSpare(address));
     this.sets.push({ set: this.#address(type, name), members, needs, isLeftBehind });
   }
 

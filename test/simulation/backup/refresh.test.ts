@@ -50,8 +50,8 @@ const replacedData = ({ location }: SmallApplication) =>
 
 async function startStaging(app: SmallApplication, shape?: SetShape, ...objects: object[]) {
   await app.site.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'staging' } });
-  for (const one of [...objects, setOf(shape)] as KubernetesObject[])
-    await app.site.create(inStaging(one));
+  for (const object of [...objects, setOf(shape)] as KubernetesObject[])
+    await app.site.create(inStaging(object));
   await app.settle();
   writeFileSync(await tableOf(app), 'staging');
 }

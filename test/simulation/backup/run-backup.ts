@@ -92,7 +92,9 @@ class Run {
       sets,
       objects: this.#only?.needs ?? cluster.objects,
     });
-    const unreported = found.find(({ subjects }) => !subjects.some((one) => this.#isReported(one)));
+    const unreported = found.find(
+      ({ subjects }) => !subjects.some((pattern) => this.#isReported(pattern)),
+    );
     if (unreported) throw new Violated('differencesAreReported', unreported.text);
     const left = [...(await strays(source, original)), ...(await strays(target, original))];
     if (left.length > 0) throw new Violated('leavesNothingBehind', left.join(', '));

@@ -147,7 +147,7 @@ class Run {
     const deletion = time.clock.schedule(15_000, () => {
       const isCopy = (name: string) => /^(db|web)-/.test(name);
       const pod = this.#site.pods.find(
-        (one) => namespaceOf(one) === SCRATCH && isCopy(nameOf(one)),
+        (candidate) => namespaceOf(candidate) === SCRATCH && isCopy(nameOf(candidate)),
       );
       if (pod && trouble === 'deleted pod') void this.#site.delete(pod);
     });
@@ -171,7 +171,7 @@ class Run {
 
     const { place } = await openLocation(this.#place, {});
     const stored = await readVerifications(place, this.#backup);
-    const failure = stored.find((one) => one.failure)?.failure;
+    const failure = stored.find((verification) => verification.failure)?.failure;
     if (failure && !this.#story.isBad) throw new Violated('intactBackupsNeverFail', failure);
     if (!failure && stored.length > 0 && this.#story.isBad)
       throw new Violated('successMeansWorking', 'a backup on which a server crashes has passed');

@@ -127,7 +127,7 @@ class Run {
     const jobs = await this.#site.list('batch/v1', 'Job');
     const left = [...jobs, ...this.#site.pods]
       .map(nameOf)
-      .filter((one) => one.startsWith('ordinal-'));
+      .filter((name) => name.startsWith('ordinal-'));
     if (left.length > 0) throw new Violated('leavesNothingBehind', left.join(', '));
   }
 

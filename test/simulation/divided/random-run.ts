@@ -169,7 +169,7 @@ async function mend(run: Run): Promise<void> {
   for (const site of sites.all) site.switchOn();
   await sites.pass(40_000);
   const lift = atHome(({ clusters }) => ({
-    clusters: clusters?.map((one) => ({ ...one, fenced: false })),
+    clusters: clusters?.map((cluster) => ({ ...cluster, fenced: false })),
   }));
   // A hook that ran till now may have switched one off.
   for (const site of sites.all) site.switchOn();

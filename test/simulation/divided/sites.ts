@@ -75,7 +75,7 @@ export class Sites {
   get home(): Site | undefined {
     const divisions = this.all.flatMap(({ set }) => set?.status?.division ?? []);
     const newest = divisions.find(
-      (one) => !divisions.some((other) => isNewerAssignment(other, one)),
+      (division) => !divisions.some((other) => isNewerAssignment(other, division)),
     );
     return newest && this.at(newest.home);
   }
@@ -90,7 +90,9 @@ export class Sites {
 
   get claims(): string[] {
     const all = this.all.flatMap(({ name, history }) =>
-      [...history.objects(persistentVolumeClaims).values()].map((one) => `${name}/${nameOf(one)}`),
+      [...history.objects(persistentVolumeClaims).values()].map(
+        (claim) => `${name}/${nameOf(claim)}`,
+      ),
     );
     return all.toSorted();
   }
@@ -158,7 +160,9 @@ export class Sites {
   /** `fenced` of one cluster, as it is written in the cluster `name`. */
   async say(name: string, context: string, fenced: boolean | undefined): Promise<void> {
     await this.edit(name, ({ clusters }) => ({
-      clusters: clusters?.map((one) => (one.context === context ? { ...one, fenced } : one)),
+      clusters: clusters?.map((cluster) =>
+        cluster.context === context ? { ...cluster, fenced } : cluster,
+      ),
     }));
   }
 
@@ -189,7 +193,9 @@ export class Sites {
     const running = this.all
       .flatMap(({ reality }) => [...reality.processes.values()])
       .filter(({ uid }) => !this.#fenced.has(uid));
-    const twin = running.find((one, at) => running.findIndex((x) => x.podKey === one.podKey) < at);
+    const twin = running.find(
+      (podProcess, at) => running.findIndex((x) => x.podKey === podProcess.podKey) < at,
+    );
     if (twin) this.world.fail('oneOfAnOrdinal', `${twin.podKey} runs twice`);
   }
 

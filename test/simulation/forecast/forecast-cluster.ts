@@ -179,7 +179,9 @@ export class ForecastCluster {
 
   #missingSecretOf({ spec }: Pod): string | undefined {
     const name = spec?.containers[0]?.envFrom?.[0]?.secretRef?.name;
-    const exists = [...this.history.objects(secrets).values()].some((one) => nameOf(one) === name);
+    const exists = [...this.history.objects(secrets).values()].some(
+      (secret) => nameOf(secret) === name,
+    );
     return exists ? undefined : name;
   }
 

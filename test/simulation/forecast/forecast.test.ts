@@ -19,8 +19,11 @@ beforeAll(async () => {
 
 const reportOf = (part: 'aboutData' | 'others', all = comparisons) =>
   all
-    .filter((one) => one[part].length > 0)
-    .map((one) => `seed ${one.seed} (${one.story.change.does}): ${one[part].join('; ')}`);
+    .filter((comparison) => comparison[part].length > 0)
+    .map(
+      (comparison) =>
+        `seed ${comparison.seed} (${comparison.story.change.does}): ${comparison[part].join('; ')}`,
+    );
 
 test('every deleted PVC is announced, every announced one is deleted, and only a loss gets a question', () => {
   expect(reportOf('aboutData')).toEqual([]);

@@ -55,8 +55,8 @@ export class User {
   constructor(cluster: ForecastCluster) {
     this.#cluster = cluster;
     const { transport } = cluster.users.client;
-    const request: typeof transport.request = (one) =>
-      Promise.resolve(DISCOVERY[one.path] ?? transport.request(one));
+    const request: typeof transport.request = (transportRequest) =>
+      Promise.resolve(DISCOVERY[transportRequest.path] ?? transport.request(transportRequest));
     this.#open = { client: createClient({ ...transport, request }), namespace } as OpenCluster;
   }
 
@@ -76,7 +76,7 @@ export class User {
       case 'scale':
         return await scaleObject(client.resource(this.#resource), NAME, step.replicas);
       case 'fail probe': {
-        const pod = cluster.pods.find((one) => nameOf(one) === `db-${step.ordinal}`);
+        const pod = cluster.pods.find((candidate) => nameOf(candidate) === `db-${step.ordinal}`);
         return void (pod && cluster.unready.add(uidOf(pod)));
       }
       case 'fail to leave':

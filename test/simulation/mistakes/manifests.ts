@@ -40,7 +40,7 @@ export function manifestOf({ image, format, key, convertsMs }: Release) {
 type Manifest = ReturnType<typeof manifestOf>;
 
 const variableOf = (pod: Pod, name: string) =>
-  pod.spec?.containers[0]?.env?.find((one) => one.name === name);
+  pod.spec?.containers[0]?.env?.find((variable) => variable.name === name);
 
 export const formatOf = (pod: Pod) => Number(variableOf(pod, 'FORMAT')?.value ?? 0);
 export const conversionMsOf = (pod: Pod) => Number(variableOf(pod, 'CONVERTS_MS')?.value ?? 0);

@@ -303,8 +303,8 @@ class Run {
         return request;
       };
       const command = { process, onSend, seenReady: new Map<string, string[]>() };
-      const [a, b] = this.#clusters.map((one) =>
-        this.#site(one, command, !!strike && !strike.ofWrites),
+      const [a, b] = this.#clusters.map((cluster) =>
+        this.#site(cluster, command, !!strike && !strike.ofWrites),
       );
       const name = { ...PLACE, kind: this.#drawn.set.kind };
       const journey = { from: isBack ? b! : a!, to: isBack ? a! : b!, name, isBack };
@@ -400,11 +400,11 @@ class Run {
     const wanted = this.#drawn.running.map((ordinal) => `${goal.name}${PLACE.name}-${ordinal}`);
     if (where.toSorted().join() !== wanted.toSorted().join()) fail(`the pods are ${where.join()}`);
     if (goal.history.objects(pods).size !== this.#reality.processes.size) fail('not all pods run');
-    const call = this.#ledger.calls.find((one) => !one.startsWith('hand-over'));
+    const call = this.#ledger.calls.find((candidate) => !candidate.startsWith('hand-over'));
     if (call) this.world.fail('staysMember', `a hook was called: ${call}`);
     for (const { users } of this.#clusters) {
       const { items } = await users.client.resource(podDisruptionBudgets).list();
-      if (items.some((one) => nameOf(one).endsWith('-move'))) fail('drains are still held');
+      if (items.some((budget) => nameOf(budget).endsWith('-move'))) fail('drains are still held');
       const claims = await users.client.resource(persistentVolumeClaims).list();
       const owners = claims.items.flatMap(({ metadata }) => metadata.ownerReferences ?? []);
       if (owners.some(({ kind }) => kind === 'Namespace')) fail('PVCs are still protected');

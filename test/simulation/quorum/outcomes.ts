@@ -96,7 +96,8 @@ const waitingIsNoFault: Check = ({ containers }, snapshot, plan) => {
       !heldBackCase(snapshot, pod) &&
       runningOrdinals(set).includes(ordinalOf(nameOf(pod))) &&
       actionsOf(plan).some(
-        (one) => one.type === 'delete-pod' && one.why === 'update' && one.uid === uidOf(pod),
+        (action) =>
+          action.type === 'delete-pod' && action.why === 'update' && action.uid === uidOf(pod),
       ),
   );
   return waiting && `${nameOf(waiting)} waits for a node, and gets the image of ${nameOf(first)}`;

@@ -86,9 +86,9 @@ export const quorumEdits: Readonly<Record<string, Workload>> = {
     changeSpec(cluster, { overrides: [overrideOf(pick % 4, `step-${index}`)] }),
   'change-volumes': (cluster, { pick }) => {
     const storageClassName = pick % 2 === 0 ? OTHER_CLASS : 'local';
-    const volumeClaimTemplates = claimTemplates('2Gi').map((one) => ({
-      ...one,
-      spec: { ...one.spec, storageClassName },
+    const volumeClaimTemplates = claimTemplates('2Gi').map((claim) => ({
+      ...claim,
+      spec: { ...claim.spec, storageClassName },
     }));
     return changeSpec(cluster, { volumeClaimTemplates });
   },
@@ -147,7 +147,7 @@ export const quorumDisasters: Readonly<Record<string, Workload>> = {
     const node = nodeOf(pod, cluster);
     const canRecover = set.spec?.memberReplacement && serving.length >= Math.max(voters.length, 3);
     const victims = [...cluster.history.objects(pods).values()].filter(
-      (one) => nodeOf(one, cluster) === node,
+      (object) => nodeOf(object, cluster) === node,
     );
     if (!node || !canRecover || victims.length > 1) return;
     node.kill();

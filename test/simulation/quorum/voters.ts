@@ -149,7 +149,7 @@ export class Voters {
       const isKept = (voter: number) =>
         this.keepsVoters ||
         memberOrdinals(this.set).includes(voter) ||
-        servers.some((one) => one.ordinal === voter);
+        servers.some((server) => server.ordinal === voter);
       this.#commit(this.set.kind === 'StatefulSet' ? this.voters.filter(isKept) : this.voters);
     }
     for (const server of servers)
@@ -161,7 +161,8 @@ export class Voters {
     const dataOf = ({ volume }: Server) => this.#data.get(volume) ?? { voters: [], index: 0 };
     const [newest] = working.map(dataOf).toSorted((a, b) => b.index - a.index);
     const voting = working.filter(
-      (one) => dataOf(one).voters.includes(one.ordinal) && newest?.voters.includes(one.ordinal),
+      (server) =>
+        dataOf(server).voters.includes(server.ordinal) && newest?.voters.includes(server.ordinal),
     );
     const hasQuorum =
       newest &&
@@ -207,7 +208,7 @@ export class Voters {
     new Promise((resolve, reject) => {
       this.#cluster.world.schedule(HOOK_MS, () => {
         this.#tick();
-        const server = this.#servers().find((one) => uidOf(one.pod) === uidOf(pod));
+        const server = this.#servers().find((candidate) => uidOf(candidate.pod) === uidOf(pod));
         if (!server || !this.containers.works(pod)) return reject(new Error('no server runs'));
         const succeeds = this.#serving.length > 0 && this.#answer(server, hook);
         resolve({ exitCode: succeeds ? 0 : 1, output: '' });

@@ -86,9 +86,9 @@ const SPEC_EDITS: Readonly<Record<string, SpecEdit>> = {
     const [data, logs] = spec.volumeClaimTemplates ?? [];
     return field(spec, 'volumeClaimTemplates', logs ? [data] : [data, claimTemplate('logs')]);
   },
-  'expand-volumes': (spec) => claims(spec, (one) => claimTemplate(nameOf(one), '2Gi')),
+  'expand-volumes': (spec) => claims(spec, (claim) => claimTemplate(nameOf(claim), '2Gi')),
   'migrate-volumes': (spec) =>
-    claims(spec, (one) => claimTemplate(nameOf(one), '1Gi', OTHER_CLASS)),
+    claims(spec, (claim) => claimTemplate(nameOf(claim), '1Gi', OTHER_CLASS)),
   'stop-migrating': (spec) => field(spec, 'volumeMigration', null),
   'update-image': (spec, pick) =>
     field(spec, 'template', templateOf(pick % 4 === 0 ? BROKEN_IMAGE : IMAGES[1])),

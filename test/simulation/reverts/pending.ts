@@ -40,7 +40,7 @@ export function whatIsPending(view: View, isHalfLeft: (pod: Pod) => boolean): st
 function pendingIn(pod: Pod, { set, claim }: View): string[] {
   const { template, hooks, volumeClaimTemplates = [] } = set.spec ?? {};
   const name = nameOf(pod);
-  const mounted = (pod.spec?.volumes ?? []).filter((one) => one.persistentVolumeClaim);
+  const mounted = (pod.spec?.volumes ?? []).filter((volume) => volume.persistentVolumeClaim);
   const hasJoined =
     pod.metadata.annotations?.['apps.ordinal.dev/hook-done'] === 'join' ||
     ordinalsIn(parseOrdinals(set.status?.members)).includes(ordinalOf(name));
@@ -49,9 +49,9 @@ function pendingIn(pod: Pod, { set, claim }: View): string[] {
     ...(isUpdated ? [] : [`${name} has another image`]),
     ...(hooks?.join && !hasJoined ? [`${name} has not joined`] : []),
     ...(mounted.length === volumeClaimTemplates.length ? [] : [`${name} has other volumes`]),
-    ...volumeClaimTemplates.flatMap((one) => {
-      const found = claim(`${nameOf(one)}-${name}`);
-      return found ? pendingOn(found, one, set) : [];
+    ...volumeClaimTemplates.flatMap((claimTemplate) => {
+      const found = claim(`${nameOf(claimTemplate)}-${name}`);
+      return found ? pendingOn(found, claimTemplate, set) : [];
     }),
   ];
 }
@@ -81,7 +81,7 @@ export function unfinishedReverts({ history }: Cluster): string[] {
   const all = [...history.objects(pods).values()];
   const members = all.filter((pod) => controllerOf(pod)?.kind === ordinalSets.kind);
   const claims = [...history.objects(persistentVolumeClaims).values()];
-  const claim = (name: string) => claims.find((one) => nameOf(one) === name);
+  const claim = (name: string) => claims.find((pvc) => nameOf(pvc) === name);
   const ready = findCondition(set.status?.conditions, 'Ready');
   const progress = findCondition(set.status?.conditions, 'Progressing');
   const isSeen = set.status?.observedGeneration === set.metadata.generation;

@@ -60,8 +60,8 @@ export class Shards {
     history.onEvent(({ type, entry, previous }, resource) => {
       if (resource === persistentVolumes && type === 'delete') this.#erase(entry.key);
       if (resource !== persistentVolumeClaims || type !== 'put' || !previous) return;
-      const [before, now] = [previous, entry].map((one) =>
-        storedObjectOf<PersistentVolumeClaim>(one),
+      const [before, now] = [previous, entry].map((storedEntry) =>
+        storedObjectOf<PersistentVolumeClaim>(storedEntry),
       );
       if (before && now) this.#follow(before.object, now.object);
     });
@@ -102,7 +102,7 @@ export class Shards {
       }
     }
     if (status.conditions?.[0]?.reason !== 'Complete') return;
-    const isHalfLeft = (pod: Pod) => this.#ofMember(nameOf(pod)).some((one) => one.isHalfLeft);
+    const isHalfLeft = (pod: Pod) => this.#ofMember(nameOf(pod)).some((shard) => shard.isHalfLeft);
     const [pending] = whatIsPending(snapshot, isHalfLeft);
     if (pending)
       this.#cluster.world.fail('completeMeansDone', `the set is Complete, but ${pending}`);
@@ -133,7 +133,7 @@ export class Shards {
     const { shard } = this.#contents.get(volume) ?? {};
     this.#contents.delete(volume);
     if (!shard || this.#shards.get(shard.claim) !== shard) return;
-    const copies = [...this.#contents.values()].filter((one) => one.shard === shard);
+    const copies = [...this.#contents.values()].filter((content) => content.shard === shard);
     if (copies.some(({ write }) => write === shard.lastWrite)) return;
     this.#lose(shard, `its volume ${volume} is deleted`);
   }
@@ -213,7 +213,7 @@ export class Shards {
 
   /** How the controller runs commands in a member. */
   readonly run = (pod: Pod, { command: [hook = ''] }: SetHook): Promise<HookOutcome> => {
-    const find = () => this.#members().find((one) => uidOf(one) === uidOf(pod));
+    const find = () => this.#members().find((other) => uidOf(other) === uidOf(pod));
     const called = find();
     if (!called) return Promise.reject(new Error('no container runs'));
     this.#begin(called, hook);
@@ -232,7 +232,7 @@ export class Shards {
     const shards = this.#ofMember(nameOf(pod));
     if (hook === 'leave' && pod.metadata.annotations?.[CANCEL_LEAVE] === undefined) {
       // The hook cannot touch the PVC of a claim template that was removed.
-      const mounted = pod.spec?.volumes?.map((one) => one.persistentVolumeClaim?.claimName);
+      const mounted = pod.spec?.volumes?.map((volume) => volume.persistentVolumeClaim?.claimName);
       for (const shard of shards.filter(({ claim }) => mounted?.includes(claim)))
         shard.isHalfLeft = !shard.isHandedOver;
     }
@@ -248,7 +248,9 @@ export class Shards {
       return { exitCode: 1, output: 'not now' };
     }
     if (hook === 'hand-over' && isPrimary(pod)) {
-      const hasSuccessor = this.#elect(this.#members().filter((one) => uidOf(one) !== uidOf(pod)));
+      const hasSuccessor = this.#elect(
+        this.#members().filter((other) => uidOf(other) !== uidOf(pod)),
+      );
       if (!hasSuccessor) return { exitCode: 1, output: 'nobody can take over' };
     }
     if (hook === 'leave') {

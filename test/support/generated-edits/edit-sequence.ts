@@ -79,7 +79,8 @@ class Editor {
   add(place: Place): boolean {
     const items = itemsAt(place);
     const item = this.newItem(place);
-    if (items.length === place.lengthMax || items.some((one) => jsonEqual(one, item))) return false;
+    if (items.length === place.lengthMax || items.some((other) => jsonEqual(other, item)))
+      return false;
     return this.insert(place, item);
   }
 
@@ -107,7 +108,7 @@ function uniqueItem(place: Place, editor: Editor) {
   const items = itemsAt(place) as JsonObject[];
   const key = place.mergeKey;
   const item: JsonObject | undefined = editor.pick(items);
-  if (!key || !item || items.some((one) => one !== item && one[key] === item[key]))
+  if (!key || !item || items.some((object) => object !== item && object[key] === item[key]))
     return undefined;
   return { item, key };
 }
@@ -124,7 +125,7 @@ const EDITS: Readonly<Record<string, Edit>> = {
     const items = itemsAt(place);
     const fresh = editor.newItem(place);
     const key = place.mergeKey;
-    if (items.length === 0 || items.some((one) => jsonEqual(one, fresh))) return false;
+    if (items.length === 0 || items.some((item) => jsonEqual(item, fresh))) return false;
     const at = editor.below(items.length);
     items[at] = key ? { ...(items[at] as JsonObject), [key]: (fresh as JsonObject)[key]! } : fresh;
     return true;
@@ -172,17 +173,17 @@ function editOnce(template: JsonObject, editor: Editor, verbs: readonly string[]
 /** Declares the volumes and the resource claims that the containers refer to. */
 function declareReferences(template: JsonObject): void {
   const spec = template['spec'] as unknown as PodSpec;
-  for (const one of [...spec.containers, ...(spec.initContainers ?? [])]) {
-    for (const { name } of one.volumeMounts ?? []) {
+  for (const container of [...spec.containers, ...(spec.initContainers ?? [])]) {
+    for (const { name } of container.volumeMounts ?? []) {
       if (spec.volumes?.some((volume) => volume.name === name)) continue;
       (spec.volumes ??= []).push({ name, configMap: { name } });
     }
-    for (const { name } of one.volumeDevices ?? []) {
+    for (const { name } of container.volumeDevices ?? []) {
       if (spec.volumes?.find((volume) => volume.name === name)?.persistentVolumeClaim) continue;
       const others = spec.volumes?.filter((volume) => volume.name !== name) ?? [];
       spec.volumes = [...others, { name, persistentVolumeClaim: { claimName: name } }];
     }
-    for (const { name } of one.resources?.claims ?? []) {
+    for (const { name } of container.resources?.claims ?? []) {
       if (spec.resourceClaims?.some((claim) => claim.name === name)) continue;
       (spec.resourceClaims ??= []).push({ name, resourceClaimName: name });
     }

@@ -50,7 +50,9 @@ function requireFinalizing(
   { apiVersion, kind, name }: OwnerReference,
 ): void {
   const served = [...builtinResources, ...request.context.customResources.resources()];
-  const owner = served.find((one) => one.kind === kind && groupVersion(one) === apiVersion);
+  const owner = served.find(
+    (definition) => definition.kind === kind && groupVersion(definition) === apiVersion,
+  );
   if (!owner) {
     const cause = `no matches for kind "${kind}" in version "${apiVersion}"`;
     const mapping = `cannot find RESTMapping for APIVersion ${apiVersion} Kind ${kind}: ${cause}`;

@@ -44,7 +44,9 @@ function servedBy(services: readonly APIService[], standIns: GroupVersions): Ser
     const { group = '', version = '' } = spec ?? {};
     if (!spec?.service || OURS.includes(group)) return [];
     const isAvailable = isConditionTrue(status?.conditions, 'Available');
-    const hasStandIn = standIns.some((one) => one.group === group && one.version === version);
+    const hasStandIn = standIns.some(
+      (standIn) => standIn.group === group && standIn.version === version,
+    );
     return [{ name, group, version, spec, isAvailable, hasStandIn }];
   });
   const asked = list.filter(({ isAvailable, hasStandIn }) => isAvailable || !hasStandIn);

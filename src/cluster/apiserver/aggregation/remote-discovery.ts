@@ -133,7 +133,7 @@ export function createRemoteDiscovery(options: {
       return () => void listeners.delete(listener);
     },
     async check(name) {
-      const api = apis.list().find((one) => one.name === name);
+      const api = apis.list().find((remoteApi) => remoteApi.name === name);
       if (!api) return;
       const document = await fetchRemoteDocument(options, api, `/apis/${groupVersion(api)}`);
       const resources = resourcesIn(document);
@@ -141,7 +141,7 @@ export function createRemoteDiscovery(options: {
       if (jsonEqual(learned.get(name), { service, resources })) return;
       learned.set(name, { service, resources });
       for (const known of learned.keys()) {
-        if (!apis.list().some((one) => one.name === known)) learned.delete(known);
+        if (!apis.list().some((remoteApi) => remoteApi.name === known)) learned.delete(known);
       }
       shown = undefined;
       for (const listener of listeners) listener();

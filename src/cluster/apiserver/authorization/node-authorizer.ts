@@ -65,7 +65,7 @@ export function createNodeAuthorizer(store: Store): DecideForNode {
     const rule = Object.hasOwn(byResource, name) ? byResource[name] : undefined;
     if (rule) return rule(node, attributes);
     rules ??= nodeRules();
-    return rules.some((one) => allowsAction(one, attributes)) || '';
+    return rules.some((policyRule) => allowsAction(policyRule, attributes)) || '';
   };
 }
 
@@ -258,13 +258,16 @@ function hasSecret(
   const { azureFile, cephfs, cinder, csi, flexVolume, iscsi, rbd, scaleIO, storageos } = spec;
   const references: (SecretReference | undefined)[] = [
     azureFile && { name: azureFile.secretName, namespace: azureFile.secretNamespace },
-    ...[cephfs, cinder, flexVolume, iscsi, rbd, scaleIO, storageos].map((one) => one?.secretRef),
+    ...[cephfs, cinder, flexVolume, iscsi, rbd, scaleIO, storageos].map(
+      (source) => source?.secretRef,
+    ),
     csi?.nodePublishSecretRef,
     csi?.nodeStageSecretRef,
     csi?.nodeExpandSecretRef,
   ];
   return references.some(
-    (one) =>
-      one?.name === secret.name && (one.namespace ?? spec.claimRef?.namespace) === secret.namespace,
+    (reference) =>
+      reference?.name === secret.name &&
+      (reference.namespace ?? spec.claimRef?.namespace) === secret.namespace,
   );
 }

@@ -67,7 +67,9 @@ async function ask(
   objects: readonly KubernetesObject[],
   desiredAPIVersion: string,
 ): Promise<Json[]> {
-  const version = webhook.conversionReviewVersions.find((one) => ['v1', 'v1beta1'].includes(one));
+  const version = webhook.conversionReviewVersions.find((reviewVersion) =>
+    ['v1', 'v1beta1'].includes(reviewVersion),
+  );
   const apiVersion = `${GROUP}/${version ?? 'v1'}`;
   const uid = random.uuid();
   const request = { uid, desiredAPIVersion, objects };

@@ -110,7 +110,9 @@ function servedBy(resources: readonly CustomResource[]): Served {
   const sorted = resources.toSorted(byGroupAndVersion);
   return {
     resources: sorted,
-    byPath: new Map(sorted.map((one) => [`${groupVersion(one)} ${one.resource}`, one])),
+    byPath: new Map(
+      sorted.map((resource) => [`${groupVersion(resource)} ${resource.resource}`, resource]),
+    ),
     groupVersions: new Set(sorted.map(groupVersion)),
   };
 }

@@ -145,7 +145,7 @@ test('API-1007: objects that need conversion are deleted with their CRD once the
   await api.ok(`POST ${WIDGETS}`, widget('a', { size: 1 }));
   const versions = [{ storage: false }, { storage: true }];
   const { spec } = await api.ok<{ spec: { versions: object[] } }>(`GET ${DEFINITIONS}/${NAME}`);
-  const swapped = spec.versions.map((one, index) => ({ ...one, ...versions[index] }));
+  const swapped = spec.versions.map((version, index) => ({ ...version, ...versions[index] }));
   await api.ok(`PATCH ${DEFINITIONS}/${NAME}`, { spec: { versions: swapped } });
   refusal = 'not yet';
   await api.ok(`DELETE ${DEFINITIONS}/${NAME}`);

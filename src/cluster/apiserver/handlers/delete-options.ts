@@ -111,7 +111,9 @@ export function checkDeletePreconditions(
 ): void {
   const { uid, resourceVersion } = preconditions;
   const { apiVersion, kind, metadata } = object;
-  const own = SELF_CHECKED.find((one) => one.kind === kind && groupVersion(one) === apiVersion);
+  const own = SELF_CHECKED.find(
+    (definition) => definition.kind === kind && groupVersion(definition) === apiVersion,
+  );
   if (own) return checkOwn(preconditions, own, object);
   const slash = apiVersion.indexOf('/');
   const resource = { group: slash < 0 ? '' : apiVersion.slice(0, slash), resource: kind };

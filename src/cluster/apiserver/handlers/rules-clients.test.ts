@@ -100,7 +100,7 @@ describe('protobuf', () => {
       const type = builtinTypes.type(name);
       if (!type || reached.has(name)) return;
       reached.add(name);
-      for (const one of type.fields.values()) for (const next of namesIn(one.type)) visit(next);
+      for (const model of type.fields.values()) for (const next of namesIn(model.type)) visit(next);
     };
     for (const { model } of builtinResources) visit(model);
     const stored = builtinResources.filter(({ model }) => builtinTypes.type(model));

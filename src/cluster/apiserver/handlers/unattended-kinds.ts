@@ -76,7 +76,9 @@ export function ingressUpdateWarnings(
 ): string[] {
   if (resource !== ingresses) return [];
   const known = missingControllerWarnings(context, resource, old);
-  return missingControllerWarnings(context, resource, object).filter((one) => !known.includes(one));
+  return missingControllerWarnings(context, resource, object).filter(
+    (warning) => !known.includes(warning),
+  );
 }
 
 function missingClass(

@@ -80,7 +80,7 @@ async function ask(options: KubeletServerOptions, exchange: HttpExchange): Promi
   const user = await authenticator(exchange);
   if (user.name === ANONYMOUS.name) throw statusError('Unauthorized', 'Unauthorized');
   const { attributes, path, query, pod } = kubeletRequest(node.name, exchange);
-  if (!attributes.some((one) => authorizer.decide(user, one).allowed)) {
+  if (!attributes.some((attribute) => authorizer.decide(user, attribute).allowed)) {
     for (const last of attributes.slice(-1)) requireAllowed(authorizer, user, last);
   }
   if (pod) {

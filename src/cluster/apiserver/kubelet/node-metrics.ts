@@ -129,7 +129,10 @@ export function cadvisorMetrics(
   }
   const nobody = { container: '', id: '/', image: '', name: '', namespace: '', pod: '' };
   const machine = { labels: nobody, of: { ...node, name: '' }, atMs: node.atMs };
-  const onDevice = containers.map((one) => ({ ...one, labels: { ...one.labels, device: DEVICE } }));
+  const onDevice = containers.map((series) => ({
+    ...series,
+    labels: { ...series.labels, device: DEVICE },
+  }));
   return [
     render(CONTAINER, [machine, ...containers]),
     render(DISK, onDevice),

@@ -40,15 +40,15 @@ export async function nodeSummary({
       fs,
       runtime: { imageFs: fs, containerFs: fs },
     },
-    pods: usage.pods.map((one) => {
+    pods: usage.pods.map((podUsage) => {
       const isMeant = ({ namespace, name }: ObjectMeta | PodStorage) =>
-        namespace === one.namespace && name === one.name;
+        namespace === podUsage.namespace && name === podUsage.name;
       const metadata = pods.find((pod) => isMeant(pod.metadata))?.metadata;
       const own = storage.pods.find(isMeant);
       return {
-        podRef: { name: one.name, namespace: one.namespace, uid: metadata?.uid ?? '' },
+        podRef: { name: podUsage.name, namespace: podUsage.namespace, uid: metadata?.uid ?? '' },
         startTime: metadata?.creationTimestamp ?? null,
-        ...podFigures(one, own, disk),
+        ...podFigures(podUsage, own, disk),
       };
     }),
   };

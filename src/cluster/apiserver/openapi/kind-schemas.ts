@@ -44,7 +44,7 @@ function resolved(schema: Schema, resolving: Resolving): Schema {
  * `allOf`.
  */
 function nameOf({ $ref, allOf = [] }: Schema): string | undefined {
-  const reference = $ref ?? allOf.find((one) => one.$ref !== undefined)?.$ref;
+  const reference = $ref ?? allOf.find((schema) => schema.$ref !== undefined)?.$ref;
   return reference?.slice(reference.lastIndexOf('/') + 1);
 }
 

@@ -90,7 +90,7 @@ function documentsIn(kept: KeptDocuments) {
   return (served: ServedVersion): Promise<Document> => {
     const [first] = served.resources;
     const known = first && kept.get(first);
-    const isSame = known?.of.every((one, index) => one === served.resources[index]);
+    const isSame = known?.of.every((definition, index) => definition === served.resources[index]);
     if (known && isSame && known.of.length === served.resources.length) return known.document;
     const document = build(served);
     if (first) kept.set(first, { of: served.resources, document });

@@ -79,7 +79,7 @@ function volumeHere(
   directory: string,
 ): PersistentVolume | undefined {
   const { local } = volume.spec ?? {};
-  const place = [...former].find((one) => local?.path.startsWith(`${one}/`));
+  const place = [...former].find((folder) => local?.path.startsWith(`${folder}/`));
   if (!local || place === undefined) return undefined;
   const path = `${directory}${local.path.slice(place.length)}`;
   return { ...volume, spec: { ...volume.spec, local: { ...local, path } } };

@@ -100,7 +100,8 @@ export function assertStorableSize(object: KubernetesObject, body: unknown): voi
 function leastBytes(value: unknown): number {
   if (typeof value === 'string') return value.length + 2;
   if (typeof value !== 'object' || value === null) return 1;
-  if (Array.isArray(value)) return value.reduce<number>((sum, one) => sum + leastBytes(one) + 1, 2);
+  if (Array.isArray(value))
+    return value.reduce<number>((sum, item) => sum + leastBytes(item) + 1, 2);
   let bytes = 2;
   for (const [name, member] of Object.entries(value)) bytes += name.length + leastBytes(member) + 4;
   return bytes;

@@ -45,7 +45,7 @@ export function customTable({ columns }: Pick<CustomKind, 'columns'>): KindTable
     columns: [nameColumn, ...shown.map(columnOf)],
     cells: (object, nowMs) => [
       object.metadata.name ?? '',
-      ...shown.map((one) => cellOf(one, object, nowMs)),
+      ...shown.map((definition) => cellOf(definition, object, nowMs)),
     ],
   };
 }

@@ -61,8 +61,8 @@ test('API-101: a watch stays open while thousands of other requests on its conne
     // Those that come too late are refused, so that clients send them again.
     const late = /REFUSED_STREAM/;
     const all = Array.from({ length: 50 }, () => cancelled(watch()));
-    for (const one of await Promise.allSettled(all)) {
-      if (one.status === 'rejected') expect(String(one.reason)).toMatch(late);
+    for (const result of await Promise.allSettled(all)) {
+      if (result.status === 'rejected') expect(String(result.reason)).toMatch(late);
     }
     if (!session.closed) continue;
     moves.push(count);

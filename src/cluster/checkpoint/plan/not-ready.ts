@@ -9,7 +9,9 @@ export function podMarkedNotReady(pod: Pod, now: string): Pod | undefined {
   const isReadiness = ({ type }: { type: string }) =>
     type === 'Ready' || type === 'ContainersReady';
   const { conditions = [], containerStatuses = [] } = pod.status ?? {};
-  const ready = conditions.filter((one) => isReadiness(one) && one.status === 'True');
+  const ready = conditions.filter(
+    (condition) => isReadiness(condition) && condition.status === 'True',
+  );
   if (ready.length === 0) return undefined;
   const status = {
     ...pod.status,
@@ -19,7 +21,10 @@ export function podMarkedNotReady(pod: Pod, now: string): Pod | undefined {
       ],
       conditions,
     ),
-    containerStatuses: containerStatuses.map((one) => ({ ...one, ready: false })),
+    containerStatuses: containerStatuses.map((containerStatus) => ({
+      ...containerStatus,
+      ready: false,
+    })),
   };
   return { ...pod, status };
 }

@@ -18,7 +18,7 @@ export interface VolumeFiles {
 export function classifyVolumeFiles(names: readonly string[]): VolumeFiles {
   const live = new Set<string>();
   const unchanging: string[] = [];
-  for (const name of names.filter((one) => !LEFT_OUT.test(one))) {
+  for (const name of names.filter((candidate) => !LEFT_OUT.test(candidate))) {
     const volume = name.replace(/\.disk$/, '');
     if (name === 'snapshots' || MARKER.test(name)) unchanging.push(name);
     else if (!names.includes(`${volume}.shared`)) live.add(volume);

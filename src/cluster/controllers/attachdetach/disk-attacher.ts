@@ -20,7 +20,7 @@ export async function attachCloudDisk(
   // now uses it.
   const { items } = await api.list();
   const live = items.filter(({ spec }) => spec.source.persistentVolumeName === nameOf(volume));
-  const wanted = live.find((one) => !isTerminating(one));
+  const wanted = live.find((attachment) => !isTerminating(attachment));
   if (!wanted || !live.every(isPending)) return;
   await attachDisk?.(volume, wanted.spec.nodeName);
   await api.updateStatus({ ...wanted, status: { attached: true } });

@@ -164,7 +164,7 @@ async function carryOut(
     if (!isNamespaceTerminating(failure)) error = failure;
   }
   const results = await Promise.allSettled(remove.map((pod) => control.delete(set, pod)));
-  return error ?? results.find((one) => one.status === 'rejected')?.reason;
+  return error ?? results.find((result) => result.status === 'rejected')?.reason;
 }
 
 function failureWait(set: DaemonSet, node: string, { failures, clock }: SyncContext): number {

@@ -78,7 +78,7 @@ export function createScaleReader(client: Client, factory: InformerFactory): Sca
         if (scale === undefined) throw new Error(`found no controllers for pod "${nameOf(pod)}"`);
         found.set(scale.uid, scale.replicas);
       }
-      return { replicas: [...found.values()].reduce((sum, one) => sum + one, 0), unmanaged };
+      return { replicas: [...found.values()].reduce((sum, count) => sum + count, 0), unmanaged };
     },
   };
 }

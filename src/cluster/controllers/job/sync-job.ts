@@ -101,7 +101,7 @@ async function carryOut(
       removed.push(pod);
     }),
   );
-  let error: unknown = results.find((one) => one.status === 'rejected')?.reason;
+  let error: unknown = results.find((result) => result.status === 'rejected')?.reason;
   try {
     await slowStart(create, async (pod) => {
       await control.create(job, pod);

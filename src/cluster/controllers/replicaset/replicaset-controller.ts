@@ -84,7 +84,9 @@ function createReplicaController(context: ControllerContext, kind: ReplicaKind):
     writes,
     relatedPods(owner) {
       const uid = controllerOf(owner)?.uid;
-      return uid === undefined ? [] : siblings.of(uid).flatMap((one) => dependents.of(uidOf(one)));
+      return uid === undefined
+        ? []
+        : siblings.of(uid).flatMap((replicaOwner) => dependents.of(uidOf(replicaOwner)));
     },
   };
   const controller = createController({

@@ -77,10 +77,14 @@ export function createPolicyStatusController(
 async function typesOf(spec: ValidatingAdmissionPolicySpec, served: ServedTypes) {
   const all = served.resources();
   const { apiVersion = '', kind = '' } = spec.paramKind ?? {};
-  const paramKind = all.find((one) => one.kind === kind && groupVersion(one) === apiVersion);
-  const objects = await Promise.all(typesToCheck(spec, all).map((one) => typed(one, served)));
+  const paramKind = all.find(
+    (definition) => definition.kind === kind && groupVersion(definition) === apiVersion,
+  );
+  const objects = await Promise.all(
+    typesToCheck(spec, all).map((definition) => typed(definition, served)),
+  );
   return {
-    objects: objects.filter((one) => one !== undefined),
+    objects: objects.filter((object) => object !== undefined),
     params: paramKind && (await typed(paramKind, served)),
   };
 }

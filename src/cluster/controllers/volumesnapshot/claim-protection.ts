@@ -33,14 +33,18 @@ export async function removeSnapshotSourceFinalizer(
   const claim = await store.claim({ namespace, name });
   const released = claim && withoutFinalizers(claim, [CLAIM_FINALIZER]);
   if (!released) return;
-  const waits = (one: KubernetesObject & { status?: { readyToUse?: boolean } }) =>
-    uidOf(one) !== uidOf(done) && !isReady(one) && !isTerminating(one);
+  const waits = (object: KubernetesObject & { status?: { readyToUse?: boolean } }) =>
+    uidOf(object) !== uidOf(done) && !isReady(object) && !isTerminating(object);
   const snapshots = await store.list(volumeSnapshots, { namespace });
-  if (snapshots.some((one) => one.spec.source.persistentVolumeClaimName === name && waits(one)))
+  if (
+    snapshots.some(
+      (snapshot) => snapshot.spec.source.persistentVolumeClaimName === name && waits(snapshot),
+    )
+  )
     return;
   const groups = await store.list(volumeGroupSnapshots, { namespace });
   const selects = ({ spec }: (typeof groups)[number]) =>
     matches(selectorFromObject(spec.source.selector), claim.metadata.labels);
-  if (groups.some((one) => waits(one) && selects(one))) return;
+  if (groups.some((snapshot) => waits(snapshot) && selects(snapshot))) return;
   await store.update(persistentVolumeClaims, released);
 }

@@ -155,15 +155,15 @@ async function isHeldBack(
   { store, recorder }: SnapshotContext,
 ): Promise<boolean> {
   const members = await membersOf(group, store);
-  const used = members.find((one) => store.isInUse(one));
+  const used = members.find((snapshot) => store.isInUse(snapshot));
   if (used) {
     const what = `Snapshot ${keyOf(used)} belonging to VolumeGroupSnapshot ${keyOf(group)}`;
     const message = `${what} is being used to restore a PVC`;
     recorder.event(group, 'Warning', { reason: 'SnapshotDeletePending', message });
     return true;
   }
-  for (const one of members.filter((member) => !isTerminating(member))) {
-    await store.remove(volumeSnapshots, namespacedName(one));
+  for (const snapshot of members.filter((member) => !isTerminating(member))) {
+    await store.remove(volumeSnapshots, namespacedName(snapshot));
   }
   return members.length > 0;
 }

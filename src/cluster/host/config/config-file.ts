@@ -33,11 +33,11 @@ export function optionsOfFile(path: string, given: Set<string>): Partial<UpOptio
     { env: process.env, readFile: (name) => readText(besideOrHere(name, path)) },
   );
   const mounted = new Set(
-    options.layout?.nodes.flatMap(({ mounts }) => mounts.map((one) => one.hostPath)),
+    options.layout?.nodes.flatMap(({ mounts }) => mounts.map((mount) => mount.hostPath)),
   );
   const absent = [...mounted]
-    .filter((one) => !existsSync(one))
-    .map((one) => `the directory ${one} to mount does not exist yet`);
+    .filter((folder) => !existsSync(folder))
+    .map((folder) => `the directory ${folder} to mount does not exist yet`);
   for (const note of [...notes, ...absent, ...privilegedPorts(options.layout)])
     process.stderr.write(`ordinal: ${note}\n`);
   const taken = Object.entries(options).filter(

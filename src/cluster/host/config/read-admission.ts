@@ -54,6 +54,6 @@ export function readPodSecurity(field: ConfigField): NonNullable<AdmissionSettin
   const exempt = exemptions.members('namespaces').namespaces.items();
   return {
     defaults: Object.fromEntries(labels),
-    exemptNamespaces: exempt.map((one) => one.required()),
+    exemptNamespaces: exempt.map((configField) => configField.required()),
   };
 }

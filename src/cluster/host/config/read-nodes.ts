@@ -43,7 +43,9 @@ export function addTaint(node: NodeDraft, field: ConfigField): void {
   if (fault !== undefined) throw field.error(`is not a valid taint: ${fault}`);
   const effect = parts.effect.text() ?? '';
   if (!EFFECTS.includes(effect)) throw field.error(`needs an effect: ${EFFECTS.join(', ')}`);
-  const others = (node.taints ?? []).filter((one) => one.key !== key || one.effect !== effect);
+  const others = (node.taints ?? []).filter(
+    (taint) => taint.key !== key || taint.effect !== effect,
+  );
   node.taints = [...others, { key, effect, ...(value === '' ? {} : { value }) }];
 }
 

@@ -28,7 +28,7 @@ function ownMirrors(create: ConfigField): Record<string, object> {
   const name = create.at('name').text();
   const port = create.at('hostPort').text();
   if (!name || !Number(port)) return {};
-  const hosts = [name, `k3d-${name}`].flatMap((one) => [`${one}:${port}`, `${one}:5000`]);
+  const hosts = [name, `k3d-${name}`].flatMap((host) => [`${host}:${port}`, `${host}:5000`]);
   return Object.fromEntries(
     hosts.map((host) => [host, { endpoint: [`http://localhost:${port}`] }]),
   );

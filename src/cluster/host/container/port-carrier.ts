@@ -102,7 +102,7 @@ class OpenPorts {
       this.#servers.delete(address);
     }
     const closed: Record<PortAddress, string> = {};
-    for (const address of wanted.filter((one) => !this.#servers.has(one))) {
+    for (const address of wanted.filter((candidate) => !this.#servers.has(candidate))) {
       await this.#open(address).catch((error) => (closed[address] = systemErrorCode(error) ?? ''));
     }
     this.#tell({ process: thisProcess(), open: [...this.#servers.keys()], closed });

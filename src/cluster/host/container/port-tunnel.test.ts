@@ -93,7 +93,10 @@ test("a client's connection reset also closes the tunnel stream to a container t
   earlier.emit('connection', wire(there, back));
   const tunnel = openTunnel(wire(back, there), () => {});
   onTestFinished(() => tunnel.close());
-  const client = connect(await listening((one) => tunnel.carry(one, '127.0.0.1:1')), '127.0.0.1');
+  const client = connect(
+    await listening((socket) => tunnel.carry(socket, '127.0.0.1:1')),
+    '127.0.0.1',
+  );
   await expect.poll(() => streams.length).toBe(1);
   client.resetAndDestroy();
   await expect.poll(() => streams[0]?.destroyed).toBe(true);

@@ -72,7 +72,9 @@ export function openTunnel(wire: Duplex, onPorts: (ports: PortAddress[]) => void
     .on('line', (line) => {
       // Only loopback addresses are accepted, so the container cannot expose itself on other host
       // networks.
-      onPorts((JSON.parse(line) as string[]).filter((one) => /^127(\.\d+){3}:\d+$/.test(one)));
+      onPorts(
+        (JSON.parse(line) as string[]).filter((address) => /^127(\.\d+){3}:\d+$/.test(address)),
+      );
     });
   return {
     carry(client, to) {

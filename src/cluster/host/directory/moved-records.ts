@@ -74,7 +74,9 @@ function bringLink(
   const volumes = dirname(target);
   const isOurs = basename(volumes) === 'volumes' && basename(target).startsWith('pvc-');
   const places = isOurs ? [...former, dirname(volumes)] : [...former];
-  const here = places.map((place) => moved(target, place, root)).find((one) => one !== target);
+  const here = places
+    .map((place) => moved(target, place, root))
+    .find((candidate) => candidate !== target);
   if (here === undefined) return;
   rmSync(link);
   symlinkSync(here, link);

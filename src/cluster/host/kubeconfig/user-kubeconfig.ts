@@ -157,10 +157,11 @@ async function removeContext(directory: DataDirectory, placed: PlacedContext): P
   const entry = { ...entryIn(own, directory.kubeconfig), name };
   await changeFileUnderLock(file, (bytes) => {
     const { text, encode } = decode(bytes, file);
-    const left = [k3dContextName(name), name].reduce((rest, one) => {
+    const left = [k3dContextName(name), name].reduce((rest, contextName) => {
       const parsed = parseKubeconfig(rest, file);
-      const isOurs = kubeconfigEntryOwner(parsed.config, { ...entry, name: one }) === 'ours';
-      return isOurs ? removeEntry(parsed, one, { path: file }) : rest;
+      const isOurs =
+        kubeconfigEntryOwner(parsed.config, { ...entry, name: contextName }) === 'ours';
+      return isOurs ? removeEntry(parsed, contextName, { path: file }) : rest;
     }, text);
     if (left === text) return undefined;
     return isNew && isBlank(parseKubeconfig(left, file).config) ? 'remove' : encode(left);

@@ -46,7 +46,9 @@ export function writeHostsFiles(folder: string, zone: ZoneContent): void {
       ? { name: record.name, address: record.address }
       : [],
   );
-  const distinct = [...new Map(entries.map((one) => [`${one.name} ${one.address}`, one])).values()];
+  const distinct = [
+    ...new Map(entries.map((entry) => [`${entry.name} ${entry.address}`, entry])).values(),
+  ];
   const namespaces = records.flatMap(({ type, name }) =>
     type === 'none' && name.endsWith(SERVICES) ? name.slice(0, -SERVICES.length) : [],
   );

@@ -156,7 +156,7 @@ function linksBy(dialers: ReturnType<typeof podDialers>, nodeAddress: string) {
   return {
     nodeAddress,
     dialLinkListener: () => dialers.dial(OWN_NAMESPACE, LINK_LISTENER.port, LINK_LISTENER.address),
-    isLinked: (address: string) => networks.some((one) => inNetwork(address, one)),
+    isLinked: (address: string) => networks.some((network) => inNetwork(address, network)),
     set: (linked: readonly string[]) => void (networks = [NAT_NETWORK, ...linked]),
   };
 }

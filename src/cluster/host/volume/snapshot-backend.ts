@@ -61,8 +61,8 @@ const NO_SNAPSHOTS =
   'snapshots require sandboxed pods, because plain processes keep writing while their volume is copied';
 
 async function madeAtMs(path: string): Promise<number | undefined> {
-  for (const one of [diskFile(path), path]) {
-    if (await exists(one)) return (await stat(one)).birthtimeMs;
+  for (const location of [diskFile(path), path]) {
+    if (await exists(location)) return (await stat(location)).birthtimeMs;
   }
   return undefined;
 }

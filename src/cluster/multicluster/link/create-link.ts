@@ -123,7 +123,11 @@ async function joinByTunnel(one: Half, two: Half): Promise<void> {
     halves.map(async ([end, peer]) => {
       const tunnel = tunnelOf(end, peer, authority);
       await keep(end, { ...end.link, tunnel });
-      const state = await untilState(end, peer, (one) => !end.address || one.isListening === true);
+      const state = await untilState(
+        end,
+        peer,
+        (tunnelState) => !end.address || tunnelState.isListening === true,
+      );
       return { end, peer, tunnel, port: state.port };
     }),
   );

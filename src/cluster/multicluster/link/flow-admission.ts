@@ -23,7 +23,9 @@ export function createFlowAdmission(
   const serviceInformer = informers.informer(services);
   const podInformer = informers.informer(pods);
   const policies = informers.informer(networkPolicies);
-  slices.addIndex(BY_ADDRESS, ({ endpoints }) => (endpoints ?? []).flatMap((one) => one.addresses));
+  slices.addIndex(BY_ADDRESS, ({ endpoints }) =>
+    (endpoints ?? []).flatMap((endpoint) => endpoint.addresses),
+  );
   const endpointsAt = (address: string) =>
     slices.lister.byIndex(BY_ADDRESS, address).flatMap((slice): ExportedEndpoint[] => {
       const place = splitKey(serviceKeyOf(slice));

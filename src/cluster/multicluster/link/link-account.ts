@@ -167,5 +167,5 @@ export async function removeLink(client: Client, name: string): Promise<boolean>
     ...kinds.map((resource) => remove(resource)),
   ]);
   await removeLinkBindings(client, own, { except: [] });
-  return removed.some((one) => one !== undefined);
+  return removed.some((answer) => answer !== undefined);
 }

@@ -30,7 +30,9 @@ export async function syncLinkBindings(client: Client, link: ClusterRoleBinding)
     .filter((namespace) => !isTerminating(namespace))
     .map(nameOf)
     .filter(
-      (one) => !isProtectedNamespace(one, subjects) && (scope === 'all' || scope.includes(one)),
+      (candidate) =>
+        !isProtectedNamespace(candidate, subjects) &&
+        (scope === 'all' || scope.includes(candidate)),
     );
   await removeLinkBindings(client, nameOf(link), { except: wanted });
   const owner = { apiVersion: `${RBAC}/v1`, kind: link.kind, name: nameOf(link), uid: uidOf(link) };
@@ -52,7 +54,9 @@ export async function removeLinkBindings(
   const api = client.resource(roleBindings);
   const name = setsRoleName(linkObject);
   const { items } = await listAll(api, { fieldSelector: `metadata.name=${name}` });
-  for (const namespace of items.map(namespaceOf).filter((one) => !except.includes(one))) {
+  for (const namespace of items
+    .map(namespaceOf)
+    .filter((candidate) => !except.includes(candidate))) {
     await api.delete({ namespace, name }).catch(ignoring(isNotFound));
   }
 }

@@ -100,9 +100,9 @@ class ResolverClient implements Forwarder {
 
   #inOrder(): readonly Resolver[] {
     const nowMs = monotonicMs(this.#options.clock);
-    const isSilent = (one: Resolver) => (this.#silent.get(nameOf(one)) ?? 0) > nowMs;
+    const isSilent = (resolver: Resolver) => (this.#silent.get(nameOf(resolver)) ?? 0) > nowMs;
     const all = this.#options.resolvers();
-    return [...all.filter((one) => !isSilent(one)), ...all.filter(isSilent)];
+    return [...all.filter((resolver) => !isSilent(resolver)), ...all.filter(isSilent)];
   }
 
   #askByUdp(query: Buffer, resolvers: readonly Resolver[]): Promise<Buffer | undefined> {

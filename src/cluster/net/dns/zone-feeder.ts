@@ -35,10 +35,13 @@ export function syncZoneRecords(zone: Zone, informers: InformerFactory): () => v
   };
   const stops = [
     informers.informer(namespaces).addEventHandler({
-      add: (one) =>
-        zone.replace(`Namespace ${nameOf(one)}`, namespaceRecords(nameOf(one), zone.name)),
+      add: (namespace) =>
+        zone.replace(
+          `Namespace ${nameOf(namespace)}`,
+          namespaceRecords(nameOf(namespace), zone.name),
+        ),
       update: () => {},
-      delete: (one) => zone.replace(`Namespace ${nameOf(one)}`, []),
+      delete: (namespace) => zone.replace(`Namespace ${nameOf(namespace)}`, []),
     }),
     serviceInformer.addEventHandler({
       add: (service) => onService(service, false),

@@ -21,7 +21,8 @@ export function createDefaultClassKeeper({
   logger,
 }: ControllerContext): Runnable {
   const informer = informers.informer(ingressClasses);
-  const isRival = (one: IngressClass) => nameOf(one) !== OWN_CLASS && isDefaultClass(one);
+  const isRival = (ingressClass: IngressClass) =>
+    nameOf(ingressClass) !== OWN_CLASS && isDefaultClass(ingressClass);
   const reconcile = async (name: string) => {
     const own = informer.lister.get({ name });
     if (own?.spec?.controller !== INGRESS_CONTROLLER) return;

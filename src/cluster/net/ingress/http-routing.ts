@@ -75,7 +75,7 @@ export function createHttpRouting(
     share.count(() => listeners.serveShared((scheme) => sharedPortRoutes(scheme, next)));
     options.onPorts(listeners.ports);
     const areOpen = await listeners.serveOwn(
-      next.gateways.flatMap((one) => gatewayPorts(one, listeners.ports)),
+      next.gateways.flatMap((gateway) => gatewayPorts(gateway, listeners.ports)),
     );
     served = next;
     controller.enqueue(STATUS);
@@ -156,9 +156,9 @@ function createPlanner(
     const routes = [...lists.httpRoutes(), ...lists.grpcRoutes()];
     return {
       ingresses: all
-        .filter((one) => isOwnIngress(one, known))
-        .map((one) => planIngress(one, facts)),
-      foreign: all.filter((one) => !isOwnIngress(one, known)),
+        .filter((ingress) => isOwnIngress(ingress, known))
+        .map((ingress) => planIngress(ingress, facts)),
+      foreign: all.filter((ingress) => !isOwnIngress(ingress, known)),
       classes,
       ...planGateways({ gateways: ours, routes }, facts),
     };

@@ -55,14 +55,14 @@ export function createRoutingLookupReader(
   const seen = new Set<string>();
   const look = <T>(name: string, found: T) => (seen.add(name), found);
   const watch = <T extends KubernetesObject>(informer: Informer<T>, names: (one: T) => string[]) =>
-    watchMapped(informer, (one) => (names(one).some((name) => seen.has(name)) ? [key] : []));
+    watchMapped(informer, (object) => (names(object).some((name) => seen.has(name)) ? [key] : []));
   const pairs = new WeakMap<Secret, ReturnType<RoutingLookups['keyPair']>>();
   return {
     watches: [
-      watch(serviceInformer, (one) => [`Service ${keyOf(one)}`, ...ofService(one)]),
-      watch(slices, (one) => [`Service ${serviceKeyOf(one)}`]),
-      watch(secretInformer, (one) => [`Secret ${keyOf(one)}`]),
-      watch(spaces, (one) => [`Namespace ${keyOf(one)}`]),
+      watch(serviceInformer, (service) => [`Service ${keyOf(service)}`, ...ofService(service)]),
+      watch(slices, (slice) => [`Service ${serviceKeyOf(slice)}`]),
+      watch(secretInformer, (secret) => [`Secret ${keyOf(secret)}`]),
+      watch(spaces, (namespace) => [`Namespace ${keyOf(namespace)}`]),
       watch(podInformer, ofPod),
     ],
     read(grants) {

@@ -61,13 +61,14 @@ export class StatusWriter {
     this.#told = new Map();
     this.#written = new Map();
     const left = served.foreign.filter(
-      (one) =>
-        writtenBefore.has(uidOf(one)) && jsonEqual(one.status, writtenBefore.get(uidOf(one))),
+      (ingress) =>
+        writtenBefore.has(uidOf(ingress)) &&
+        jsonEqual(ingress.status, writtenBefore.get(uidOf(ingress))),
     );
     const results = await Promise.allSettled([
-      ...left.map((one) => {
-        this.#written.set(uidOf(one), one.status);
-        return this.#put(ingresses, one, { loadBalancer: {} });
+      ...left.map((ingress) => {
+        this.#written.set(uidOf(ingress), ingress.status);
+        return this.#put(ingresses, ingress, { loadBalancer: {} });
       }),
       ...served.ingresses.map((plan) => {
         const { ingress, site, problems } = plan;
@@ -78,7 +79,9 @@ export class StatusWriter {
         this.#written.set(uidOf(ingress), status);
         return this.#put(ingresses, ingress, status);
       }),
-      ...served.classes.map((one) => this.#put(gatewayClasses, one, classStatus(one, opened.now))),
+      ...served.classes.map((gatewayClass) =>
+        this.#put(gatewayClasses, gatewayClass, classStatus(gatewayClass, opened.now)),
+      ),
       ...served.gateways.map((plan) => {
         const status = gatewayStatus(plan, opened);
         const {
@@ -111,9 +114,9 @@ export class StatusWriter {
     all: readonly RoutingProblem[],
     before: ReadonlyMap<string, readonly string[]>,
   ) {
-    for (const one of all) {
-      if (before.get(uidOf(object))?.includes(one.message)) continue;
-      this.#recorder.event(object, one.reason === SERVING ? 'Normal' : 'Warning', one);
+    for (const problem of all) {
+      if (before.get(uidOf(object))?.includes(problem.message)) continue;
+      this.#recorder.event(object, problem.reason === SERVING ? 'Normal' : 'Warning', problem);
     }
     this.#told.set(
       uidOf(object),

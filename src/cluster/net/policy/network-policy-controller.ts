@@ -93,7 +93,7 @@ export function createNetworkPolicyController(
     async start() {
       // A plan from partially synced caches would allow traffic that the previous server blocked.
       await Promise.all(
-        [policyInformer, podInformer, namespaceInformer].map((one) => one.synced()),
+        [policyInformer, podInformer, namespaceInformer].map((informer) => informer.synced()),
       );
       isStarted = true;
       onPolicy();

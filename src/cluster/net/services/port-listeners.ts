@@ -76,7 +76,7 @@ export class PortListeners {
     const known = this.#open.get(key);
     if (known && known.owner !== owner) {
       // Pods on different nodes may share a `hostPort`, but the host can open it only once.
-      const arePods = [known.owner, owner].every((one) => one.startsWith('Pod '));
+      const arePods = [known.owner, owner].every((portOwner) => portOwner.startsWith('Pod '));
       return arePods ? undefined : `${at.address}:${at.port} is already used by ${known.owner}`;
     }
     const listener = known ?? this.#openListener(owner, port, at);

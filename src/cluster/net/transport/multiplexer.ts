@@ -53,7 +53,7 @@ export function openStream(
     asked
       .on('error', () => {})
       .once('data', () => {
-        for (const one of [asked, stream]) one.close(constants.NGHTTP2_CANCEL);
+        for (const other of [asked, stream]) other.close(constants.NGHTTP2_CANCEL);
       });
     stream.unpipe().resume();
   });

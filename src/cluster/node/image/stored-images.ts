@@ -114,7 +114,7 @@ export function createStoredImages(options: StoredImagesOptions): ImageService {
       markImageInUse(directory, runtimeDirectory, id);
     },
     noteRun(run) {
-      for (const name of namesOf(run).filter((one) => !isNoted(one))) {
+      for (const name of namesOf(run).filter((candidate) => !isNoted(candidate))) {
         mkdirSync(join(runtimeDirectory, RAN), { recursive: true });
         writeFileSync(ranFile(runtimeDirectory, name), `${name}\n`);
       }

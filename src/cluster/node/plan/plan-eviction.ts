@@ -57,7 +57,7 @@ export function planEviction<T>(
 
 function candidate<T>(resource: ScarceResource, use: PodResourceUsage<T>): Candidate<T> {
   const { spec } = use.pod;
-  const sum = (list: Iterable<number>) => [...list].reduce((total, one) => total + one, 0);
+  const sum = (list: Iterable<number>) => [...list].reduce((total, count) => total + count, 0);
   const requested = sum((spec?.containers ?? []).map(({ name }) => requestOf(use, name, resource)));
   const usedBytes = sum(use.containers.values()) + use.elsewhere;
   const priority = spec?.priority ?? 0;

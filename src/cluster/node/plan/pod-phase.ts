@@ -46,7 +46,7 @@ export function hasRegularContainerStarted(statuses: readonly ContainerStatus[])
 /** True if the container's last attempt has ended, and the container will not be restarted. */
 function isOver(spec: PodSpec, { name, state, lastState }: ContainerStatus): boolean {
   const all = [...(spec.initContainers ?? []), ...spec.containers];
-  const container = all.find((one) => one.name === name) ?? { name };
+  const container = all.find((candidate) => candidate.name === name) ?? { name };
   if (state?.terminated) return !shouldRestart(spec, container, state.terminated.exitCode);
   if (state?.waiting?.reason === RESTARTING_ALL) return false;
   const policy = container.restartPolicy ?? spec.restartPolicy;

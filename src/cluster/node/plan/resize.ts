@@ -51,7 +51,8 @@ export function withAllocation(pod: Pod, allocation: ResourceAllocation): Pod {
   const { spec } = pod;
   const granted = ({ name }: Container) => allocation.get(name) ?? {};
   const asked = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
-  if (!spec || asked.every((one) => jsonEqual(one.resources ?? {}, granted(one)))) return pod;
+  if (!spec || asked.every((container) => jsonEqual(container.resources ?? {}, granted(container))))
+    return pod;
   const grant = (container: Container) => ({ ...container, resources: granted(container) });
   const { initContainers } = spec;
   const containers = spec.containers.map(grant);

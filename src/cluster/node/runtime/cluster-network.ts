@@ -55,7 +55,7 @@ export function addressPlan(podNetwork = USUAL_POD_NETWORK): AddressPlan {
     podNetwork,
     gateway: gatewayOf(podNetwork),
     clusterNetworks,
-    isClusterAddress: (address) => clusterNetworks.some((one) => inNetwork(address, one)),
+    isClusterAddress: (address) => clusterNetworks.some((network) => inNetwork(address, network)),
     nodeAddress: (nodeIndex) => podAddress(nodeIndex, 1),
     isNodeAddress: (address) => address.startsWith(prefix) && address.endsWith('.1'),
     nodePodNetwork: (nodeIndex) => `${podAddress(nodeIndex, 0)}/24`,

@@ -31,7 +31,7 @@ export async function attachDevice(
   { readOnly }: { readOnly: boolean },
 ): Promise<string> {
   const present = await loopDevices(runner);
-  const found = present.find((one) => one.file === file && one.readOnly === readOnly);
+  const found = present.find((device) => device.file === file && device.readOnly === readOnly);
   if (found) return found.name;
   const options = ['--find', '--show', ...(readOnly ? ['--read-only'] : [])];
   const made = await runOrThrow(runner, ['losetup', ...options, file], failure(NO_DEVICE));
@@ -45,7 +45,7 @@ const NO_DEVICE = 'the volume has no loop device';
  * the new size. Throws OrdinalError.
  */
 export async function growDevices(runner: CommandRunner, file: string): Promise<void> {
-  for (const { name } of (await loopDevices(runner)).filter((one) => one.file === file)) {
+  for (const { name } of (await loopDevices(runner)).filter((device) => device.file === file)) {
     await runOrThrow(
       runner,
       ['losetup', '--set-capacity', name],
@@ -69,7 +69,7 @@ export async function detachDevices(runner: CommandRunner, path: string): Promis
       await runOrThrow(runner, ['losetup', '--detach', name], failure(`cannot detach ${name}`));
     } catch (error) {
       // A mount's loop device detaches automatically and may just have done so.
-      if ((await attached()).some((one) => one.name === name)) throw error;
+      if ((await attached()).some((device) => device.name === name)) throw error;
     }
   }
 }

@@ -28,7 +28,7 @@ test('the kubelet reads a starting pod from the API server only if it requested 
   await api.create(testPod('web-0', { volumes: [{ name: 'api', projected: { sources } }] }));
   await api.create(testPod('web-1'));
   for (const name of ['web-0', 'web-1']) {
-    await harness.untilPod(name, 'ready', (one) => isPodConditionTrue(one, 'Ready'));
+    await harness.untilPod(name, 'ready', (pod) => isPodConditionTrue(pod, 'Ready'));
   }
   const asked = harness.api.requests.filter(
     ({ method, path }) => method === 'GET' && path.includes('/pods/'),

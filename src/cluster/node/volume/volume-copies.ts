@@ -156,8 +156,8 @@ async function wordsOf({ from, to }: VolumeCopy): Promise<string[]> {
 
 /** Removes a copy that nobody has mounted. */
 export async function removeCopy(path: string): Promise<void> {
-  for (const one of [path, diskFile(path)]) {
-    await rm(one, { recursive: true, force: true });
-    await rm(`${one}.new`, { recursive: true, force: true });
+  for (const location of [path, diskFile(path)]) {
+    await rm(location, { recursive: true, force: true });
+    await rm(`${location}.new`, { recursive: true, force: true });
   }
 }

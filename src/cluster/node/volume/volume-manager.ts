@@ -184,7 +184,9 @@ async function filesOf(context: Context, volume: Volume): Promise<VolumeFiles | 
   if (projected === undefined) return undefined;
   const mode = projected.defaultMode ?? MODE_DEFAULT;
   const sources = projected.sources ?? [];
-  const lists = await Promise.all(sources.map((one) => projectedFiles(context, one, mode)));
+  const lists = await Promise.all(
+    sources.map((projection) => projectedFiles(context, projection, mode)),
+  );
   return new Map(lists.flatMap((files) => [...files]));
 }
 

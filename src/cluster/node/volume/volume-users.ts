@@ -14,7 +14,7 @@ export async function linkedVolumes(podsDirectory: string): Promise<LinkedVolume
   for (const podUid of await readdir(podsDirectory).catch(() => [])) {
     const directory = join(podsDirectory, podUid, 'volumes');
     const entries = await readdir(directory, { withFileTypes: true }).catch(() => []);
-    for (const entry of entries.filter((one) => one.isSymbolicLink())) {
+    for (const entry of entries.filter((candidate) => candidate.isSymbolicLink())) {
       found.push({ path: await readlink(join(directory, entry.name)), podUid });
     }
   }

@@ -147,7 +147,10 @@ function storedForms(
 ): Pick<CustomKind, 'fromStored' | 'toStored'> {
   const { spec } = definition;
   const schemas = new Map<string, Schema>(
-    spec.versions.map((one) => [`${spec.group}/${one.name}`, schemaOf(one)]),
+    spec.versions.map((definitionVersion) => [
+      `${spec.group}/${definitionVersion.name}`,
+      schemaOf(definitionVersion),
+    ]),
   );
   const own = `${spec.group}/${version.name}`;
   const storage = storageOf(definition, version);

@@ -173,8 +173,8 @@ function tooExpensive(expenses: readonly Expense[], path: FieldPath): readonly S
     .slice(0, EXPENSIVE_SHOWN);
   const message = 'contributed to estimated rule cost total exceeding cost limit';
   const causes: StatusCause[] = [];
-  for (const one of most)
-    causes.push(forbidden(one.path, `${message} for entire OpenAPIv3 schema`));
+  for (const expense of most)
+    causes.push(forbidden(expense.path, `${message} for entire OpenAPIv3 schema`));
   const what = 'x-kubernetes-validations estimated rule cost total for entire OpenAPIv3 schema';
   causes.push(forbidden(path, costMessage(what, total, SCHEMA_COST_MAX)));
   return causes;

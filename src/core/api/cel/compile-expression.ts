@@ -195,9 +195,9 @@ function declarationsOf(
   structs: StructTypes | undefined,
 ): Declarations {
   const declared = new Map<string, DeclaredType>();
-  for (const one of known.values()) {
-    if (!one.declared) continue;
-    for (const [name, struct] of structsIn(one.declared)) declared.set(name, struct);
+  for (const other of known.values()) {
+    if (!other.declared) continue;
+    for (const [name, struct] of structsIn(other.declared)) declared.set(name, struct);
   }
   return {
     functions,

@@ -156,7 +156,9 @@ const CHARACTER_MAX = 4;
 function textMax({ maxLength, enum: values = [] }: Schema): number {
   if (maxLength !== undefined) return Math.max(maxLength, 0) * CHARACTER_MAX;
   if (values.length === 0) return NAME_TYPE_SIZE_MAX;
-  return Math.max(...values.map((one) => (typeof one === 'string' ? Buffer.byteLength(one) : 0)));
+  return Math.max(
+    ...values.map((value) => (typeof value === 'string' ? Buffer.byteLength(value) : 0)),
+  );
 }
 
 function textType(schema: Schema): DeclaredType {
@@ -272,10 +274,10 @@ function structType(schema: Schema, { name, isRoot, isPlain = false }: Naming): 
 /** The declared structs in a type, by name. */
 export function structsIn(declared: DeclaredType): ReadonlyMap<string, DeclaredType> {
   const found = new Map<string, DeclaredType>();
-  const visit = (one: DeclaredType) => {
-    if (one.fields) found.set(one.type.name, one);
-    for (const field of one.fields?.values() ?? []) visit(field.declared);
-    if (one.element) visit(one.element);
+  const visit = (type: DeclaredType) => {
+    if (type.fields) found.set(type.type.name, type);
+    for (const field of type.fields?.values() ?? []) visit(field.declared);
+    if (type.element) visit(type.element);
   };
   visit(declared);
   return found;

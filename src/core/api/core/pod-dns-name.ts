@@ -8,7 +8,8 @@ import { nameOf, namespaceOf } from '../meta/object.ts';
  */
 export function podDnsName(pod: Pod, services: readonly Service[] | undefined): string | undefined {
   const { hostname, subdomain } = pod.spec ?? {};
-  const isOwn = (one: Service) => nameOf(one) === subdomain && one.spec?.clusterIP === 'None';
+  const isOwn = (service: Service) =>
+    nameOf(service) === subdomain && service.spec?.clusterIP === 'None';
   if (!hostname || !subdomain || services?.some(isOwn) === false) return undefined;
   return `${hostname}.${subdomain}.${namespaceOf(pod)}.svc`;
 }

@@ -19,7 +19,7 @@ test.each([
 test('an IPv4 address converts to a number and back, and inNetwork() matches it against a CIDR', () => {
   expect(ipv4Text(ipv4Number('255.1.2.3')!)).toBe('255.1.2.3');
   const candidates = ['10.95.255.255', '10.96.0.0', '10.111.255.255', '10.112.0.0', '::1', 'x'];
-  expect(candidates.filter((one) => inNetwork(one, '10.96.0.0/12'))).toEqual([
+  expect(candidates.filter((candidate) => inNetwork(candidate, '10.96.0.0/12'))).toEqual([
     '10.96.0.0',
     '10.111.255.255',
   ]);

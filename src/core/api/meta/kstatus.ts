@@ -23,8 +23,10 @@ export function withKstatus<C extends Explained>(
     found.status === 'True' ? undefined : options.isStalled ? 'Stalled' : 'Reconciling';
   // The default Pending condition has no real timestamp. Treat its status as Unknown, so that
   // replacing it counts as a transition and sets the time.
-  const timed = conditions.map((one) =>
-    one.type === 'Reconciling' && one.reason === PENDING ? { ...one, status: 'Unknown' } : one,
+  const timed = conditions.map((condition) =>
+    condition.type === 'Reconciling' && condition.reason === PENDING
+      ? { ...condition, status: 'Unknown' }
+      : condition,
   );
   return ['Reconciling', 'Stalled'].reduce<readonly C[]>((list, type) => {
     const state = type === active ? { status: 'True' } : { status: 'False', message: '' };

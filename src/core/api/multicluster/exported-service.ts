@@ -57,7 +57,8 @@ const isText = (value: unknown) => typeof value === 'string';
 const isLabel = (value: unknown) => isText(value) && validateDns1123Label(value).length === 0;
 
 function isSlice(value: unknown): boolean {
-  const isEndpoint = (one: unknown) => isJsonObject(one) && isListOf(one['addresses'], isText);
+  const isEndpoint = (endpoint: unknown) =>
+    isJsonObject(endpoint) && isListOf(endpoint['addresses'], isText);
   return (
     isJsonObject(value) &&
     isText(value['name']) &&

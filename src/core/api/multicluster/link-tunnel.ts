@@ -50,11 +50,11 @@ export function parseTunnel(text: string): LinkTunnel | undefined {
   const value = parseObject(text);
   if (!value) return undefined;
   const { ca, certificate, key, peerName, number, listen, dial } = value;
-  const isAddress = (one: unknown) =>
-    one === undefined ||
-    (isJsonObject(one) && typeof one['host'] === 'string' && isPort(one['port']));
+  const isAddress = (address: unknown) =>
+    address === undefined ||
+    (isJsonObject(address) && typeof address['host'] === 'string' && isPort(address['port']));
   const isWhole =
-    [ca, certificate, key, peerName].every((one) => typeof one === 'string') &&
+    [ca, certificate, key, peerName].every((field) => typeof field === 'string') &&
     isBetween(number, 1, LINK_NUMBER_MAX) &&
     [listen, dial].every(isAddress);
   return isWhole ? (value as unknown as LinkTunnel) : undefined;

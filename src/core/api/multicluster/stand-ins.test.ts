@@ -18,7 +18,9 @@ test("a linked cluster's pod network gets NAT addresses only if it overlaps the 
 
 test('translateAddress() translates only valid addresses inside the source network', () => {
   const addresses = ['10.24.1.7', '10.244.1.7', '10.24.1', '10.24.1.7.1', '10.24.1.x'];
-  const carried = addresses.map((one) => translateAddress(one, '10.24.0.0/16', '242.3.0.0/16'));
+  const carried = addresses.map((address) =>
+    translateAddress(address, '10.24.0.0/16', '242.3.0.0/16'),
+  );
   expect(carried).toEqual(['242.3.1.7', undefined, undefined, undefined, undefined]);
 });
 

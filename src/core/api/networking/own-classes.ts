@@ -45,8 +45,8 @@ export function classOf(
   classes: readonly IngressClass[],
 ): IngressClass | undefined {
   const wanted = wantedClass(ingress);
-  return classes.find((one) =>
-    wanted === undefined ? isDefaultClass(one) : nameOf(one) === wanted,
+  return classes.find((ingressClass) =>
+    wanted === undefined ? isDefaultClass(ingressClass) : nameOf(ingressClass) === wanted,
   );
 }
 

@@ -42,7 +42,7 @@ function storageOf(set: AnySet, ordinal: number) {
   const templates = claims.map(nameOf);
   const isClaim = (name: string) => templates.includes(name);
   const volumeOf = (name: string) =>
-    isClaim(name) ? undefined : spec?.volumes?.find((one) => one.name === name);
+    isClaim(name) ? undefined : spec?.volumes?.find((volume) => volume.name === name);
   const hasSource = (name: string) => {
     const template =
       claims.find((claim) => nameOf(claim) === name) ??
@@ -88,15 +88,15 @@ function successorsOf(
   const added = next.mounts
     .filter(
       (mount) =>
-        !old.mounts.some((one) => isSame(one, mount)) || (mount.name === from && !isKept(from)),
+        !old.mounts.some((other) => isSame(other, mount)) || (mount.name === from && !isKept(from)),
     )
     .filter(({ name }) => !(isKept(from) && next.isConfiguration(name)));
   const lost = old.mounts.filter(
     (mount) =>
-      mount.name === from && !(isKept(from) && next.mounts.some((one) => isSame(one, mount))),
+      mount.name === from && !(isKept(from) && next.mounts.some((other) => isSame(other, mount))),
   );
   const inPlaceOf = ({ path }: Mount) =>
-    added.filter((one) => one.name === from || asFolder(path).startsWith(asFolder(one.path)));
+    added.filter((mount) => mount.name === from || asFolder(path).startsWith(asFolder(mount.path)));
   if (lost.some((mount) => inPlaceOf(mount).length > 0)) {
     return lost.flatMap((mount) => {
       const empty = inPlaceOf(mount).find(({ name }) => lacksData(name));
@@ -113,7 +113,9 @@ function successorsOf(
 
 /** Names the field, the way that keeps the data, and the annotation that accepts the loss. */
 export function emptiedMessage(volumes: readonly EmptiedVolume[]): string {
-  const distinct = [...new Map(volumes.toReversed().map((one) => [one.from, one])).values()];
+  const distinct = [
+    ...new Map(volumes.toReversed().map((volume) => [volume.from, volume])).values(),
+  ];
   const names = distinct.map(({ from }) => from).toSorted();
   const pairs = [...new Set(volumes.map(({ from, to }) => `${from}:${to}`))].toSorted();
   const changes = distinct.map(({ from, path, to, isClaim }) => {

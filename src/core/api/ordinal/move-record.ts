@@ -132,7 +132,7 @@ export function membersOnSide(record: MoveRecord, side: MoveSide): number[] {
 export function runningOnSide(record: MoveRecord, side: MoveSide): number[] {
   const isStopped = (ordinal: number) => record.stopped?.ordinals.includes(ordinal);
   return membersOnSide(record, side).filter(
-    (one) => !isOfflineMember(record, one) && !isStopped(one),
+    (member) => !isOfflineMember(record, member) && !isStopped(member),
   );
 }
 

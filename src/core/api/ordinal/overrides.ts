@@ -49,7 +49,9 @@ export function memberClaims(
   ordinal: number,
 ): readonly Embedded<PersistentVolumeClaim>[] {
   const templates = set.spec?.volumeClaimTemplates ?? [];
-  const patches = overridesOf(set, ordinal).flatMap((one) => one.volumeClaimTemplates ?? []);
+  const patches = overridesOf(set, ordinal).flatMap(
+    (override) => override.volumeClaimTemplates ?? [],
+  );
   if (patches.length === 0) return templates;
   return templates.map((template) =>
     patches

@@ -22,7 +22,7 @@ export function setWithRunningSpec(
   const record = set.status?.accepted;
   if (!record || heldRevisionOf(set) === undefined) return set;
   const { template, stopped, persistentVolumeClaimRetentionPolicy } = set.spec ?? {};
-  const revision = revisions.find((one) => nameOf(one) === record.revision);
+  const revision = revisions.find((candidate) => nameOf(candidate) === record.revision);
   const earlier = revision ? recordedSpec(record, revision) : { ...record.spec, template };
   const atOnce = reportedStall(set) ? {} : { stopped, persistentVolumeClaimRetentionPolicy };
   return { ...set, spec: { ...earlier, ...atOnce } as AnySetSpec };

@@ -18,7 +18,9 @@ export function limitFaults({ spec }: AnySet): string[] {
     `${path}: Invalid value: ${JSON.stringify(value)}: must be at most ${MEMBERS_MAX} members`;
   const ofClusters = clusters.flatMap((cluster) => String(cluster.ordinals ?? '').split(','));
   // Count an override without ordinals as one range, because it costs as much to process.
-  const ofOverrides = overrides.flatMap((one) => (one.ordinals.length > 0 ? one.ordinals : ['']));
+  const ofOverrides = overrides.flatMap((override) =>
+    override.ordinals.length > 0 ? override.ordinals : [''],
+  );
   return [
     ...(replicas > MEMBERS_MAX ? [tooMany('spec.replicas', replicas)] : []),
     ...(extra > MEMBERS_MAX ? [tooMany('spec.updateStrategy.rollingUpdate.maxSurge', surge)] : []),

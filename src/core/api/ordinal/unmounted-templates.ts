@@ -9,8 +9,11 @@ export function unmountedClaimTemplates({ spec }: AnySet): string[] {
   );
   const templates = [spec?.template, ...patches];
   const mounted = templates
-    .flatMap((one) => [...(one?.spec?.initContainers ?? []), ...(one?.spec?.containers ?? [])])
-    .flatMap((one) => [...(one.volumeMounts ?? []), ...(one.volumeDevices ?? [])])
+    .flatMap((template) => [
+      ...(template?.spec?.initContainers ?? []),
+      ...(template?.spec?.containers ?? []),
+    ])
+    .flatMap((container) => [...(container.volumeMounts ?? []), ...(container.volumeDevices ?? [])])
     .map(({ name }) => name);
   return (spec?.volumeClaimTemplates ?? []).map(nameOf).filter((name) => !mounted.includes(name));
 }

@@ -40,5 +40,5 @@ export function hasDriver(storageClass: StorageClass, storage: ProvisioningFacts
     provisioner,
     ...(LOCAL_PROVISIONER_ALIASES.includes(provisioner) ? [LOCAL_PROVISIONER] : []),
   ];
-  return !isCsi && classes.some((one) => names.includes(one.provisioner));
+  return !isCsi && classes.some((candidate) => names.includes(candidate.provisioner));
 }

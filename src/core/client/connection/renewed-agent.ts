@@ -48,8 +48,8 @@ export function renewableAgent(
       return await replace(next);
     },
     async destroy() {
-      const made = await Promise.all([...agents].map((one) => one.catch(() => undefined)));
-      await Promise.all(made.map(async (one) => await one?.destroy()));
+      const made = await Promise.all([...agents].map((promise) => promise.catch(() => undefined)));
+      await Promise.all(made.map(async (dispatcher) => await dispatcher?.destroy()));
     },
   };
 }

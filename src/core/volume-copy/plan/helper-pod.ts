@@ -111,7 +111,7 @@ function isReadOnlyForDriver(
   member: MemberBlueprint,
 ): boolean {
   const { volumes = [] } = member.pod?.spec ?? member.template.spec ?? {};
-  const own = volumes.find((one) => one.persistentVolumeClaim?.claimName === claim);
+  const own = volumes.find((volume) => volume.persistentVolumeClaim?.claimName === claim);
   return !!readOnly && !!(isRaw || own?.persistentVolumeClaim?.readOnly);
 }
 

@@ -47,7 +47,9 @@ export function userOf(member: MemberBlueprint): UserIds {
   const name = dataContainerOf(member)?.name;
   const spec = member.pod?.spec ?? member.template.spec;
   const own = spec?.containers.find((container) => container.name === name)?.securityContext;
-  const status = member.pod?.status?.containerStatuses?.find((one) => one.name === name);
+  const status = member.pod?.status?.containerStatuses?.find(
+    (containerStatus) => containerStatus.name === name,
+  );
   return {
     uid: own?.runAsUser ?? spec?.securityContext?.runAsUser ?? status?.user?.linux?.uid,
     gid: own?.runAsGroup ?? spec?.securityContext?.runAsGroup ?? status?.user?.linux?.gid,

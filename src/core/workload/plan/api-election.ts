@@ -26,5 +26,7 @@ export function findLeaderElectionRole(set: AnySet, objects: readonly Kubernetes
       subjects?.some(({ kind, name }) => kind === 'ServiceAccount' && name === account),
     )
     .flatMap(({ roleRef }) => (roleRef?.kind === 'Role' ? roleRef.name : []));
-  return objects.find((one) => bound.includes(nameOf(one)) && allowsLeaderElection(one, set));
+  return objects.find(
+    (object) => bound.includes(nameOf(object)) && allowsLeaderElection(object, set),
+  );
 }

@@ -30,7 +30,7 @@ export async function admitObject(
   refuse(`the definition of ${kind.kind}`, definitionRules.validate(definition, CONTEXT).map(text));
   const { apiVersion = groupVersion(kind) } = given as Partial<KubernetesObject>;
   const served = customResourcesOf({ ...definition, status: undefined }, compileSchemaRules);
-  const { custom } = served.find((one) => groupVersion(one) === apiVersion) ?? {};
+  const { custom } = served.find((resource) => groupVersion(resource) === apiVersion) ?? {};
   if (!custom) throw new OrdinalError('ORD_INVALID', `${kind.kind} has no version ${apiVersion}`);
   const decoded = (object: object) => {
     const { metadata, ...rest } = JSON.parse(JSON.stringify(object)) as JsonObject;

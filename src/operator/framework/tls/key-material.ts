@@ -32,8 +32,8 @@ function parse(text: string): X509Certificate[] {
 }
 
 const endOf = ({ validTo }: X509Certificate) => Date.parse(validTo);
-const isSelfSigned = (one: X509Certificate) =>
-  one.subject === one.issuer && one.verify(one.publicKey);
+const isSelfSigned = (certificate: X509Certificate) =>
+  certificate.subject === certificate.issuer && certificate.verify(certificate.publicKey);
 
 /** Returns the chain from the certificate to a root in `ca`, or an empty list if there is none. */
 function chainOf({ ca, certificate }: Omit<KeyMaterial, 'key'>): X509Certificate[] {
@@ -45,7 +45,8 @@ function chainOf({ ca, certificate }: Omit<KeyMaterial, 'key'>): X509Certificate
   for (const last of chain) {
     if (isSelfSigned(last)) return trusted.some(({ raw }) => raw.equals(last.raw)) ? chain : [];
     const issuer = [...trusted, ...intermediates].find(
-      (one) => one.ca && last.checkIssued(one) && last.verify(one.publicKey),
+      (candidate) =>
+        candidate.ca && last.checkIssued(candidate) && last.verify(candidate.publicKey),
     );
     if (issuer && chain.length < CHAIN_LENGTH_MAX) chain.push(issuer);
   }

@@ -32,14 +32,18 @@ export function renewCertificates(
   known: readonly KeyedCertificate[],
   { host, nowMs }: { host: string; nowMs: number },
 ): Certificates {
-  const leftMs = (one: KeyedCertificate) => endMsOf(one, host) - nowMs;
-  const good = known.filter((one) => leftMs(one) > 0);
-  const newest = good.findLast((one) => leftMs(one) > SUCCEEDED_MS) ?? issue(host, nowMs);
+  const leftMs = (certificate: KeyedCertificate) => endMsOf(certificate, host) - nowMs;
+  const good = known.filter((certificate) => leftMs(certificate) > 0);
+  const newest =
+    good.findLast((certificate) => leftMs(certificate) > SUCCEEDED_MS) ?? issue(host, nowMs);
   const all = good.includes(newest) ? good : [...good, newest];
   // A successor that was only just created, as after a long downtime, is not trusted yet. So keep
   // serving the old certificate for another day.
   const isKnown = leftMs(newest) < LIFE_MS - DAY_MS;
-  return { all, shown: all.find((one) => !isKnown || leftMs(one) > RETIRED_MS) ?? newest };
+  return {
+    all,
+    shown: all.find((certificate) => !isKnown || leftMs(certificate) > RETIRED_MS) ?? newest,
+  };
 }
 
 /** The expiry time, or 0 for a certificate that is damaged or is for another host. */

@@ -94,8 +94,10 @@ function ownRevisions(set: AnySet, { caches }: AcceptContext) {
   const selector = parsedSelector(set.spec?.selector);
   const own = caches
     .revisions(set)
-    .filter((one) =>
-      selector ? isRevisionOfSet(set, selector, one) : controllerOf(one)?.uid === uidOf(set),
+    .filter((revision) =>
+      selector
+        ? isRevisionOfSet(set, selector, revision)
+        : controllerOf(revision)?.uid === uidOf(set),
     );
   return sortRevisions(own);
 }

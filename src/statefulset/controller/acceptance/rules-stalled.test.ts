@@ -25,7 +25,7 @@ const edit = (spec: Partial<AnySetSpec>) =>
   kit.change((set) => void Object.assign(set.spec!, spec));
 const mainOf = (name: string) => kit.pod(name).spec!.containers[0]!;
 const claimsOf = (name: string) =>
-  kit.pod(name).spec?.volumes?.flatMap((one) => one.persistentVolumeClaim?.claimName ?? []);
+  kit.pod(name).spec?.volumes?.flatMap((volume) => volume.persistentVolumeClaim?.claimName ?? []);
 
 /** `mounts` maps the names of volumes to their paths. */
 function templateWith(mounts: Record<string, string>, container: object = {}, pod: object = {}) {

@@ -39,7 +39,9 @@ export async function setFinalizer(
   const set = storedSet(observation);
   const { finalizers: before = [] } = set.metadata;
   if (before.includes(FINALIZER) === isWanted) return false;
-  const finalizers = isWanted ? [...before, FINALIZER] : before.filter((one) => one !== FINALIZER);
+  const finalizers = isWanted
+    ? [...before, FINALIZER]
+    : before.filter((finalizer) => finalizer !== FINALIZER);
   const metadata = { ...set.metadata, finalizers };
   await engine.client.resource(ordinalSets).update({ ...set, metadata });
   return true;
@@ -141,7 +143,9 @@ async function deleteCopy(
 export async function deleteCopies(sync: DividedSync, division: ClusterAssignment): Promise<void> {
   const { observation } = sync;
   const { self, set, seen } = observation;
-  const known = division.clusters.map(({ context }) => context).filter((one) => one !== self);
+  const known = division.clusters
+    .map(({ context }) => context)
+    .filter((context) => context !== self);
   const left = known.filter((context) => {
     const copy = seen.get(context)?.set;
     return copy !== undefined && isDividedSet(copy);

@@ -88,12 +88,13 @@ async function copyRevisions(client: Client, copy: AnySet, wanted: readonly Cont
     metadata: { name, labels },
     ...revision
   } of wanted) {
-    if (items.some((one) => nameOf(one) === name)) continue;
+    if (items.some((item) => nameOf(item) === name)) continue;
     const ownerReferences = [controllerReference(copy)];
     await api.create({ ...revision, metadata: { namespace, name, labels, ownerReferences } });
   }
   for (const old of items) {
-    if (!isControlledBy(old, copy) || wanted.some((one) => nameOf(one) === nameOf(old))) continue;
+    if (!isControlledBy(old, copy) || wanted.some((revision) => nameOf(revision) === nameOf(old)))
+      continue;
     await api.delete({ namespace, name: nameOf(old) }).catch(ignoring(isNotFound));
   }
 }

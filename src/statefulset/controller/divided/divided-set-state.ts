@@ -93,7 +93,7 @@ export class DividedSetState {
     const beside = { ...engine, client: this.members, runInPod: this.runInPod };
     const onMarked = (_set: AnySet, pod: Pod) => void this.justMarked.add(uidOf(pod));
     this.#hooks = new HookRunner({ ...beside, onMarked });
-    const get = ({ name }: { name: string }) => this.claims.find((one) => nameOf(one) === name);
+    const get = ({ name }: { name: string }) => this.claims.find((claim) => nameOf(claim) === name);
     this.volumes = new VolumeWatcher({ ...beside, claims: { get }, onGrown: () => {} });
   }
 

@@ -136,7 +136,8 @@ async function look(
   if (!own.set || uidOf(own.set) !== memory.uid || !isDividedSet(own.set)) return undefined;
   const set = kind.read(own.set);
   const asked = new Set([self, ...others]);
-  if (!contextsOf(set, set.status?.division).every((one) => asked.has(one))) return undefined;
+  if (!contextsOf(set, set.status?.division).every((context) => asked.has(context)))
+    return undefined;
   const seen = new Map<string, ObjectsInCluster>([[self, own]]);
   const silent = new Map<string, UnreachableCluster>();
   for (const [at, answer] of answers.entries()) {

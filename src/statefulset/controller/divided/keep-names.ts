@@ -99,11 +99,11 @@ async function writeSlices(
     service ? slicesFor(observation, { context, division, service, existing }) : [],
   );
   for (const old of existing.filter(
-    (one) => !wanted.some((slice) => nameOf(slice) === nameOf(one)),
+    (candidate) => !wanted.some((slice) => nameOf(slice) === nameOf(candidate)),
   ))
     await api.delete(namespacedName(old)).catch(ignoring(isNotFound));
   for (const slice of wanted) {
-    const old = existing.find((one) => nameOf(one) === nameOf(slice));
+    const old = existing.find((other) => nameOf(other) === nameOf(slice));
     if (!old) await api.create(slice);
     else if (!jsonEqual(contentOf(old), contentOf(slice)))
       await api.update({ ...slice, metadata: { ...old.metadata, ...slice.metadata } });

@@ -55,8 +55,8 @@ export async function reportStatus(
   const decides = (status.division?.home ?? self) === self;
   const events = createSetEvents(engine.recorder, set);
   if (decides) for (const failure of newFailures(set, status)) events.failed(failure);
-  const [before, now] = [set.status, status].map((one) =>
-    findCondition(one?.conditions, CLUSTERS_READY),
+  const [before, now] = [set.status, status].map((setStatus) =>
+    findCondition(setStatus?.conditions, CLUSTERS_READY),
   );
   const { reason = '', message = '' } = now ?? {};
   if (reason === before?.reason || reason === 'NoHome') return;

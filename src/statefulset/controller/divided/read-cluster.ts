@@ -25,7 +25,7 @@ export async function readCluster(client: Client, key: string): Promise<ObjectsI
   const parentOf = (object: Pick<AnySet, 'metadata'>) => parsePodName(nameOf(object)).parent;
   return {
     set,
-    budget: budgets.find((one) => nameOf(one) === name),
+    budget: budgets.find((budget) => nameOf(budget) === name),
     budgets,
     pods: podList.items.filter((pod) => parentOf(pod) === name),
     claims: claimList.items.filter((claim) => parentOf(claim).endsWith(`-${name}`)),

@@ -124,7 +124,7 @@ async function prepareCluster(
     const owner = { ...observation.set, metadata: copy.metadata };
     const events = createSetEvents(engine.recorder, observation.set);
     // The leader may still have the PDB from before the set was divided.
-    const ofLeader = budgets?.find((one) => nameOf(one) === leaderBudgetName(copy));
+    const ofLeader = budgets?.find((candidate) => nameOf(candidate) === leaderBudgetName(copy));
     const tools = { client, pods: members, ofMembers: budget, ofLeader, events, onWritten() {} };
     const minAvailable = decided.floors.get(context);
     const error = await keepBudgets(

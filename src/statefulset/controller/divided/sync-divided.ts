@@ -135,7 +135,7 @@ async function divide(sync: DividedSync, division: ClusterAssignment): Promise<v
   const { set } = observation;
   const before = set.status?.division;
   const moved = before ? movedOrdinals(before, division) : [];
-  const stays = (ordinal: number) => !moved.some((one) => one.ordinal === ordinal);
+  const stays = (ordinal: number) => !moved.some((move) => move.ordinal === ordinal);
   const members = formatOrdinals(ordinalsIn(parseOrdinals(set.status?.members)).filter(stays));
   const status = { replicas: 0, ...withoutRefusal(sync), members: members || undefined, division };
   await reportStatus(sync, status);
@@ -216,8 +216,8 @@ async function follow(sync: DividedSync, division: ClusterAssignment): Promise<v
   const status = { replicas: 0, ...told, ...acceptedByOther(told), observedGeneration, division };
   const judged = withOutsideChange(status, observation, division);
   await reportStatus(sync, judged, new Map(lacks));
-  const [before, now] = [set.status, judged].map((one) =>
-    findCondition(one?.conditions, 'Progressing'),
+  const [before, now] = [set.status, judged].map((setStatus) =>
+    findCondition(setStatus?.conditions, 'Progressing'),
   );
   const { reason, message = '' } = now ?? {};
   if (reason === CHANGED_OUTSIDE_HOME && before?.reason !== reason)

@@ -76,8 +76,8 @@ function fitted(pod: Pod, limits: NamespaceLimits): Pod {
   if (!guard || !pod.spec || !needsLimits) return pod;
   const options = { ...GUARD_LIMITS, requests: guard.resources?.requests, count: 1 };
   const resources = helperResources(limits, options);
-  const initContainers = pod.spec.initContainers?.map((one) =>
-    one === guard ? { ...guard, resources } : one,
+  const initContainers = pod.spec.initContainers?.map((container) =>
+    container === guard ? { ...guard, resources } : container,
   );
   return { ...pod, spec: { ...pod.spec, initContainers } };
 }

@@ -159,7 +159,7 @@ describe('OS-329: the leader of a set on several nodes', () => {
   const budgets = () =>
     kit.api
       .list(podDisruptionBudgets, namespace)
-      .filter((one) => !isTerminating(one))
+      .filter((budget) => !isTerminating(budget))
       .map((budget) => {
         const selector = selectorFromObject(budget.spec?.selector);
         const chosen = kit.api

@@ -117,7 +117,9 @@ export function hasExpectedVolumes(set: AnySet, pod: Pod, ordinal: number): bool
     ...templatesOf(set).map(nameOf),
     ...(set.spec?.template.spec?.volumes ?? []).map(({ name }) => name),
   ]);
-  return (pod.spec?.volumes ?? []).every((one) => known.has(one.name) || !isOfTemplate(one));
+  return (pod.spec?.volumes ?? []).every(
+    (volume) => known.has(volume.name) || !isOfTemplate(volume),
+  );
 }
 
 /** Name of the claim that a pod mounts for a template, if it mounts one. */

@@ -53,7 +53,9 @@ export function plannedSet(
 ): AnySet | undefined {
   if (!stall) return set;
   const accepted = lastAcceptedSpec(set, {
-    revisions: sortRevisions((facts.revisions ?? []).filter((one) => isControlledBy(one, set))),
+    revisions: sortRevisions(
+      (facts.revisions ?? []).filter((revision) => isControlledBy(revision, set)),
+    ),
     pods: memberPodsOf(set, facts.pods),
     claim: (name) => facts.claims?.find((claim) => nameOf(claim) === name),
     read: withSetDefaults,

@@ -80,12 +80,12 @@ export async function rewriteRevisions(set: AnySet, client: Client) {
   };
   const found = await list();
   const skipped: string[] = [];
-  for (const revision of found.filter((one) => !isCopy(one))) {
+  for (const revision of found.filter((candidate) => !isCopy(candidate))) {
     if (!(await isRefused(api, revision))) continue;
     if (!(await replaceByCopy(api, set, revision))) skipped.push(uidOf(revision));
   }
   for (const copy of (await list()).filter(isCopy)) await restoreFrom(api, set, copy);
-  return { revisions: (await list()).filter((one) => !isCopy(one)), skipped };
+  return { revisions: (await list()).filter((revision) => !isCopy(revision)), skipped };
 }
 
 /**

@@ -168,7 +168,9 @@ describe('OS-330: the message of Progressing', () => {
 
 describe('OS-331: the record of a failed rollout', () => {
   const failures = () =>
-    kit.api.list(controllerRevisions, namespace).flatMap((one) => recordedFailure(one) ?? []);
+    kit.api
+      .list(controllerRevisions, namespace)
+      .flatMap((revision) => recordedFailure(revision) ?? []);
 
   it('stays on the revision until a rollout of that revision completes', async () => {
     await kit.create({ replicas: 1, hooks: { verify: { command: ['check'] } }, ...undo });

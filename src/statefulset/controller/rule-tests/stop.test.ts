@@ -43,7 +43,7 @@ describe('a stopped OrdinalSet', () => {
     kit
       .podNames()
       .toSorted()
-      .map((one) => kit.pod(one).spec?.containers[0]?.image);
+      .map((name) => kit.pod(name).spec?.containers[0]?.image);
   const owners = () =>
     kit.api
       .list(persistentVolumeClaims, namespace)
@@ -155,7 +155,7 @@ describe('a stopped OrdinalSet', () => {
     kit.clock.advance(ms);
     await edit({ stopped: true });
     const revisions = kit.api.list(controllerRevisions, namespace);
-    expect(revisions.flatMap((one) => recordedFailure(one) ?? [])).toEqual(marks);
+    expect(revisions.flatMap((revision) => recordedFailure(revision) ?? [])).toEqual(marks);
   });
 
   it('OS-210: lets a correction reach a set that was unhealthy before the stop', async () => {

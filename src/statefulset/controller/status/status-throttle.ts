@@ -88,8 +88,10 @@ export class StatusThrottle {
 function withStoredProgress({ status: stored }: AnySet, status: AnySetStatus): AnySetStatus {
   const before = findCondition(stored?.conditions, 'Progressing');
   if (before?.reason !== 'Updating') return status;
-  const conditions = status.conditions?.map((one) =>
-    one.type === 'Progressing' ? { ...one, lastUpdateTime: before.lastUpdateTime } : one,
+  const conditions = status.conditions?.map((condition) =>
+    condition.type === 'Progressing'
+      ? { ...condition, lastUpdateTime: before.lastUpdateTime }
+      : condition,
   );
   return { ...status, conditions, updatedAvailableReplicas: stored?.updatedAvailableReplicas };
 }

@@ -26,9 +26,9 @@ export class LostVolumes {
     let listing: Promise<{ items: readonly Node[] }> | undefined;
     const listNodes = () => (listing ??= listAll(client.resource(nodes), {}));
     for (const pod of podsToCheckForLoss({ set, pods })) {
-      for (const one of claimNames(set, ordinalOf(pod)).flatMap((name) => claim(name) ?? [])) {
-        const isGone = await isLost(one, { client, listNodes }).catch(() => false);
-        if (isGone) lost.set(uidOf(one), known?.get(uidOf(one)) ?? monotonicMs(clock));
+      for (const other of claimNames(set, ordinalOf(pod)).flatMap((name) => claim(name) ?? [])) {
+        const isGone = await isLost(other, { client, listNodes }).catch(() => false);
+        if (isGone) lost.set(uidOf(other), known?.get(uidOf(other)) ?? monotonicMs(clock));
       }
     }
     if (lost.size > 0) this.#sinceMs.set(keyOf(set), lost);

@@ -121,7 +121,7 @@ export async function runHelper(
   if (isTerminating(pod)) return { state: 'starting' };
   const isOfThisStep =
     pod.metadata.ownerReferences?.some(({ uid }) => uid === uidOf(next)) &&
-    pod.spec?.containers.some((one) => one.name === container.name);
+    pod.spec?.containers.some((other) => other.name === container.name);
   const progress = isOfThisStep
     ? progressOf(pod, container.name)
     : ({ state: 'starting' } as const);

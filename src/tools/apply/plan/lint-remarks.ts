@@ -71,14 +71,14 @@ export function lintRemarks(
     isOfScaleDown === true ||
     (rule === 'data-not-on-pvc' &&
       forecasts.some(
-        (one) =>
-          one.object.toLowerCase() === kindAndNameOf(object) &&
-          one.losses?.some((loss) => loss.endsWith(DATA_NOT_ON_PVC_TAG)),
+        (forecast) =>
+          forecast.object.toLowerCase() === kindAndNameOf(object) &&
+          forecast.losses?.some((loss) => loss.endsWith(DATA_NOT_ON_PVC_TAG)),
       ));
-  const own = result.findings.filter((one) => !isForecast(one));
+  const own = result.findings.filter((finding) => !isForecast(finding));
   const findings = withoutSecrets(own, result.change);
   return {
     losses: findings.filter(isLoss).map(remarkOf),
-    warnings: findings.filter((one) => !isLoss(one) && isWarning(one)).map(remarkOf),
+    warnings: findings.filter((finding) => !isLoss(finding) && isWarning(finding)).map(remarkOf),
   };
 }

@@ -43,7 +43,7 @@ function isFailure({ reason, message }: Reason<string>): boolean {
 
 export function judgeRolloutProgress(answers: readonly Answer[], before: Troubles, nowMs: number) {
   const waiting = answers
-    .flatMap((one) => [one, ...one.members])
+    .flatMap((answer) => [answer, ...answer.members])
     .filter(({ waits }) => waits.length > 0);
   const troubles = new Map<string, Trouble>();
   /** The lasting waits that the user should know of, such as `Pod/web-1 NoNodeFits`. */

@@ -27,7 +27,7 @@ export function hasFilesOnOtherClaim({ claim, pods }: Volume): boolean {
       .filter(hasDatabaseFiles)
       .flatMap(
         ({ name }) =>
-          volumes.find((one) => one.name === name)?.persistentVolumeClaim?.claimName ?? [],
+          volumes.find((volume) => volume.name === name)?.persistentVolumeClaim?.claimName ?? [],
       );
     return claims.includes(nameOf(claim)) ? claims : [];
   });

@@ -34,9 +34,11 @@ function serversOn({ claim, pods, workloads, set }: Volume): Container[] {
     const { volumes = [], containers, restartPolicy = 'Always' } = podSpecOf(user);
     const isClaim = (volume: string) =>
       (user === set && name.startsWith(`${volume}-${nameOf(set)}-`)) ||
-      volumes.some((one) => one.name === volume && one.persistentVolumeClaim?.claimName === name);
+      volumes.some(
+        (other) => other.name === volume && other.persistentVolumeClaim?.claimName === name,
+      );
     return restartPolicy === 'Always'
-      ? containers.filter(({ volumeMounts }) => volumeMounts?.some((one) => isClaim(one.name)))
+      ? containers.filter(({ volumeMounts }) => volumeMounts?.some((mount) => isClaim(mount.name)))
       : [];
   });
 }
@@ -93,7 +95,9 @@ export interface VolumeContent {
 
 export function volumeContentFinder(volumes: readonly Volume[]): (volume: Volume) => VolumeContent {
   const running = new Map<string, number>();
-  for (const volume of volumes.filter((one) => isUsed(one) && !isOperatorRepository(one.claim))) {
+  for (const volume of volumes.filter(
+    (candidate) => isUsed(candidate) && !isOperatorRepository(candidate.claim),
+  )) {
     running.set(serverKeyOf(volume), (running.get(serverKeyOf(volume)) ?? 0) + 1);
   }
   return (volume) => {

@@ -73,7 +73,7 @@ function operatedPodsOf(inventory: Inventory): Pod[] {
     if (kind === undefined || USUAL_CONTROLLERS.test(kind) || !isActive(pod)) continue;
     const { containers = [], volumes = [], restartPolicy = 'Always' } = pod.spec ?? {};
     const isServer = restartPolicy === 'Always' && containers.some(databaseOf);
-    if (!isServer || volumes.some((one) => one.persistentVolumeClaim)) continue;
+    if (!isServer || volumes.some((volume) => volume.persistentVolumeClaim)) continue;
     const key = `${kind}/${namespaceOf(pod)}/${name}`;
     if (!byController.has(key)) byController.set(key, pod);
   }
@@ -109,11 +109,11 @@ export function inlineVolumesOf(facts: {
   readonly stores: readonly AuditedDatabase[];
 }): InlineVolume[] {
   const ofStores = facts.stores.flatMap(({ database, workload, offPvc, dump }) =>
-    offPvc.map((one) => ({
-      ...one,
+    offPvc.map((directory) => ({
+      ...directory,
       workload,
       dump,
-      use: `${database.name} keeps its ${one.content}`,
+      use: `${database.name} keeps its ${directory.content}`,
     })),
   );
   const workloads = [...applicationOf(facts.manifests).workloads.values()];
@@ -135,7 +135,9 @@ export function inlineVolumesOf(facts: {
 function writableSharesOf(workload: Workload) {
   const { volumes = [], containers = [] } = workload.pod;
   const isWritten = (volume: string) =>
-    containers.some((one) => one.volumeMounts?.some((at) => at.name === volume && !at.readOnly));
+    containers.some((container) =>
+      container.volumeMounts?.some((at) => at.name === volume && !at.readOnly),
+    );
   return volumes
     .filter(({ name, nfs }) => nfs && !nfs.readOnly && isWritten(name))
     .map(({ name }) => ({
@@ -149,7 +151,10 @@ function writableSharesOf(workload: Workload) {
 /** Returns the workload whose database has files on the PVC of an ephemeral volume. */
 export function ephemeralStoreFinder(stores: readonly AuditedDatabase[]) {
   const byLabel = new Map(
-    stores.map((one) => [`${one.workload.namespace}/${kindAndNameOf(one.workload.object)}`, one]),
+    stores.map((database) => [
+      `${database.workload.namespace}/${kindAndNameOf(database.workload.object)}`,
+      database,
+    ]),
   );
   return ({ claim, pods: [pod] }: Volume): KubernetesObject | undefined => {
     const store = pod && byLabel.get(`${namespaceOf(pod)}/${workloadLabelOf(pod)}`);

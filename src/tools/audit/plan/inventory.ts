@@ -78,6 +78,6 @@ export const createdMsOf = ({ metadata }: KubernetesObject) =>
 
 /** Finds a condition of a custom resource, whose status may have any shape. */
 export const conditionOf = (object: KubernetesObject | undefined, type: string) =>
-  listAt(object, 'status.conditions').find((one) => fieldOf(one, 'type') === type) as
+  listAt(object, 'status.conditions').find((condition) => fieldOf(condition, 'type') === type) as
     | Readonly<Partial<Record<'status' | 'reason' | 'lastTransitionTime', unknown>>>
     | undefined;

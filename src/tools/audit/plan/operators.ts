@@ -27,9 +27,9 @@ export function objectFinder({ objects }: Inventory): FindObject {
     `${groupOfReference(reference)}/${reference.kind}/${namespace}/${reference.name}`;
   const byKey = new Map<string, KubernetesObject>();
   for (const [resource, list] of objects) {
-    for (const one of resource.includes('.') ? list : []) {
-      const { apiVersion, kind } = one;
-      byKey.set(keyOf({ apiVersion, kind, name: nameOf(one) }, namespaceOf(one)), one);
+    for (const object of resource.includes('.') ? list : []) {
+      const { apiVersion, kind } = object;
+      byKey.set(keyOf({ apiVersion, kind, name: nameOf(object) }, namespaceOf(object)), object);
     }
   }
   return (reference, namespace) => byKey.get(keyOf(reference, namespace));

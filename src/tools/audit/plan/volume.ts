@@ -53,7 +53,10 @@ export const claimNamesOf = (pod: Pod) =>
 
 export function volumesOf(inventory: Inventory): Volume[] {
   const persistent = new Map(
-    listOf<PersistentVolume>(inventory, 'persistentvolumes').map((one) => [nameOf(one), one]),
+    listOf<PersistentVolume>(inventory, 'persistentvolumes').map((volume) => [
+      nameOf(volume),
+      volume,
+    ]),
   );
   const pods = new Map<string, Pod[]>();
   for (const pod of listOf<Pod>(inventory, 'pods').filter(isActive)) {
@@ -80,7 +83,7 @@ export function volumesOf(inventory: Inventory): Volume[] {
 
 /** OS-210: a member that was removed during a stop runs again before it leaves. */
 const returnsTo = ({ status }: AnySet, claim: string) =>
-  ordinalsIn(parseOrdinals(status?.stop?.members)).some((one) => claim.endsWith(`-${one}`));
+  ordinalsIn(parseOrdinals(status?.stop?.members)).some((ordinal) => claim.endsWith(`-${ordinal}`));
 
 function referencesIn(inventory: Inventory) {
   const workloads = new Map<string, KubernetesObject[]>();

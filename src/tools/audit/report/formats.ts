@@ -28,9 +28,9 @@ export function auditSarif(report: AuditReport): string {
     tool: 'ordinal audit',
     rules: AUDIT_RULES,
     // Objects in a cluster have no file, so `NAMESPACE/KIND/NAME` serves as the file name.
-    findings: [...findings, ...accepted].map((one) => ({
-      ...one,
-      file: [one.namespace ?? [], one.object].flat().join('/'),
+    findings: [...findings, ...accepted].map((finding) => ({
+      ...finding,
+      file: [finding.namespace ?? [], finding.object].flat().join('/'),
     })),
     gaps: notExamined.map(({ resource, reason, accepted: why }) => ({
       text: `${resource} was not examined: ${reason}`,

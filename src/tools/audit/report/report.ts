@@ -10,7 +10,7 @@ import type { AuditRuleName } from '../plan/finding.ts';
  * Whether `status` denotes an inline volume, which has no PVC. The capacity of such a volume is
  * unknown, and is reported as 0.
  */
-export const isInline = (status: string) => INLINE_STORAGE.some((one) => one === status);
+export const isInline = (status: string) => INLINE_STORAGE.some((storage) => storage === status);
 
 export interface VolumeRow {
   /** `pvc/data`, `pv/NAME` for a volume without a PVC, or the place of an inline volume. */

@@ -68,12 +68,12 @@ export function viewOf(report: AuditReport, limits?: AuditViewLimits): AuditView
   const left = [
     rows.length < volumes.length && countWithNoun(volumes.length - rows.length, 'more volume'),
     hidden.length > 0 &&
-      `more findings of ${[...new Set(hidden.map((one) => one.rule))].join(', ')}`,
+      `more findings of ${[...new Set(hidden.map((group) => group.rule))].join(', ')}`,
   ].filter((text) => text !== false);
   const notes = [
     ...(left.length > 0 ? [`Not shown: ${left.join(', and ')}. ${limits?.hint}`] : []),
     ...(limits ? [] : accepted).map(
-      (one) => `Accepted: ${objectsText([one])} [${one.rule}]: ${one.reason}`,
+      (finding) => `Accepted: ${objectsText([finding])} [${finding.rule}]: ${finding.reason}`,
     ),
     ...notExamined.map(
       ({ resource, reason, accepted: why }) =>
@@ -130,16 +130,20 @@ function groupsByRule({ findings, volumes }: AuditReport, list: typeof listText)
   const isOfMany = ({ others, namespace, object }: Finding) =>
     others && !ofDatabases.has(`${namespace}/${shortLabel(object)}`);
   const same = new Map<string, Finding[]>();
-  for (const one of findings) {
-    const texts = one.steps.map(({ how }) => how);
-    append(same, JSON.stringify([one.rule, one.severity, one.namespace, one.message, texts]), one);
+  for (const finding of findings) {
+    const texts = finding.steps.map(({ how }) => how);
+    append(
+      same,
+      JSON.stringify([finding.rule, finding.severity, finding.namespace, finding.message, texts]),
+      finding,
+    );
   }
   const byRule = new Map<string, FindingGroup[]>();
   for (const all of same.values()) {
     const { rule, severity, message, steps } = all[0]!;
     const merged = steps.map(({ how }, index) => ({
       how,
-      commands: [...new Set(all.flatMap((one) => one.steps[index]?.commands ?? []))],
+      commands: [...new Set(all.flatMap((finding) => finding.steps[index]?.commands ?? []))],
     }));
     const group = { rule, severity, message, objects: objectsText(all, list), steps: merged };
     // A finding that stands for many applications is never left out.
@@ -152,10 +156,10 @@ const shortLabel = (object: string) =>
   object.replace(/^persistentvolumeclaim\//, 'pvc/').replace(/^persistentvolume\//, 'pv/');
 
 function objectsText(findings: readonly Finding[], list = listText): string {
-  const all = findings.flatMap((one) => [one, ...(one.others ?? [])]);
+  const all = findings.flatMap((finding) => [finding, ...(finding.others ?? [])]);
   const names = all.map(({ object }) => shortLabel(object));
   const namespace = all[0]?.namespace;
-  if (all.some((one) => one.namespace !== namespace)) {
+  if (all.some((entry) => entry.namespace !== namespace)) {
     return list(names.map((name, index) => `${name} in ${all[index]?.namespace}`));
   }
   return `${list(names)}${namespace === undefined ? '' : ` in ${namespace}`}`;

@@ -69,8 +69,8 @@ export function writeReport({ facts, findings }: AuditResult, writing: ReportOpt
   };
   return {
     findings: open.map(writeFinding),
-    accepted: findings.flatMap((one) =>
-      one.accepted === undefined ? [] : { ...writeFinding(one), reason: one.accepted },
+    accepted: findings.flatMap((finding) =>
+      finding.accepted === undefined ? [] : { ...writeFinding(finding), reason: finding.accepted },
     ),
     volumes,
     backupTools: search,
@@ -90,11 +90,11 @@ export function writeReport({ facts, findings }: AuditResult, writing: ReportOpt
 function rowsOf(facts: AuditInput, open: readonly AuditFinding[]): VolumeRow[] {
   const positions = new Map<string, number[]>();
   for (const [index, { object, others = [] }] of open.entries()) {
-    for (const one of [object, ...others]) append(positions, identityOf(one), index);
+    for (const other of [object, ...others]) append(positions, identityOf(other), index);
   }
   const ranked = (row: Omit<VolumeRow, 'findings'>, objects: readonly KubernetesObject[]) => {
     const own = objects
-      .flatMap((one) => positions.get(identityOf(one)) ?? [])
+      .flatMap((object) => positions.get(identityOf(object)) ?? [])
       .sort((a, b) => a - b);
     const findings = [...new Set(own.map((index) => open[index]!.rule))];
     const rank = own[0] ?? open.length;
@@ -102,20 +102,20 @@ function rowsOf(facts: AuditInput, open: readonly AuditFinding[]): VolumeRow[] {
     return { row: { ...row, findings, ...(severity && { severity }) }, rank };
   };
   const all = [
-    ...facts.volumes.map((one) =>
-      ranked(claimRow(one, facts), [
-        one.claim,
-        ...one.workloads,
-        ...(one.ephemeralStore ? [one.ephemeralStore] : []),
+    ...facts.volumes.map((volume) =>
+      ranked(claimRow(volume, facts), [
+        volume.claim,
+        ...volume.workloads,
+        ...(volume.ephemeralStore ? [volume.ephemeralStore] : []),
       ]),
     ),
-    ...inlineVolumesOf(facts).map((one) =>
+    ...inlineVolumesOf(facts).map((volume) =>
       ranked(
-        inlineRow(one),
-        one.workloads.map(({ object }) => object),
+        inlineRow(volume),
+        volume.workloads.map(({ object }) => object),
       ),
     ),
-    ...releasedVolumesIn(facts.inventory).map((one) => ranked(releasedRow(one), [one])),
+    ...releasedVolumesIn(facts.inventory).map((volume) => ranked(releasedRow(volume), [volume])),
   ];
   return all.sort((left, right) => left.rank - right.rank).map(({ row }) => row);
 }

@@ -75,14 +75,14 @@ export async function backUpClaims(
     if (!isPermanent(error)) for (const claim of claims) retryable.add(claim);
   };
   const readable: PersistentVolumeClaim[] = [];
-  const mayHaveClaims = (one: KubernetesObject) => isClaim(one) || !!podTemplateOf(one);
+  const mayHaveClaims = (object: KubernetesObject) => isClaim(object) || !!podTemplateOf(object);
   for (const near of byNamespace(objects.filter(mayHaveClaims))) {
     const awaited = await claimsAwaitingRestore(cluster, near).catch((error: unknown) =>
       onFailure(near.filter(isClaim), error),
     );
     for (const claim of awaited ?? []) onFailure([claim], beingRestored(claim));
   }
-  for (const claim of objects.filter(isClaim).filter((one) => !missing.has(keyOf(one)))) {
+  for (const claim of objects.filter(isClaim).filter((object) => !missing.has(keyOf(object)))) {
     const phase = claim.status?.phase;
     if (isExcluded(claim)) continue;
     if (phase === 'Lost') leaveOut(claim, { reason: 'its PersistentVolume no longer exists' });
@@ -130,7 +130,7 @@ async function dropUnconfirmed(
   { client }: OpenCluster,
   { claims, output, onFailure }: Pick<NamespaceBackup, 'claims' | 'output' | 'onFailure'>,
 ): Promise<void> {
-  for (const near of byNamespace(claims.filter((one) => output.measures.has(keyOf(one))))) {
+  for (const near of byNamespace(claims.filter((claim) => output.measures.has(keyOf(claim))))) {
     const namespace = namespaceOf(near[0]!);
     const listing = listAll(client.resource(persistentVolumeClaims), { namespace });
     for (const claim of near) {
@@ -138,7 +138,9 @@ async function dropUnconfirmed(
         const { items } = await listing;
         // Snapshots and helper pods find a PVC by name. If the PVC was recreated meanwhile, they
         // may have read the wrong volume.
-        if (items.some((one) => nameOf(one) === nameOf(claim) && uidOf(one) !== uidOf(claim))) {
+        if (
+          items.some((other) => nameOf(other) === nameOf(claim) && uidOf(other) !== uidOf(claim))
+        ) {
           const message = `PVC ${keyOf(claim)} was replaced during the backup`;
           throw new OrdinalError('ORD_VOLUME_DATA', message, { action: 'run the backup again' });
         }
@@ -178,14 +180,16 @@ function hasValidExclusions(claim: PersistentVolumeClaim, onFailure: OnFailure):
 async function claimsAwaitingRestore({ client }: OpenCluster, near: readonly KubernetesObject[]) {
   const namespace = namespaceOf(near[0]!);
   const names = [
-    ...new Set((await listBlockingRestores(client, namespace)).flatMap((one) => one.claimNames)),
+    ...new Set(
+      (await listBlockingRestores(client, namespace)).flatMap((restore) => restore.claimNames),
+    ),
   ];
   const used = claimWorkloads(names, { live: near, stored: [], pods: [] }).flatMap(
-    (one) => one.claims,
+    (workload) => workload.claims,
   );
   const present = near.filter(isClaim).map(nameOf);
   return names
-    .filter((one) => used.includes(one) || present.includes(one))
+    .filter((name) => used.includes(name) || present.includes(name))
     .map((name): PersistentVolumeClaim => ({
       apiVersion: 'v1',
       kind: 'PersistentVolumeClaim',
@@ -226,7 +230,7 @@ async function backUpRunning(
   const stopped = claimsOfSameApplications(without, claimUsers(claims, { objects, pods: [] }));
   if (stopped.length > 0)
     await backUpWithoutSnapshots(cluster, { ...namespace, claims: stopped }, work);
-  for (const claim of claims.filter((one) => !stopped.includes(one))) {
+  for (const claim of claims.filter((pvc) => !stopped.includes(pvc))) {
     const found = await classes.ofClaim(claim);
     const isDoubtful = typeof found === 'string' || found.isGuess === true;
     if (isDoubtful && !isOfRunningMember(claim, objects)) direct.push(claim);

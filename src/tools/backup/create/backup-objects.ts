@@ -62,9 +62,9 @@ export async function backupObjects(
   const oversized = included
     .filter(isSet)
     .filter(({ spec }) => (spec?.replicas ?? 1) > MEMBERS_MAX);
-  const isUnfit = (one: KubernetesObject) =>
-    oversized.some((set) => set === one || isClaimOf(set, one));
-  const candidates = storable(included.filter((one) => !isUnfit(one)));
+  const isUnfit = (object: KubernetesObject) =>
+    oversized.some((set) => set === object || isClaimOf(set, object));
+  const candidates = storable(included.filter((object) => !isUnfit(object)));
   const select = (objects: KubernetesObject[]) =>
     named ? subjectObjects(objects, named) : objects;
   const allSets = select(candidates).filter(isSet);
@@ -82,7 +82,7 @@ export async function backupObjects(
     moved.some(({ set }) => set === object || isClaimOf(set, object));
   const sets = allSets.filter((set) => !isMoved(set));
   const rollouts = await readRollouts(cluster.client, sets);
-  const objects = select([...candidates, ...rollouts.objects]).filter((one) => !isMoved(one));
+  const objects = select([...candidates, ...rollouts.objects]).filter((object) => !isMoved(object));
   if (named && objects.length === 0) {
     const where = named.kind === 'Namespace' ? '' : ` in namespace ${named.namespace}`;
     const message = `there is no ${named.kind} ${named.name}${where}`;
@@ -124,10 +124,10 @@ function selectNamespaces(
   patterns: readonly string[],
 ) {
   const all = [...new Set(objects.map(homeNamespaceOf))];
-  const excluded = all.filter((one) => matchesAnyNamespace(patterns, one));
+  const excluded = all.filter((namespace) => matchesAnyNamespace(patterns, namespace));
   const rehearsals = named ? [] : objects.filter(isRehearsalPolicy).map(namespaceOf);
   const skipped = new Set([...excluded, ...rehearsals]);
-  const included = objects.filter((one) => !skipped.has(homeNamespaceOf(one)));
+  const included = objects.filter((object) => !skipped.has(homeNamespaceOf(object)));
   return { included, excluded, rehearsals };
 }
 
@@ -165,14 +165,14 @@ async function readFor(cluster: OpenCluster, named: SetName | undefined): Promis
 function storable(objects: readonly KubernetesObject[]): KubernetesObject[] {
   const isNamespace = (object: KubernetesObject) => groupKindOf(object) === '/Namespace';
   const dropped = new Set(
-    objects.filter((one) => isNamespace(one) && !isBackedUp(one)).map(nameOf),
+    objects.filter((object) => isNamespace(object) && !isBackedUp(object)).map(nameOf),
   );
   const near = objects.filter((object) => !dropped.has(namespaceOf(object)));
   const kept = near.filter(isBackedUp);
   const sets = kept.filter(isSet);
   const isMounted = (claim: KubernetesObject) =>
     kept
-      .filter((one) => namespaceOf(one) === namespaceOf(claim))
+      .filter((object) => namespaceOf(object) === namespaceOf(claim))
       .flatMap(namedPodTemplatesOf)
       .some(([, template]) => namedClaims(template).has(nameOf(claim)));
   const isStillUsed = (object: KubernetesObject) =>

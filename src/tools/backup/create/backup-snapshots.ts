@@ -117,7 +117,7 @@ export async function backUpFromSnapshots(
     const volumes = await listVolumes(client);
     for (const user of users) {
       const own = user.claims.flatMap(
-        (claim) => snapshots.find((one) => one.claim === claim) ?? [],
+        (claim) => snapshots.find((snapshot) => snapshot.claim === claim) ?? [],
       );
       if (own.length === 0) continue;
       const isWhole = own.length === user.claims.length;

@@ -195,7 +195,7 @@ async function copyMember(
   // Reads the member again, because its pod may have moved while the other members were copied.
   const current = async () => {
     const users = await currentUsers(cluster, backup, claims);
-    const now = users.find((one) => one.member.name === member.name)!;
+    const now = users.find((user) => user.member.name === member.name)!;
     return { ...now, claims, set, output, hooks, databases, outages, leadership };
   };
   const first = await current();

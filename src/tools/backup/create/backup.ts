@@ -126,7 +126,7 @@ async function backUpOnce(cluster: OpenCluster, options: Attempt, work: Operatio
     leftOut = [...read.leftOut, ...missing.values(), ...absent, ...output.leftOut.values()];
     const isStored = (key: string) =>
       output.measures.has(key) && !isClaimIncomplete({ leftOut }, key);
-    stored = objects.filter((one) => isClaim(one) && isStored(keyOf(one))).map(uidOf);
+    stored = objects.filter((object) => isClaim(object) && isStored(keyOf(object))).map(uidOf);
     for (const { what, reason } of leftOut) work.warn(`left out: ${what}: ${reason}`);
     const allNotes = [...notes, ...data.notes];
     const details = {

@@ -20,7 +20,7 @@ export function claimGroups(
     const { selector, together } = withSiblings(set, sets);
     const isOfSet = (claim: PersistentVolumeClaim) =>
       namespaceOf(claim) === namespaceOf(set) &&
-      together.some((one) => isMemberClaim(claim, one)) &&
+      together.some((candidate) => isMemberClaim(claim, candidate)) &&
       matches(selectorFromObject(selector), claim.metadata.labels);
     const own = rest.filter(isOfSet);
     if (!selector || own.length < 2) continue;

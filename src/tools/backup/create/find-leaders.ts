@@ -81,5 +81,5 @@ export function hasBecomeFollower(leader: Pod, later: Pod): boolean {
  */
 export function leadershipTermOf(leader: Pod): string {
   const statuses = leader.status?.containerStatuses ?? [];
-  return `${uidOf(leader)} ${statuses.reduce((sum, one) => sum + one.restartCount, 0)}`;
+  return `${uidOf(leader)} ${statuses.reduce((sum, status) => sum + status.restartCount, 0)}`;
 }

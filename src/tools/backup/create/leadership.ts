@@ -77,7 +77,7 @@ export async function followLeadership(
     const latest = new Map(start.items.map((pod) => [uidOf(pod), pod]));
     const isStopping = (leader: Pod) => isTerminating(latest.get(uidOf(leader)) ?? leader);
     const see = (pod: Pod, isGone: boolean) => {
-      const leader = first.find((one) => uidOf(one) === uidOf(pod));
+      const leader = first.find((other) => uidOf(other) === uidOf(pod));
       if (isGone && !leader) latest.delete(uidOf(pod));
       else latest.set(uidOf(pod), pod);
       if (!first.some(isStopping)) note(leadersAmong([...latest.values()], []));

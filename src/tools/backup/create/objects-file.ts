@@ -23,7 +23,7 @@ const storedForm = (object: KubernetesObject) =>
   withoutClusterFields(isClaim(object) ? withNamedVolume(object) : object);
 
 export const areObjectsSmall = (objects: readonly KubernetesObject[]) =>
-  objects.reduce((sum, one) => sum + textLengthOf(storedForm(one)), 0) < SMALL_LENGTH_MAX;
+  objects.reduce((sum, object) => sum + textLengthOf(storedForm(object)), 0) < SMALL_LENGTH_MAX;
 
 async function loadEncoder() {
   const { encodeYaml } = await loadYamlWriter();
@@ -39,9 +39,12 @@ const sizes = new WeakMap<KubernetesObject, number>();
 /** The bytes that the objects take in the file. Each object is measured only once. */
 export async function storedBytesOf(objects: readonly KubernetesObject[]): Promise<number> {
   const encode = await loadEncoder();
-  for (const object of objects.filter((one) => !sizes.has(one)))
+  for (const object of objects.filter((candidate) => !sizes.has(candidate)))
     sizes.set(object, Buffer.byteLength(encode(object)));
-  return objects.reduce((sum, one) => sum + SEPARATOR.length + sizes.get(one)!, -SEPARATOR.length);
+  return objects.reduce(
+    (sum, object) => sum + SEPARATOR.length + sizes.get(object)!,
+    -SEPARATOR.length,
+  );
 }
 
 export async function objectsFile(objects: readonly KubernetesObject[]): Promise<FileContent> {
@@ -71,7 +74,10 @@ export async function withEncryptedContent(
   if (folder === undefined) {
     const all: Buffer[] = [];
     for await (const piece of encrypted) all.push(Buffer.from(piece));
-    return await use({ length: all.reduce((sum, one) => sum + one.length, 0), pieces: () => all });
+    return await use({
+      length: all.reduce((sum, buffer) => sum + buffer.length, 0),
+      pieces: () => all,
+    });
   }
   try {
     const path = join(folder, 'objects.age');

@@ -19,7 +19,7 @@ export async function omissionCutoff(
   earlier: PreviousBackup | undefined,
 ): Promise<number | undefined> {
   if (!earlier || !(earlier.createdMs > 0)) return undefined;
-  for (const claim of claims.filter((one) => !isBlock(one))) {
+  for (const claim of claims.filter((pvc) => !isBlock(pvc))) {
     const volume = { namespace: namespaceOf(claim), claim: nameOf(claim) };
     if (claimProvisionerOf(claim) !== LOCAL_PROVISIONER) return undefined;
     if (!(await hasSegments(earlier, volume))) return undefined;

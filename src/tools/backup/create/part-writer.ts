@@ -114,7 +114,7 @@ export class PartWriter {
     await draft.write(file, Buffer.from(index));
     sums.set(file, sha256(index));
     for (const [at, digest] of this.#digests.entries()) sums.set(this.#fileOf(at), digest);
-    const bytes = segments.flatMap(({ parts }) => parts).reduce((sum, one) => sum + one.bytes, 0);
+    const bytes = segments.flatMap(({ parts }) => parts).reduce((sum, part) => sum + part.bytes, 0);
     written.bytes += bytes;
     written.newBytes += this.#newBytes.reduce((sum, one) => sum + one, 0);
     return bytes;

@@ -35,7 +35,7 @@ export function writesTo(
   const names = (spec?.volumes ?? [])
     .filter(
       ({ persistentVolumeClaim: used }) =>
-        !used?.readOnly && claims.some((one) => nameOf(one) === used?.claimName),
+        !used?.readOnly && claims.some((claim) => nameOf(claim) === used?.claimName),
     )
     .map(({ name }) => name);
   return [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])]
@@ -94,7 +94,8 @@ export function isRefusalFinal({ set, pod, pods, budgets }: StopInput): boolean 
       !status.disruptionsAllowed &&
       status.observedGeneration === metadata.generation &&
       Object.keys(status.disruptedPods ?? {}).length === 0 &&
-      status.currentHealthy === pods.filter((one) => selectsPod(budget, one) && isUp(one)).length
+      status.currentHealthy ===
+        pods.filter((candidate) => selectsPod(budget, candidate) && isUp(candidate)).length
     );
   });
 }
@@ -107,10 +108,12 @@ export function unreadyObstacles(view: StopInput, nowMs: number) {
   const { pod, pods, budgets } = view;
   const isBlocked =
     reasonsAgainstStop(view, ['other-members']).length > 0 ||
-    budgets.some((one) => forbidsStopping(one, [pod]));
+    budgets.some((budget) => forbidsStopping(budget, [pod]));
   const names = isBlocked ? othersOf(view).unready : [];
   return {
     names,
-    isLasting: pods.some((one) => names.includes(nameOf(one)) && staysUnready(one, nowMs)),
+    isLasting: pods.some(
+      (candidate) => names.includes(nameOf(candidate)) && staysUnready(candidate, nowMs),
+    ),
   };
 }

@@ -41,7 +41,7 @@ export async function withHistory(
   const createdMs = new Map(
     objects
       .filter(isClaim)
-      .map((one) => [keyOf(one), Date.parse(one.metadata.creationTimestamp ?? '')]),
+      .map((claim) => [keyOf(claim), Date.parse(claim.metadata.creationTimestamp ?? '')]),
   );
   const unrecorded = await measureLegacyBackups(place, unrecordedBackups({ name, info, earlier }));
   const breaks = findHistoryBreaks({ name, info, earlier, createdMs, unrecorded });
@@ -63,11 +63,11 @@ export function warnOfHistoryBreaks(
   { name, info, earlier }: Pick<NewDescription, 'name' | 'info' | 'earlier'>,
   { warn }: OperationContext,
 ): void {
-  for (const one of info.breaks ?? []) {
-    if (one.state !== 'total' && one.after !== name) continue;
-    const outlook = isOnlySmaller(one)
+  for (const historyBreak of info.breaks ?? []) {
+    if (historyBreak.state !== 'total' && historyBreak.after !== name) continue;
+    const outlook = isOnlySmaller(historyBreak)
       ? SMALLER_HOLD_TEXT
-      : `${restoreAdvice(one, { all: earlier, info })}. ${one.before} is kept until you release it with ${releaseCommand(one.before, one)}`;
-    warn(`warning: ${historyBreakText(one, [...earlier, { name, info }])}. ${outlook}`);
+      : `${restoreAdvice(historyBreak, { all: earlier, info })}. ${historyBreak.before} is kept until you release it with ${releaseCommand(historyBreak.before, historyBreak)}`;
+    warn(`warning: ${historyBreakText(historyBreak, [...earlier, { name, info }])}. ${outlook}`);
   }
 }

@@ -256,7 +256,7 @@ export async function deleteRetainedVolumes(
     const classes = await Promise.all(
       [...names].map((name) => client.resource(storageClasses).get({ name }).catch(unlessHidden)),
     );
-    if (!classes.some((one) => one?.reclaimPolicy === 'Retain')) return [];
+    if (!classes.some((storageClass) => storageClass?.reclaimPolicy === 'Retain')) return [];
     const { items } = await listAll(client.resource(persistentVolumes), {});
     const retained = items.filter(isRetainedVolume);
     for (const volume of retained.filter(isTemporary)) await setReclaimPolicyDelete(client, volume);

@@ -114,7 +114,7 @@ async function removeKeepers(
     ...names,
     ...items.filter(isTemporaryObject).filter(isLeft).map(nameOf),
   ])) {
-    const claim = items.find((one) => nameOf(one) === name);
+    const claim = items.find((item) => nameOf(item) === name);
     if (claim && !emptinessIfUnbound(claim) && !isProvisioned(claim)) {
       warn(claimLeftBoundText(claim, `Job ${name}${KEEPER} keeps it`));
       continue;

@@ -66,7 +66,7 @@ export function snapshotClasses(client: Client): SnapshotClasses {
       return chooseClass(driver, known) ?? `there is no VolumeSnapshotClass for ${driver}`;
     },
     async ofGroup(claims) {
-      const drivers = claims.map((one) => snapshotDriverOf(client, one));
+      const drivers = claims.map((claim) => snapshotDriverOf(client, claim));
       const [driver, ...others] = new Set(await Promise.all(drivers));
       if (driver === undefined || others.length > 0) return undefined;
       if (driver === LOCAL_PROVISIONER) return {};
@@ -109,7 +109,7 @@ function chooseClass(
   driver: string,
   classes: readonly VolumeSnapshotClass[],
 ): SnapshotClass | undefined {
-  const own = classes.filter((one) => one.driver === driver);
+  const own = classes.filter((snapshotClass) => snapshotClass.driver === driver);
   const chosen = own.find(isDefaultClass) ?? own[0];
   return (
     chosen && { name: nameOf(chosen), ...(chosen.deletionPolicy === 'Retain' && { retains: true }) }

@@ -197,13 +197,13 @@ async function awaitAll(
   work: OperationContext,
 ): Promise<ClaimSnapshot[]> {
   const ready: ClaimSnapshot[] = [];
-  for (const one of wanted.taken) {
-    const { claim } = one;
-    const name = { namespace: namespaceOf(claim), name: nameOf(one.snapshot) };
+  for (const snapshot of wanted.taken) {
+    const { claim } = snapshot;
+    const name = { namespace: namespaceOf(claim), name: nameOf(snapshot.snapshot) };
     const read = async () => await client.resource(volumeSnapshots).get(name);
     const awaited = { source: `PVC ${keyOf(claim)}`, claim, isCutEnough: wanted.isCutEnough };
     try {
-      ready.push({ ...one, snapshot: await awaitReadyToUse(read, awaited, work) });
+      ready.push({ ...snapshot, snapshot: await awaitReadyToUse(read, awaited, work) });
     } catch (error) {
       wanted.onFailure([claim], error);
     }

@@ -29,12 +29,15 @@ interface Wanted {
 
 function deploymentsToStop({ claims, objects }: Wanted): Deployment[] {
   const using = objects
-    .filter((one): one is Deployment => groupKindOf(one) === 'apps/Deployment')
+    .filter((object): object is Deployment => groupKindOf(object) === 'apps/Deployment')
     .filter(
-      (one) =>
-        namespaceOf(one) === namespaceOf(claims[0] ?? {}) && !one.spec?.template.spec?.nodeName,
+      (deployment) =>
+        namespaceOf(deployment) === namespaceOf(claims[0] ?? {}) &&
+        !deployment.spec?.template.spec?.nodeName,
     )
-    .filter(({ spec }) => claims.some((one) => namedClaims(spec?.template ?? {}).has(nameOf(one))));
+    .filter(({ spec }) =>
+      claims.some((claim) => namedClaims(spec?.template ?? {}).has(nameOf(claim))),
+    );
   const writing = using.filter(({ spec }) => writesTo(claims, spec!.template));
   // If no Deployment writes, those that only read are returned. They have to stop too if the volume
   // allows no second mount.
@@ -52,10 +55,10 @@ export async function stoppableDeployments(
 ): Promise<StoppableWorkload | undefined> {
   const namespace = namespaceOf(claims[0] ?? {});
   const deployments = deploymentsToStop({ claims, objects });
-  const isSelected = (pod: Pod) => deployments.some((one) => selectsPod(one, pod));
+  const isSelected = (pod: Pod) => deployments.some((deployment) => selectsPod(deployment, pod));
   const isOwn = (pod: Pod) => isSelected(pod) && controllerOf(pod)?.kind === 'ReplicaSet';
   const read = async () =>
-    (await listPods(cluster.client, namespace)).filter((one) => !isTemporaryObject(one));
+    (await listPods(cluster.client, namespace)).filter((pod) => !isTemporaryObject(pod));
   const readUsers = async () =>
     podsUsing(claims, await read()).filter((pod) => isOwn(pod) || writesTo(claims, pod));
   const users = await readUsers();
@@ -105,7 +108,9 @@ export async function stoppableDeployments(
       const isBack = async () => {
         const pods = await read();
         return (
-          deployments.every((one) => readyCount(one, pods) >= readyCount(one, present)) || undefined
+          deployments.every(
+            (deployment) => readyCount(deployment, pods) >= readyCount(deployment, present),
+          ) || undefined
         );
       };
       const what = `the pods of ${title} are ready again`;
@@ -165,7 +170,7 @@ async function evictAll(
     const startMs = monotonicMs(systemClock);
     const attempt = async () => {
       const live = await listPods(cluster.client, namespaceOf(pod));
-      const isThere = live.some((one) => uidOf(one) === uidOf(pod));
+      const isThere = live.some((other) => uidOf(other) === uidOf(pod));
       const obstacle = isThere ? await requestEviction(cluster, pod) : undefined;
       if (obstacle === undefined) return true;
       if (monotonicMs(systemClock) - startMs < EVICTION_RETRY_MS_MAX) return undefined;

@@ -193,7 +193,7 @@ async function evict(
   let isUnprotected = !leads;
   const attempt = async () => {
     const all = await listPods(client, namespace);
-    const pod = all.find((one) => uidOf(one) === uid);
+    const pod = all.find((candidate) => uidOf(candidate) === uid);
     const isSteady = await leadership.isUnchanged(all);
     if (!pod && leads && !isSteady) throw new LeaderChanged(`${name} has ceased to be the leader`);
     if (!pod) return true;

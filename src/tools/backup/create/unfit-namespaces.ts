@@ -33,7 +33,7 @@ export async function withoutUnstorableNamespaces<T extends Selected>(
       reasons.set(namespaceOf(near[0]!), errorMessage(error));
     }
   }
-  const kept = () => read.objects.filter((one) => !reasons.has(namespaceOf(one)));
+  const kept = () => read.objects.filter((object) => !reasons.has(namespaceOf(object)));
   let bytes = areObjectsSmall(kept()) ? 0 : await storedBytesOf(kept());
   const limit = `the limit for the objects of one backup is ${mibOf(bytesMax)}`;
   const largestLast = bytes > bytesMax ? await bySize(all) : [];

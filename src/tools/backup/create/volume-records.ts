@@ -39,7 +39,9 @@ export interface ReadVolumes {
 }
 
 export function volumeRecords({ objects, measures, mayExist }: ReadVolumes): VolumeRecord[] {
-  const namespaces = new Set(objects.filter((one) => isClaim(one) || isSet(one)).map(namespaceOf));
+  const namespaces = new Set(
+    objects.filter((object) => isClaim(object) || isSet(object)).map(namespaceOf),
+  );
   return [...namespaces].flatMap((namespace) => {
     const near = objects.filter((object) => namespaceOf(object) === namespace);
     const claims = near.filter(isClaim);
@@ -105,7 +107,9 @@ function placesIn(namespace: string, near: readonly KubernetesObject[]) {
       ...sets.flatMap(({ set }) => (namedClaims(set.spec?.template ?? {}).has(name) ? set : [])),
       ...workloads.flatMap(({ object, names }) => (names.has(name) ? object : [])),
     ];
-    const releases = [...users, ...(claim ? [claim] : [])].flatMap((one) => releaseOf(one) ?? []);
+    const releases = [...users, ...(claim ? [claim] : [])].flatMap(
+      (object) => releaseOf(object) ?? [],
+    );
     const scopes = [
       ...coveredScopes(users),
       ...releases.map((release) => scopeOfKind('Helm release', release)),

@@ -138,7 +138,7 @@ function segmentOf(entries: readonly Entry[]): VolumeSegment {
     listing: digest(joined(({ listing }) => listing)),
     stamps: digest(joined(({ listing, stamp }) => listing + stamp)),
     changedSeconds: entries.reduce(
-      (latest, one) => Math.max(latest, one.changedSeconds),
+      (latest, entry) => Math.max(latest, entry.changedSeconds),
       -Infinity,
     ),
   };

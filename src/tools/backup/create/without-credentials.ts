@@ -18,7 +18,7 @@ export function withoutCredentials(
     return isOurs || nameOf(object) === NAMESPACE_ACCESS_NAME;
   };
   const reason = 'it has credentials of this location, so it is not in the backup; keep a copy';
-  const notes = read.objects.filter(opens).map((one) => ({ what: titleOf(one), reason }));
-  const objects = read.objects.filter((one) => !opens(one));
+  const notes = read.objects.filter(opens).map((object) => ({ what: titleOf(object), reason }));
+  const objects = read.objects.filter((object) => !opens(object));
   return { ...read, objects, notes: [...read.notes, ...notes] };
 }

@@ -184,7 +184,7 @@ function describe(
   const claims = objects.filter(isClaim);
   const isOfSet = objects.some((object) => isSet(object) && keyOf(object) === set);
   const operated = objects.find(
-    (one) => set === `${namespaceOf(one)}/${one.kind.toLowerCase()}.${nameOf(one)}`,
+    (object) => set === `${namespaceOf(object)}/${object.kind.toLowerCase()}.${nameOf(object)}`,
   );
   const plainFormat = claims.some(isBlock) ? RAW_FORMAT : FORMAT;
   const usualFormat = encryption ? ENCRYPTED_FORMAT : plainFormat;

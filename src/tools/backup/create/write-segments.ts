@@ -57,7 +57,8 @@ export async function writeSegments(
   work: OperationContext,
 ): Promise<WrittenVolume> {
   const { segments, contents } = await planSegments(source, work);
-  if (segments.some((one) => one.isOmitted && !one.isUnchanged)) throw new OmittedFileNeeded();
+  if (segments.some((segment) => segment.isOmitted && !segment.isUnchanged))
+    throw new OmittedFileNeeded();
   const sizeOf = ({ isUnchanged, bytes }: PlannedSegment) => (isUnchanged ? 0 : bytes);
   const totalBytes = segments.reduce((sum, segment) => sum + sizeOf(segment), 0);
   const what = `reading PVC ${source.mounted.claim}`;

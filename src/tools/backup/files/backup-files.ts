@@ -116,7 +116,9 @@ async function scopeFor(
     ...(info?.covers ?? []),
     ...(info?.volumes ?? []).flatMap((volume) => volume.scopes),
   ]);
-  const found = [...new Set(scopes)].filter((one) => one.slice(one.indexOf('.') + 1) === ending);
+  const found = [...new Set(scopes)].filter(
+    (scope) => scope.slice(scope.indexOf('.') + 1) === ending,
+  );
   if (found.length <= 1) return found[0] ?? `default.${ending}`;
   const namespaces = abbreviatedList(found.map((scope) => scope.slice(0, scope.indexOf('.'))));
   const message = `there are backups of ${word} in the namespaces ${namespaces}`;
@@ -127,10 +129,10 @@ function volumesIn(backup: ReadBackup, scope: string | undefined, namespace: str
   const { name, objects, volumes } = backup;
   if (scope === backupScopeOf(name)) return volumes;
   if (scope === undefined)
-    return volumes.filter((one) => one.namespace === (namespace ?? one.namespace));
+    return volumes.filter((files) => files.namespace === (namespace ?? files.namespace));
   const records = volumeRecords({ objects, measures: new Map(), mayExist: () => true });
   const claims = new Set(
     records.flatMap(({ claim, scopes }) => (scopes.includes(scope) ? claim : [])),
   );
-  return volumes.filter((one) => claims.has(`${one.namespace}/${one.claim}`));
+  return volumes.filter((files) => claims.has(`${files.namespace}/${files.claim}`));
 }

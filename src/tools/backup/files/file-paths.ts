@@ -28,6 +28,6 @@ export function staysInside(target: string, { path, root }: { path: string; root
   const ups = parts.lastIndexOf('..') + 1;
   const depth = path.split('/').length - root.split('/').length - 1;
   return (
-    !target.startsWith('/') && ups <= depth && parts.slice(0, ups).every((one) => one === '..')
+    !target.startsWith('/') && ups <= depth && parts.slice(0, ups).every((part) => part === '..')
   );
 }

@@ -64,17 +64,19 @@ export function groupByCluster<T extends WithInfo>(backups: readonly T[]): T[][]
     // An account that sees more can show that two groups are of one cluster.
     const [first = { identities: new Map(), members: new Set<T>() }, ...others] = clusters.filter(
       ({ identities }) =>
-        [...identities.values()].some((one) => clusterOriginOf(backup.info, one) === 'own'),
+        [...identities.values()].some(
+          (clusterIdentity) => clusterOriginOf(backup.info, clusterIdentity) === 'own',
+        ),
     );
     for (const { identities, members } of others) {
       for (const [key, one] of identities) first.identities.set(key, one);
-      for (const one of members) first.members.add(one);
+      for (const member of members) first.members.add(member);
     }
     first.identities.set(JSON.stringify(identity), identity);
     first.members.add(backup);
-    clusters = [...new Set([...clusters.filter((one) => !others.includes(one)), first])];
+    clusters = [...new Set([...clusters.filter((cluster) => !others.includes(cluster)), first])];
   }
-  return clusters.map(({ members }) => backups.filter((one) => members.has(one)));
+  return clusters.map(({ members }) => backups.filter((backup) => members.has(backup)));
 }
 
 /**

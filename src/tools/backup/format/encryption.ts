@@ -106,7 +106,7 @@ async function keysIn(files: readonly string[]): Promise<{ key: string; source: 
       .map((line, index) => ({ key: line.trim(), source: `line ${index + 1} of ${file}` }))
       .filter(({ key }) => key !== '' && !key.startsWith('#'));
     if (found.length === 0) throw keyError(`the key file ${file} contains no key`, action);
-    for (const one of found) keys.push(one);
+    for (const key of found) keys.push(key);
   }
   return keys;
 }

@@ -64,7 +64,7 @@ export function mayLackClaimData(info: BackupInfo, claim: string): boolean {
   const { leftOut = [], excluded, volumes, contains } = info;
   const namespace = namespaceIn(claim);
   if (isClaimIncomplete(info, claim) || excluded?.includes(namespace)) return true;
-  if (leftOut.length === 0 || volumes?.some((one) => one.claim === claim)) return false;
+  if (leftOut.length === 0 || volumes?.some((record) => record.claim === claim)) return false;
   // In a backup of an earlier version, the PVC's absence is no proof: those versions recorded no
   // break for a deleted PVC if anything was left out.
   if (!contains) return true;

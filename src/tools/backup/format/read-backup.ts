@@ -104,9 +104,9 @@ export async function readBackup(
   if (failure) options.warn?.(`the backup ${failure}`);
   if (backup !== undefined && info.breaks && !options.areBreaksReported) {
     const all = await describeRelatedBackups(place, backupScopeOf(name), await place.list());
-    for (const one of unresolvedBreaks(described, all, scope))
+    for (const historyBreak of unresolvedBreaks(described, all, scope))
       options.warn?.(
-        `warning: in ${name}, ${historyBreakText(one, all)}; name that held backup for the earlier data`,
+        `warning: in ${name}, ${historyBreakText(historyBreak, all)}; name that held backup for the earlier data`,
       );
   }
   const read = await readerOf(place, { ...description, name }, options);
@@ -244,11 +244,11 @@ export async function latestBackupName(
   const nowMs = systemClock.now();
   const described = await describeRelatedBackups(place, scope ?? 'all', names);
   const related = inOrderOfTime(
-    described.filter((one) => !isReplacedDataOfCopy(one)),
+    described.filter((backup) => !isReplacedDataOfCopy(backup)),
     nowMs,
   );
   const near = related.filter(({ name }) => isExact(name) || isWider(name));
-  const ofKind = near.filter((one) => !isExact(one.name) || isOfKind(one));
+  const ofKind = near.filter((backup) => !isExact(backup.name) || isOfKind(backup));
   const candidates = scope === undefined ? ofKind : backupViewsWithScope(ofKind, scope);
   const times = futureWarnings(
     candidates.map(({ name }) => name),
@@ -308,9 +308,11 @@ async function noBackupError(
 ): Promise<OrdinalError> {
   if (scope === undefined) return missing('there is no backup in this location');
   const message = `there is no backup of ${scopeText(scope)}`;
-  const setOf = (one: string) => one.slice(one.indexOf('.'));
+  const setOf = (backupName: string) => backupName.slice(backupName.indexOf('.'));
   const isNamesake = (other: string) => other !== scope && setOf(other) === setOf(scope);
-  for (const name of names.filter((one) => isNamesake(backupScopeOf(one))).toReversed()) {
+  for (const name of names
+    .filter((candidate) => isNamesake(backupScopeOf(candidate)))
+    .toReversed()) {
     const { info } = (await readDescription(place, name).catch(ignoreDamaged)) ?? {};
     if (isReplacedDataOfCopy({ info })) continue;
     const from = namespaceIn(backupScopeOf(name));

@@ -33,7 +33,7 @@ export const namespaceOfSnapshot = ({ claim }: ResticSnapshot) => claim.split('/
 export function isSnapshot(value: unknown): boolean {
   if (!isJsonObject(value)) return false;
   const { claim, id, kind, bytes, diskBytes, root, user, doubt } = value;
-  const nested = [root, user, doubt].flatMap((one) => Object.values(one ?? {}) as unknown[]);
+  const nested = [root, user, doubt].flatMap((part) => Object.values(part ?? {}) as unknown[]);
   return (
     typeof claim === 'string' &&
     /^[a-z0-9-]+\/[a-z0-9.-]+$/.test(claim) &&

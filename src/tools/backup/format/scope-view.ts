@@ -70,8 +70,8 @@ export function backupViewsWithScope(
     return !info.contains && !hasVolumes;
   };
   return backups
-    .filter((one) => scopesIn(one).includes(scope) || mayHave(one))
-    .map((one) => backupViewForScope(one, scope));
+    .filter((backup) => scopesIn(backup).includes(scope) || mayHave(backup))
+    .map((backup) => backupViewForScope(backup, scope));
 }
 
 /** For messages: `namespace shop`, `the cluster` or `shop.web`. */

@@ -58,8 +58,8 @@ it('a backup stays marked as failed if a later result cannot be stored', async (
 it('a failed namespace verification also marks the affected set as failed, until the namespace passes', async () => {
   const whole = { ...subject, scope: 'shop.namespace.shop' };
   const failedScopes = async () =>
-    (await readVerifications(subject.place, backup)).flatMap((one) =>
-      one.failure ? one.scope : [],
+    (await readVerifications(subject.place, backup)).flatMap((verification) =>
+      verification.failure ? verification.scope : [],
     );
   await storeFailure({ ...whole, affected: ['shop.db', whole.scope] }, 'it crashed', failed);
   expect(await failedScopes()).toEqual(['shop.db', whole.scope]);

@@ -60,7 +60,9 @@ function parseList(text: string): unknown[] | undefined {
 
 const isVerification = (value: unknown): value is Verification =>
   isJsonObject(value) &&
-  [value['scope'], value['time'], value['failure'] ?? ''].every((one) => typeof one === 'string');
+  [value['scope'], value['time'], value['failure'] ?? ''].every(
+    (field) => typeof field === 'string',
+  );
 
 /** Identifies what was verified: a scope within one backup. */
 interface Subject {
@@ -104,9 +106,16 @@ export async function storeSuccess(subject: Subject, { warn }: OperationContext)
  */
 export async function commandFailureOf({ place, backup, scope }: Subject) {
   const found = (await readEntries(place, backup)).filter(
-    (one) => [one.scope, one.foundBy].includes(scope) && one.failure?.startsWith(COMMAND_FAILED),
+    (verification) =>
+      [verification.scope, verification.foundBy].includes(scope) &&
+      verification.failure?.startsWith(COMMAND_FAILED),
   );
-  return found[0] && { reason: found[0].failure!, affected: found.map((one) => one.scope) };
+  return (
+    found[0] && {
+      reason: found[0].failure!,
+      affected: found.map((verification) => verification.scope),
+    }
+  );
 }
 
 /** Replaces the earlier result for the same set. Returns the cause if that fails. */
@@ -114,7 +123,7 @@ async function store({ place, backup, scope, affected }: Subject, failure?: stri
   const time = new Date(systemClock.now()).toISOString();
   try {
     const all = (await readEntries(place, backup)).filter(
-      (one) => one.scope !== scope && one.foundBy !== scope,
+      (verification) => verification.scope !== scope && verification.foundBy !== scope,
     );
     for (const other of new Set(affected)) {
       if (failure && other !== scope) all.push({ scope: other, time, failure, foundBy: scope });
@@ -129,5 +138,7 @@ async function store({ place, backup, scope, affected }: Subject, failure?: stri
 
 async function isMarkedFailed({ place, backup, scope }: Subject): Promise<boolean> {
   const all = await readVerifications(place, backup).catch(() => []);
-  return all.some((one) => one.scope === scope && one.failure !== undefined);
+  return all.some(
+    (verification) => verification.scope === scope && verification.failure !== undefined,
+  );
 }

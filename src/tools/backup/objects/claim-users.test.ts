@@ -39,7 +39,7 @@ it('PVCs are grouped by the member or workload that uses them, and each PVC is i
   const deployment = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: named('web'), spec };
   const objects = [deployment, setWith({ ordinals: { offline: [1] } })];
   const users = claimUsers(claims, { objects, pods: [] });
-  expect(users.map((one) => [one.member.name, one.isActive, one.claims.map(nameOf)])).toEqual([
+  expect(users.map((user) => [user.member.name, user.isActive, user.claims.map(nameOf)])).toEqual([
     ['db-0', true, ['wal-db-0', 'data-db-0', 'shared']],
     ['db-1', false, ['data-db-1']],
     ['db-7', false, ['data-db-7']],

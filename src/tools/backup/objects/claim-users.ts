@@ -52,8 +52,10 @@ export function claimUsers(
     const ordinalOf = (claim: PersistentVolumeClaim) =>
       Number(memberClaimParts(nameOf(claim), set)?.ordinal ?? -1);
     const ordinals = new Set([...active.slice(0, 1), ...[...rest].map(ordinalOf)]);
-    for (const ordinal of [...ordinals].filter((one) => one >= 0).toSorted((a, b) => a - b)) {
-      const pod = pods.find((one) => isPodOf(set, one, ordinal));
+    for (const ordinal of [...ordinals]
+      .filter((candidate) => candidate >= 0)
+      .toSorted((a, b) => a - b)) {
+      const pod = pods.find((candidate) => isPodOf(set, candidate, ordinal));
       const member = memberOf(set, ordinal, pod);
       const named = namedClaims(member.template);
       const own = take((claim) => ordinalOf(claim) === ordinal || named.has(nameOf(claim)));
@@ -111,7 +113,9 @@ export const archiveFormatOf = (claim: PersistentVolumeClaim) => (isBlock(claim)
 
 export function byNamespace(claims: readonly PersistentVolumeClaim[]): PersistentVolumeClaim[][] {
   const namespaces = new Set(claims.map(namespaceOf));
-  return [...namespaces].map((one) => claims.filter((claim) => namespaceOf(claim) === one));
+  return [...namespaces].map((namespace) =>
+    claims.filter((claim) => namespaceOf(claim) === namespace),
+  );
 }
 
 export function isClaimOfActiveMember(claim: PersistentVolumeClaim, set: AnySet): boolean {

@@ -4,5 +4,5 @@ import type { KnownObjects } from '../../catalog/plan/data/workload.ts';
 
 export function knownObjectsOf(objects: readonly KubernetesObject[]): KnownObjects {
   const core = objects.filter(({ apiVersion }) => apiVersion === 'v1');
-  return { objects: new Map(core.map((one) => [`${one.kind}/${keyOf(one)}`, one])) };
+  return { objects: new Map(core.map((object) => [`${object.kind}/${keyOf(object)}`, object])) };
 }

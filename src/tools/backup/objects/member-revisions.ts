@@ -42,7 +42,7 @@ export function revisionsByOrdinal(set: AnySet, pods: readonly Pod[]): Map<numbe
   for (const entry of [...previous, { revision, members: updated }])
     for (const ordinal of ordinalsIn(parseOrdinals(entry.members)))
       revisions.set(ordinal, entry.revision);
-  for (const pod of pods.filter((one) => isControlledBy(one, set))) {
+  for (const pod of pods.filter((candidate) => isControlledBy(candidate, set))) {
     const ordinal = ordinalInName(nameOf(pod), nameOf(set));
     const name = revisionOfPod(pod);
     if (ordinal && name) revisions.set(Number(ordinal), name);
@@ -58,12 +58,12 @@ export function withMemberRevisions(
   const those = (test: (name: string) => boolean) =>
     formatOrdinals([...revisions].flatMap(([ordinal, name]) => (test(name) ? ordinal : [])));
   const updated = those((name) => !stored.map(nameOf).includes(name));
-  return stored.map((one, index) => {
+  return stored.map((revision, index) => {
     const annotations = {
-      [MEMBERS]: those((name) => name === nameOf(one)),
+      [MEMBERS]: those((name) => name === nameOf(revision)),
       ...(index === 0 && { [UPDATED_MEMBERS]: updated }),
     };
-    return { ...one, metadata: { ...one.metadata, annotations } };
+    return { ...revision, metadata: { ...revision.metadata, annotations } };
   });
 }
 

@@ -30,15 +30,19 @@ export function subjectObjects(
     case 'Namespace':
       return near;
     case CLAIM_SUBJECT:
-      return near.filter((one) => isClaim(one) && nameOf(one) === name);
+      return near.filter((object) => isClaim(object) && nameOf(object) === name);
     case 'Deployment': {
-      const deployment = near.find((one) => isDeployment(one) && nameOf(one) === name);
+      const deployment = near.find((object) => isDeployment(object) && nameOf(object) === name);
       return deployment ? workloadObjects(near, deployment) : [];
     }
     case 'Helm release': {
       const records = near.filter((object) => isHelmRecordOf(object, name));
-      const rendered = records.length > 0 ? near.filter((one) => isRenderedBy(one, name)) : [];
-      const own = new Set([...records, ...rendered.flatMap((one) => withDependencies(near, one))]);
+      const rendered =
+        records.length > 0 ? near.filter((object) => isRenderedBy(object, name)) : [];
+      const own = new Set([
+        ...records,
+        ...rendered.flatMap((object) => withDependencies(near, object)),
+      ]);
       return near.filter((object) => own.has(object));
     }
     default:

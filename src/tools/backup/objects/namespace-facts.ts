@@ -60,7 +60,9 @@ export async function readNamespaceFacts(
   { namespace, stored }: { namespace: string; stored: readonly KubernetesObject[] },
 ): Promise<NamespaceFacts> {
   const uids = new Set(stored.map(uidOf));
-  const others = (await notedObjects(client, namespace)).filter((one) => !uids.has(uidOf(one)));
+  const others = (await notedObjects(client, namespace)).filter(
+    (object) => !uids.has(uidOf(object)),
+  );
   return { labels: await labelsOfNamespace(client, namespace), others: others.map(wordFor) };
 }
 

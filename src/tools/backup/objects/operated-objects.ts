@@ -33,7 +33,7 @@ export function objectWithDependents(
   if (!custom) return setObjects(objects, named);
   const kind = `${custom.group}/${custom.kind}`;
   const owner = objects.find(
-    (one) => groupKindOf(one) === kind && keyOf(one) === `${namespace}/${name}`,
+    (object) => groupKindOf(object) === kind && keyOf(object) === `${namespace}/${name}`,
   );
   return owner ? operatedObjects(objects, owner) : [];
 }
@@ -45,7 +45,7 @@ export const isDatabaseCustomResource = (
 ) =>
   isCustom(object) &&
   !isSet(object) &&
-  objects.some((one) => isControlledBy(one, object) && (isSet(one) || isClaim(one)));
+  objects.some((other) => isControlledBy(other, object) && (isSet(other) || isClaim(other)));
 
 /**
  * Returns the custom resource `owner`, the objects that it controls, its credentials, and the
@@ -93,8 +93,8 @@ const isNamedInSpec = (owner: KubernetesObject, object: KubernetesObject) =>
  * Returns the common controller of all sets and pods, if they have one and it is among `objects`.
  */
 export function ownerOfSets(objects: readonly KubernetesObject[]): KubernetesObject | undefined {
-  const workloads = objects.filter((one) => isSet(one) || groupKindOf(one) === '/Pod');
-  const [uid, ...others] = new Set(workloads.map((one) => controllerOf(one)?.uid));
+  const workloads = objects.filter((object) => isSet(object) || groupKindOf(object) === '/Pod');
+  const [uid, ...others] = new Set(workloads.map((object) => controllerOf(object)?.uid));
   if (uid === undefined || others.length > 0) return undefined;
   return objects.find(({ metadata }) => metadata.uid === uid);
 }
@@ -138,7 +138,10 @@ export function renameOperated(
     Object.fromEntries(Object.entries(labels).map(([key, value]) => [key, rename(value)]));
   return objects.map((object) => {
     const { labels, ownerReferences } = object.metadata;
-    const owners = ownerReferences?.map((one) => ({ ...one, name: rename(one.name) }));
+    const owners = ownerReferences?.map((reference) => ({
+      ...reference,
+      name: rename(reference.name),
+    }));
     // Sets are relabelled although the operator creates them, because the restore uses their pod
     // templates to place the volumes.
     const relabelled = isSet(object) ? withPodLabels(object, relabel) : object;

@@ -107,14 +107,14 @@ export async function readSetNeighbours(client: Client, set: SetName): Promise<R
     const what = `${kind.kind}s of the ServiceAccount ${account}`;
     return account === undefined ? [] : { what, reason };
   });
-  const others = outcomes.flatMap((one) => (one.status === 'fulfilled' ? one.value : []));
+  const others = outcomes.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
   return { objects: [...lists.flat(), ...others], leftOut, notes: [] };
 }
 
 function ownAccountOf(objects: readonly KubernetesObject[], set: SetName): string | undefined {
   return objects
-    .filter((one): one is AnySet => isSet(one) || one.kind === 'Deployment')
-    .filter((one) => set.custom !== undefined || nameOf(one) === set.name)
+    .filter((object): object is AnySet => isSet(object) || object.kind === 'Deployment')
+    .filter((other) => set.custom !== undefined || nameOf(other) === set.name)
     .flatMap(overrideVariantsOf)
     .map(({ spec }) => spec?.template.spec?.serviceAccountName || 'default')
     .find((name) => name !== 'default');
@@ -134,7 +134,8 @@ export async function readReleaseObjects(
   const always = [statefulSets, ordinalSets, persistentVolumeClaims, pods, ...SET_KINDS];
   const isWanted = ({ kind, group }: ResourceDefinition) =>
     (rendered?.has(kind) ?? true) ||
-    (group !== roles.group && always.some((one) => one.kind === kind && one.group === group));
+    (group !== roles.group &&
+      always.some((definition) => definition.kind === kind && definition.group === group));
   const read = await readNamespace(client, namespace, isWanted);
   const present = new Set(read.objects.map(({ kind }) => kind));
   const absent = kindsOfLatestRevision(records).filter((kind) => !present.has(kind));
@@ -237,8 +238,8 @@ async function listInAnyVersion(
 /** Snapshots stay in the storage system of their cluster, and nothing recreates them. */
 async function snapshotNotes(client: Client): Promise<LeftOutItem[]> {
   const list = await listAll(client.resource(volumeSnapshots), {}).catch(() => undefined);
-  const isOfUser = (one: KubernetesObject) =>
-    !isTemporaryObject(one) && !one.metadata.ownerReferences?.length;
+  const isOfUser = (object: KubernetesObject) =>
+    !isTemporaryObject(object) && !object.metadata.ownerReferences?.length;
   const count = list?.items.filter(isOfUser).length ?? 0;
   const reason = `a backup has the current data of PVCs, but not their snapshots (${count})`;
   return count === 0 ? [] : [{ what: qualifiedResource(volumeSnapshots), reason }];

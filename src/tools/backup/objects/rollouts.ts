@@ -70,7 +70,9 @@ function asBeforeStop(set: AnySet): AnySet {
   const { status } = set;
   if (!status?.stop || !status.accepted) return set;
   const updateRevision = status.failedRevision ? status.updateRevision : status.accepted.revision;
-  const isMixed = [...revisionsByOrdinal(set, []).values()].some((one) => one !== updateRevision);
+  const isMixed = [...revisionsByOrdinal(set, []).values()].some(
+    (revision) => revision !== updateRevision,
+  );
   return {
     ...set,
     status: {
@@ -114,7 +116,7 @@ async function revisionsToStore(client: Client, set: AnySet, pods: readonly Pod[
   if (canKeepRevisions(set) && !isUndone(set) && (others.length > 0 || !isOfTemplate(current))) {
     const names = [...new Set([current, ...others])];
     const all = await Promise.all(names.map((name) => readRevision(client, set, name)));
-    if (all.every((one) => one !== undefined)) return withMemberRevisions(all, revisions);
+    if (all.every((revision) => revision !== undefined)) return withMemberRevisions(all, revisions);
   }
   const only = isOfTemplate(current) ? undefined : await readRevision(client, set, current);
   return only ? [only] : [];
@@ -131,14 +133,16 @@ export async function withoutOutdatedMemberRevisions(
   const revisions = objects.filter(isRevision);
   const outdated = new Set<KubernetesObject>();
   for (const set of objects.filter(isSet)) {
-    const stored = revisions.filter((one) => isControlledBy(one, set));
+    const stored = revisions.filter((revision) => isControlledBy(revision, set));
     if (!memberRevisionsIn(stored)) continue;
     const now = revisionsByOrdinal(set, await listPods(client, namespaceOf(set)));
     if (!jsonEqual(withMemberRevisions(stored, now), stored))
-      for (const one of stored) outdated.add(one);
+      for (const revision of stored) outdated.add(revision);
   }
-  return objects.map((one) =>
-    outdated.has(one) ? { ...one, metadata: { ...one.metadata, annotations: {} } } : one,
+  return objects.map((object) =>
+    outdated.has(object)
+      ? { ...object, metadata: { ...object.metadata, annotations: {} } }
+      : object,
   );
 }
 
@@ -185,8 +189,8 @@ export function setVersionsToRestore(
   set: AnySet,
   objects: readonly KubernetesObject[],
 ): SetVersions {
-  const revisions = objects.filter(isRevision).filter((one) => isControlledBy(one, set));
-  const earlier = revisions.map((one) => setWithRevisionTemplate(set, one));
+  const revisions = objects.filter(isRevision).filter((revision) => isControlledBy(revision, set));
+  const earlier = revisions.map((revision) => setWithRevisionTemplate(set, revision));
   if (!earlier[0]) return { wanted: set };
   if (revisions[0]?.metadata.annotations?.[UNDONE]) return { wanted: earlier[0] };
   return { wanted: set, earlier, memberRevisions: memberRevisionsIn(revisions) };

@@ -31,9 +31,11 @@ export function setObjects(
   { kind, namespace, name }: SetName,
 ): KubernetesObject[] {
   const near = objects.filter((object) => namespaceOf(object) === namespace);
-  const set = near.filter(isSet).find((one) => one.kind === kind && nameOf(one) === name);
+  const set = near
+    .filter(isSet)
+    .find((candidate) => candidate.kind === kind && nameOf(candidate) === name);
   if (!set) return [];
-  const revisions = near.filter(isRevision).filter((one) => isControlledBy(one, set));
+  const revisions = near.filter(isRevision).filter((revision) => isControlledBy(revision, set));
   // During a rollout, the old template may use other ConfigMaps and Secrets than the new one.
   const versions = [set, ...revisions.map((revision) => setWithRevisionTemplate(set, revision))];
   const tests = versions.flatMap(overrideVariantsOf).map((variant) => belongingTo(variant, near));
@@ -85,17 +87,17 @@ function belongingTo(set: AnySet, near: readonly KubernetesObject[]) {
   const { secrets, configMaps, claims } = podReferences(pod);
   const account = template?.spec?.serviceAccountName || 'default';
   const bindings = near.filter((object) => binds(object, account)) as RoleBinding[];
-  const isAccount = (one: KubernetesObject) =>
-    groupKindOf(one) === '/ServiceAccount' && nameOf(one) === account;
+  const isAccount = (object: KubernetesObject) =>
+    groupKindOf(object) === '/ServiceAccount' && nameOf(object) === account;
   const { imagePullSecrets = [] } = (near.find(isAccount) ?? {}) as Partial<ServiceAccount>;
-  const isPullSecret = (one: KubernetesObject) =>
-    imagePullSecrets.some(({ name }) => name === nameOf(one));
+  const isPullSecret = (object: KubernetesObject) =>
+    imagePullSecrets.some(({ name }) => name === nameOf(object));
   // The ServiceAccount `default` exists in every namespace, so it is included only if it has image
   // pull Secrets.
   const needsAccount = account !== 'default' || imagePullSecrets.length > 0;
   // The ServiceAccounts of token Secrets are included, because the control plane deletes a token
   // Secret whose account does not exist.
-  const tokenAccounts = near.filter((one) => secrets.has(nameOf(one))).map(accountOfToken);
+  const tokenAccounts = near.filter((object) => secrets.has(nameOf(object))).map(accountOfToken);
   const isBoundRole = (object: KubernetesObject) =>
     bindings.some(({ roleRef }) => roleRef.kind === 'Role' && roleRef.name === nameOf(object));
   const tests: Readonly<Record<string, (object: KubernetesObject) => boolean>> = {

@@ -62,7 +62,7 @@ export function readBackupArguments(words: readonly string[]): BackupArguments |
   try {
     const { operands, unknown } = parser.parseOptions([...words]);
     if (unknown.length > 0 || operands.length > 2) return undefined;
-    const verb = BACKUP_VERBS.find((one) => one === operands[0]);
+    const verb = BACKUP_VERBS.find((backupVerb) => backupVerb === operands[0]);
     return { verb, operands, options: { ...parser.opts(), excludeNamespace } };
   } catch {
     // An option lacks its value.

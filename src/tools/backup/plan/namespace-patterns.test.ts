@@ -11,5 +11,7 @@ test.for([
   ['pr*pr', 'pr-1-pr'],
   ['*', 'pr pr-1 prod shop-pr-1 pr-1-pr'],
 ] as const)('the pattern %s matches only %s', ([pattern, expected]) => {
-  expect(NAMESPACES.filter((one) => matchesNamespace(pattern, one)).join(' ')).toBe(expected);
+  expect(NAMESPACES.filter((namespace) => matchesNamespace(pattern, namespace)).join(' ')).toBe(
+    expected,
+  );
 });

@@ -15,7 +15,9 @@ export function storedClaimsOf({ metadata }: KubernetesObject): Map<string, numb
   try {
     const value: unknown = JSON.parse(metadata.annotations?.[STORED_CLAIMS] ?? '{}');
     const entries = isJsonObject(value) ? Object.entries(value) : [];
-    return new Map(entries.filter((one): one is [string, number] => typeof one[1] === 'number'));
+    return new Map(
+      entries.filter((entry): entry is [string, number] => typeof entry[1] === 'number'),
+    );
   } catch {
     return new Map();
   }

@@ -70,7 +70,7 @@ interface Objects {
 export function findUnfinishedRestores(all: Objects): UnfinishedRestore[] {
   const groups = new Map<string, Pod[]>();
   for (const pod of all.pods.filter(
-    (one) => isStoppedForRestore(one) || isRestoreBlockerPod(one),
+    (candidate) => isStoppedForRestore(candidate) || isRestoreBlockerPod(candidate),
   )) {
     const key = [namespaceOf(pod), backupOf(pod), recordOf(pod)?.set].join(' ');
     groups.set(key, [...(groups.get(key) ?? []), pod]);

@@ -122,7 +122,9 @@ export class DescriptionSnapshots {
   }
 
   async remove(backup: string): Promise<void> {
-    const ids = (await this.list()).filter((one) => one.backup === backup).map(({ id }) => id);
+    const ids = (await this.list())
+      .filter((description) => description.backup === backup)
+      .map(({ id }) => id);
     if (ids.length === 0) return;
     const { main, work } = this.#repositories;
     const restic = withLockRetries(main, { ...work, waitMs: timeoutOf(work) });
@@ -158,7 +160,7 @@ export class DescriptionSnapshots {
       'list its snapshots',
     );
     const ids = listing.toString().match(/[0-9a-f]{64}/g) ?? [];
-    const skipped = ids.find((id) => !loaded.some((one) => one.id === id));
+    const skipped = ids.find((id) => !loaded.some((snapshot) => snapshot.id === id));
     this.isWhole = skipped === undefined;
     if (skipped)
       work.warn(

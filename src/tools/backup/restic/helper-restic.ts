@@ -89,11 +89,13 @@ function resticScript(variables: ResticVariables, words: readonly string[], call
   const limit = call.seconds ? `timeout ${call.seconds} ` : '';
   const output = call.outputTo ? ` >${call.outputTo}` : '';
   const command = `${limit}restic --json ${words.map(shellQuote).join(' ')} 2>"$errors"${output}`;
-  const patterns = (call.expected ?? []).map((one) => `-e ${shellQuote(one)}`);
+  const patterns = (call.expected ?? []).map((pattern) => `-e ${shellQuote(pattern)}`);
   const without = (some: readonly string[]) =>
     some.length > 0 ? `grep -Ev ${some.join(' ')} "$errors"` : 'cat "$errors"';
   const report = [
-    ...patterns.map((one, at) => `${without(patterns.slice(0, at))} | grep -E ${one} | tail -n 10`),
+    ...patterns.map(
+      (pattern, at) => `${without(patterns.slice(0, at))} | grep -E ${pattern} | tail -n 10`,
+    ),
     `${without(patterns)} | tail -n 20`,
   ];
   return `${call.outputTo || call.gate ? HEARTBEAT : ''}

@@ -74,7 +74,7 @@ export async function helperVariables(
 /** Undefined if this machine has no proxy, or one with a password that is not to be shared. */
 export function proxyVariables({ environment, work }: Location): ResticVariables | undefined {
   const addresses = Object.values(picked(environment, /^HTTPS?_PROXY$/i));
-  const isSecret = addresses.some((one) => one.includes('@')) && !work.shareCredentials;
+  const isSecret = addresses.some((address) => address.includes('@')) && !work.shareCredentials;
   return addresses.length === 0 || isSecret ? undefined : picked(environment, PROXIES);
 }
 
@@ -84,8 +84,8 @@ async function credentialsFor(
 ): Promise<HelperVariables> {
   const credentials = CREDENTIALS[base.split(':')[0]!]!;
   const unlessHidden = ignoring(isNotFoundOrForbidden);
-  for (const one of new Set([owner, namespace])) {
-    const name = { namespace: one, name: NAMESPACE_ACCESS_NAME };
+  for (const place of new Set([owner, namespace])) {
+    const name = { namespace: place, name: NAMESPACE_ACCESS_NAME };
     const secret = await client.resource(secrets).get(name).catch(unlessHidden);
     if (!secret) continue;
     const values = Object.entries(secret.data ?? {}).map(
@@ -98,7 +98,7 @@ async function credentialsFor(
       SETTINGS,
       PROXIES,
     );
-    return { variables, advice: `check the Secret ${NAMESPACE_ACCESS_NAME} in namespace ${one}` };
+    return { variables, advice: `check the Secret ${NAMESPACE_ACCESS_NAME} in namespace ${place}` };
   }
   const account = await client
     .resource(serviceAccounts)

@@ -26,7 +26,9 @@ export async function checkAndPruneRepositories(
   const namespaces = [...new Set([...descriptions.namespaces, ...used])];
   const results = [(await checkAndPrune(store, undefined, true)).result];
   const emptied: string[] = [];
-  for (const namespace of namespaces.filter((one) => one === (only ?? one)).toSorted()) {
+  for (const namespace of namespaces
+    .filter((candidate) => candidate === (only ?? candidate))
+    .toSorted()) {
     const { result, isEmpty } = await checkAndPrune(store, namespace, used.has(namespace));
     results.push(result);
     if (isEmpty) emptied.push(namespace);

@@ -35,7 +35,9 @@ export async function resticLocation(
     },
     read: (backup, file) => descriptions.read(backup, file),
     async sizes(backup) {
-      const own = (await descriptions.list()).filter((one) => one.backup === backup);
+      const own = (await descriptions.list()).filter(
+        (description) => description.backup === backup,
+      );
       const files = own.flatMap(({ contents }) =>
         contents === 'damaged' ? [] : Object.entries(contents),
       );

@@ -47,7 +47,8 @@ export function resticReader(
     const restic = repositories.volumes(homeOf(volume));
     const { id } = snapshotOf(volume);
     const fault = (text: string) => damagedBackupError(name, id, `(PVC ${volume.claim}) ${text}`);
-    if (!(await listSnapshots(restic)).some((one) => one.id === id)) throw fault('is missing');
+    if (!(await listSnapshots(restic)).some((snapshot) => snapshot.id === id))
+      throw fault('is missing');
     if (await isDamaged(restic, id)) throw fault('cannot be read; see `restic check`');
     stdoutOrThrow(outcome, what);
   };

@@ -150,7 +150,7 @@ export class ResticWriter implements VolumeWriter {
     const id = this.#written.get(claim)?.id;
     const namespace = namespaceIn(claim);
     if (id === undefined || this.#confirmed.has(id)) return;
-    if (!(await this.#listed(namespace)).some((one) => one.id === id)) {
+    if (!(await this.#listed(namespace)).some((snapshot) => snapshot.id === id)) {
       const message = `the snapshot of PVC ${claim} is not below ${repositories.base}`;
       const action = 'check that helper pods reach the same storage as this machine';
       throw new OrdinalError('ORD_RESTIC', message, { action });
@@ -241,7 +241,7 @@ export class ResticWriter implements VolumeWriter {
       return { survey, parent: isPresent ? last.id : undefined };
     }
     const host = rewrittenSnapshotHost(this.#wanted.backup, nameSuffix(systemRandom));
-    const exclusions = survey.doubtful.map((one) => `--exclude=${one}`);
+    const exclusions = survey.doubtful.map((entry) => `--exclude=${entry}`);
     const locking = withLockRetries(restic, { ...work, waitMs: timeoutOf(work) });
     await locking(['rewrite', '--quiet', `--new-host=${host}`, ...exclusions, last.id]);
     return { survey, parent: (await listSnapshots(restic, [`--host=${host}`]))[0]?.id };
@@ -316,7 +316,7 @@ export class ResticWriter implements VolumeWriter {
     const what = `reading PVC ${keyOf(claim)}`;
     const source = isRaw
       ? ['--stdin-from-command', `--stdin-filename=${RAW_FILE}`, '--', 'cat', path]
-      : ['--one-file-system', ...excluded.map((one) => `--exclude=${path}/${one}`), '.'];
+      : ['--one-file-system', ...excluded.map((entry) => `--exclude=${path}/${entry}`), '.'];
     const words = [
       'backup',
       ...tagsOf(this.#store.repositories.tag, this.#wanted.backup),

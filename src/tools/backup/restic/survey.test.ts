@@ -11,7 +11,7 @@ test('the names of possibly changed files become glob patterns that match at lea
     file('marker', one),
   );
   expect(
-    parseFileSurvey(outputOf('ef53', ...markers, ...names.map((one) => file('doubtful', one)))),
+    parseFileSurvey(outputOf('ef53', ...markers, ...names.map((name) => file('doubtful', name)))),
   ).toEqual({
     root: { mode: 0o2770, uid: 0, gid: 70 },
     user: { uid: 70, gid: 71 },

@@ -40,7 +40,7 @@ export async function awaitWorkloads(
           pods.filter((pod) => belongsTo(workload, pod)),
         );
   const find = (pods: readonly Pod[]) =>
-    Promise.resolve(workloads.flatMap((one) => podsOf(one, pods)));
+    Promise.resolve(workloads.flatMap((object) => podsOf(object, pods)));
   return await awaitWorkingPods(cluster, { subject, find }, work);
 }
 
@@ -75,12 +75,14 @@ export async function awaitApplication(
     const found: ExpectedPod[] = [];
     const isDeployment = ({ kind }: KubernetesObject) => kind === 'Deployment';
     const live = workloads.some(isDeployment) ? await listWorkloads(client, subject.namespace) : [];
-    for (const one of workloads.filter((workload) => isSet(workload) || isDeployment(workload))) {
-      const present = isSet(one)
-        ? await liveSet(client, one)
-        : live.find((other) => isDeployment(other) && nameOf(other) === nameOf(one));
+    for (const object of workloads.filter(
+      (workload) => isSet(workload) || isDeployment(workload),
+    )) {
+      const present = isSet(object)
+        ? await liveSet(client, object)
+        : live.find((other) => isDeployment(other) && nameOf(other) === nameOf(object));
       if (present) found.push(...expectedOf(present, { claims, pods }));
-      else found.push(`${one.kind} ${nameOf(one)} does not exist`);
+      else found.push(`${object.kind} ${nameOf(object)} does not exist`);
       // `awaitWorkingPods` reads an owner that the user has named.
       if (present && !subject.custom)
         found.push(...(await operatorObstacles(client, present, kinds)));
@@ -89,7 +91,9 @@ export async function awaitApplication(
     for (const { member, volumes } of members.filter(({ set }) => !set)) {
       const name = nameOf(volumes[0]!.stored);
       if (!controllerOf(member.pod ?? volumes[0]!.stored)?.apiVersion.includes('.')) continue;
-      const pod = pods.find((one) => claimNames(one).includes(name) && !isTerminating(one));
+      const pod = pods.find(
+        (candidate) => claimNames(candidate).includes(name) && !isTerminating(candidate),
+      );
       if (member.pod) found.push(pod ?? `PVC ${name} has no pod`);
     }
     return found;
@@ -124,4 +128,4 @@ function replicasOf(workload: KubernetesObject, pods: readonly Pod[]): ExpectedP
 }
 
 const named = (names: readonly string[], pods: readonly Pod[]): ExpectedPod[] =>
-  names.map((name) => pods.find((one) => nameOf(one) === name) ?? `${name} has no pod`);
+  names.map((name) => pods.find((pod) => nameOf(pod) === name) ?? `${name} has no pod`);

@@ -47,10 +47,10 @@ export async function awaitWorkingPods(
   let probation: StabilityState | undefined;
   const look = async () => {
     const expected = await find(await listPods(client, subject.namespace));
-    const pods = expected.filter((one) => typeof one !== 'string');
+    const pods = expected.filter((pod) => typeof pod !== 'string');
     const obstacles = [
       ...pods.filter((pod) => !isUp(pod)).map((pod) => `${nameOf(pod)} ${stateOf(pod)}`),
-      ...expected.filter((one) => typeof one === 'string'),
+      ...expected.filter((pod) => typeof pod === 'string'),
       ...(await ownerObstacles(client, subject)),
     ].join('; ');
     const nowMs = monotonicMs(systemClock);

@@ -132,7 +132,9 @@ export async function openBackup(
 
 async function lastScopeIn({ place }: OpenedLocation): Promise<string> {
   const names = await place.list();
-  for (const name of names.filter((one) => !isInFuture(one, systemClock.now())).toReversed()) {
+  for (const name of names
+    .filter((candidate) => !isInFuture(candidate, systemClock.now()))
+    .toReversed()) {
     const { info } = (await readDescription(place, name).catch(ignoreDamaged)) ?? {};
     if (!isReplacedDataOfCopy({ info })) return backupScopeOf(name);
   }
@@ -173,14 +175,14 @@ async function begunBackup(
 async function scopeWithClaim({ place, backup }: OpenedLocation, { namespace, name }: SetName) {
   if (backup !== undefined)
     return backupScopeOf(backup) === 'all' ? namespaceScope(namespace) : backupScopeOf(backup);
-  const isNear = (one: string) =>
-    backupScopeOf(one) === 'all' || backupScopeOf(one).startsWith(`${namespace}.`);
-  for (const one of (await place.list()).filter(isNear).toReversed()) {
-    const description = await readDescription(place, one).catch(ignoreDamaged);
+  const isNear = (backupName: string) =>
+    backupScopeOf(backupName) === 'all' || backupScopeOf(backupName).startsWith(`${namespace}.`);
+  for (const backupName of (await place.list()).filter(isNear).toReversed()) {
+    const description = await readDescription(place, backupName).catch(ignoreDamaged);
     const volumes = description && !description.info.previous ? storedVolumes(description) : [];
     if (!volumes.some((volume) => volume.namespace === namespace && volume.claim === name))
       continue;
-    if (backupScopeOf(one) !== 'all') return backupScopeOf(one);
+    if (backupScopeOf(backupName) !== 'all') return backupScopeOf(backupName);
     const record = description?.info.volumes?.find(({ claim }) => claim === `${namespace}/${name}`);
     return record?.scopes[0] ?? namespaceScope(namespace);
   }
@@ -256,7 +258,7 @@ export function warnOfLeftOut(
     warn(`the backup ${name} is partial; it lacks ${what}: ${reason}`);
   }
   const restored = set ? subjectObjects(objects, storedSubject(backup, set)) : objects;
-  const ofRestored = new Set(restored.map((one) => `volumes of ${titleOf(one)}`));
+  const ofRestored = new Set(restored.map((object) => `volumes of ${titleOf(object)}`));
   for (const { what, reason } of info.notes ?? []) {
     const namespace = /(\S+)\/\S+$/.exec(what)?.[1];
     if (set && namespace && !info.set && namespace !== set.namespace) continue;

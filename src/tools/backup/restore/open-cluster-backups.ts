@@ -29,7 +29,7 @@ interface ClusterSource extends ReadBackupOptions {
 export async function openClusterBackups(place: BackupLocation, source: ClusterSource) {
   const name = await latestBackupName(place, 'all', source);
   const all = await describeBackups(place, await place.list());
-  const described = all.find((one) => one.name === name)!;
+  const described = all.find((candidate) => candidate.name === name)!;
   const { exceptions, warnings } = chooseForNamespaces(
     { ...described, info: described.info! },
     all,
@@ -43,7 +43,7 @@ export async function openClusterBackups(place: BackupLocation, source: ClusterS
   const choiceFor = (namespace: string) => exceptions.get(namespace) ?? name;
   if (source.mayContinue) await checkUnfinished(all, choiceFor, source);
   for (const warning of [...warnings, ...refusals.map(errorMessage)]) source.warn?.(warning);
-  const chosen = [name, ...exceptions.values()].filter((one) => typeof one === 'string');
+  const chosen = [name, ...exceptions.values()].filter((choice) => typeof choice === 'string');
   const sources: ReadBackup[] = [];
   for (const backup of new Set(chosen)) {
     const whole = await readBackup({ place, backup }, source.allowFailed ? undefined : 'all', {

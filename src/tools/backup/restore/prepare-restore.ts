@@ -51,7 +51,7 @@ export async function openSource(
     refreshed: isReplacing ? target : undefined,
     onSmaller: () => (isSmaller = true),
   });
-  const { split = (one: ReadBackup) => [one], refusals = [] } = opened;
+  const { split = (readBackup: ReadBackup) => [readBackup], refusals = [] } = opened;
   const objects = withoutExcluded(opened.backup.objects, options, work.warn);
   const backup = { ...opened.backup, objects };
   for (const part of split(backup)) warnOfLeftOut(part, opened.set, work);

@@ -71,7 +71,7 @@ export async function readFacts(
 }
 
 function onlyNamespaceOf({ objects }: ReadBackup): string | undefined {
-  const namespaces = [...new Set(objects.map(namespaceOf))].filter((one) => one !== '');
+  const namespaces = [...new Set(objects.map(namespaceOf))].filter((namespace) => namespace !== '');
   return namespaces.length === 1 ? namespaces[0] : undefined;
 }
 
@@ -89,7 +89,7 @@ function pairClaims(
 ): ClaimPair[] {
   const set = named && extent.of !== 'missing' ? storedSubject(backup, named) : named;
   const recordOn = (claim: KubernetesObject) =>
-    originalsOf(live.find((one) => keyOf(one) === keyOf(claim)));
+    originalsOf(live.find((other) => keyOf(other) === keyOf(claim)));
   const pair = (stored: KubernetesObject, restored: KubernetesObject): ClaimPair => ({
     source: { namespace: namespaceOf(stored), name: nameOf(stored) },
     target: { namespace: namespaceOf(restored), name: nameOf(restored) },
@@ -112,7 +112,7 @@ async function isBackedUp(
 ): Promise<boolean> {
   const namespace = claims[0]?.target.namespace;
   if (!set || namespace === undefined) return false;
-  const keys = new Set(claims.map((one) => `${namespace}/${one.target.name}`));
+  const keys = new Set(claims.map((pair) => `${namespace}/${pair.target.name}`));
   const own = scopeName(setKeyOf({ ...set, namespace, name: target?.name ?? set.name }));
   const scopes = [own, namespaceScope(namespace), 'all'];
   const related = await describeRelatedBackups(place, own, await place.list());
@@ -129,8 +129,8 @@ async function isUnfinished(client: Client, backup: ReadBackup, claims: readonly
   const namespace = claims[0]?.target.namespace;
   if (namespace === undefined) return false;
   return (await listBlockingRestores(client, namespace)).some(
-    (one) =>
-      one.backup === backup.name &&
-      claims.some(({ target }) => one.claimNames.includes(target.name)),
+    (restore) =>
+      restore.backup === backup.name &&
+      claims.some(({ target }) => restore.claimNames.includes(target.name)),
   );
 }

@@ -77,7 +77,7 @@ export function isolatedCopyCommand(restore: DecidedRestore) {
 
 /** The word for what the backup was taken of, such as `sts/db` or `mongodb/shop`. */
 function subjectOf({ info, objects }: ReadBackup, namespace: string): string {
-  const set = objects.find((one) => isSet(one) && keyOf(one) === info.set);
+  const set = objects.find((object) => isSet(object) && keyOf(object) === info.set);
   if (set) return `${set.kind.toLowerCase()}/${nameOf(set)}`;
   return info.set?.split('/')[1]?.replace('.', '/') ?? `namespace/${namespace}`;
 }

@@ -90,8 +90,8 @@ async function createMissing(
   { backup, decision, options, adviceToReplace }: Part,
   work: OperationContext,
 ): Promise<UncheckedResult> {
-  const selected = (await objectsToCreate(cluster.client, backup, decision)).map((one) =>
-    withRecord(one, decision),
+  const selected = (await objectsToCreate(cluster.client, backup, decision)).map((object) =>
+    withRecord(object, decision),
   );
   const isCopy = isForCopy(decision);
   const withData = selected.flatMap(({ object, volume }) => (volume ? object : []));

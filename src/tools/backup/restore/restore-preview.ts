@@ -94,7 +94,8 @@ export async function previewRestore(
     const created = missing.map(
       (object) => ({ object, action: 'create', isClusterScoped: false, remark }) as const,
     );
-    if (set.kind !== CLAIM_SUBJECT) for (const one of members.flatMap(subPathTexts)) work.warn(one);
+    if (set.kind !== CLAIM_SUBJECT)
+      for (const text of members.flatMap(subPathTexts)) work.warn(text);
     return previewOf([...members.flatMap(replacedClaims), ...created]);
   }
   const objects: PreviewedObject[] = [];
@@ -119,7 +120,7 @@ async function previewMissing(
   const earlier = await findEarlierCopy(cluster.client, { ...restore, wanted: all });
   for (const live of earlier?.abandoned ?? [])
     conflicts.set(
-      earlier!.claims.find((one) => keyOf(one) === keyOf(live))!,
+      earlier!.claims.find((object) => keyOf(object) === keyOf(live))!,
       live,
     );
   if (earlier && conflicts.size > 0) work.warn(earlier.advice);
@@ -155,7 +156,9 @@ async function newClassesOf({ client }: OpenCluster, all: readonly ObjectToResto
     .map(({ object }) => object as StorageClass);
   if (stored.length === 0) return [];
   const live = await client.resource(storageClasses).list().catch(ignoring(isNotFoundOrForbidden));
-  return stored.filter((one) => !live?.items.some((other) => nameOf(other) === nameOf(one)));
+  return stored.filter(
+    (storageClass) => !live?.items.some((other) => nameOf(other) === nameOf(storageClass)),
+  );
 }
 
 async function verdictOn(
@@ -232,10 +235,10 @@ async function verdictOnData(
 function withHeldBack(planned: readonly PreviewedObject[]): PreviewedObject[] {
   const all = planned.map(({ object }) => object);
   const refused = planned.filter(({ action }) => action === 'refuse').map(({ object }) => object);
-  return planned.map((one) => {
-    const missing = refused.find((other) => dependsOnMissing(one.object, other, all));
-    if (!missing || one.action !== 'create') return one;
-    return { ...one, action: 'refuse', remark: `it must not start without ${titleOf(missing)}` };
+  return planned.map((object) => {
+    const missing = refused.find((other) => dependsOnMissing(object.object, other, all));
+    if (!missing || object.action !== 'create') return object;
+    return { ...object, action: 'refuse', remark: `it must not start without ${titleOf(missing)}` };
   });
 }
 
@@ -246,7 +249,7 @@ function withHeldBack(planned: readonly PreviewedObject[]): PreviewedObject[] {
 async function newNamespaces(cluster: OpenCluster, planned: readonly PreviewedObject[]) {
   const objects = planned.map(({ object }) => object);
   const known = objects.filter((object) => groupKindOf(object) === '/Namespace').map(nameOf);
-  const used = planned.filter((one) => one.action === 'create' && !one.isClusterScoped);
+  const used = planned.filter((object) => object.action === 'create' && !object.isClusterScoped);
   const kind = { root: '/api/v1', name: 'namespaces', namespaced: false };
   const added: PreviewedObject[] = [];
   for (const name of new Set(used.map(({ object }) => namespaceOf(object)))) {

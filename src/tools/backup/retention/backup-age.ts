@@ -36,11 +36,13 @@ export function clusterScopes(
   backups: readonly DescribedBackup[],
   excluded: readonly string[] = [],
 ): string[] {
-  const complete = backups.findLast((one) => isUsableBackup(backupViewForScope(one, 'all')));
+  const complete = backups.findLast((backup) => isUsableBackup(backupViewForScope(backup, 'all')));
   const namespaces = namespacesIn([complete ?? [], backups.at(-1) ?? []].flat());
   return [
     'all',
-    ...namespaces.filter((one) => !matchesAnyNamespace(excluded, one)).map(namespaceScope),
+    ...namespaces
+      .filter((namespace) => !matchesAnyNamespace(excluded, namespace))
+      .map(namespaceScope),
   ];
 }
 
@@ -84,7 +86,7 @@ export function unverifiedBackups(
     const limitMs = maxAgeMs + (takesTurns ? inTurn.length * DAY_MS : 0);
     // A namespace is checked only once a backup of a newer version is older than the limit, because
     // earlier versions did not keep each namespace's last verified backup.
-    const hasHadTurn = views.some((one) => one.info?.contains && ageOf(one) > limitMs);
+    const hasHadTurn = views.some((backup) => backup.info?.contains && ageOf(backup) > limitMs);
     if (takesTurns && !(hasHadTurn && inTurn.includes(namespaceIn(scope)))) return [];
     const last = views.findLast(isVerified);
     if (!last) return `${scopeText(scope)} has no verified backup`;
@@ -102,7 +104,7 @@ export function smallerVolumeWarnings(
     const last = backupViewsWithScope(backups, scope).findLast(isUsableBackup);
     return (last ? unresolvedBreaks(last, all, scope) : [])
       .filter(({ losses }) => losses.some(isSmaller))
-      .map((one) => `warning: ${historyBreakText(one, all)}`);
+      .map((historyBreak) => `warning: ${historyBreakText(historyBreak, all)}`);
   });
   return [...new Set(texts)];
 }

@@ -14,7 +14,7 @@ export interface BackupPart {
 export type CommandForBackup = (backup: string, part?: BackupPart) => string;
 
 export const partArguments = ({ only, except = [] }: BackupPart = {}) =>
-  only ? [`namespace/${only}`] : except.map((one) => `--exclude-namespace=${one}`);
+  only ? [`namespace/${only}`] : except.map((pattern) => `--exclude-namespace=${pattern}`);
 
 /** For the library, where no command was given. */
 export const restoreCommandFor: CommandForBackup = (backup, part) =>
@@ -31,7 +31,7 @@ export function candidateLines(names: readonly string[], listing: Listing): stri
   const { all, here, commandFor = restoreCommandFor } = listing;
   const labels = clusterLabels(all);
   const lineOf = (name: string) => {
-    const { info } = all.find((one) => one.name === name) ?? {};
+    const { info } = all.find((backup) => backup.name === name) ?? {};
     const cluster = `cluster ${labels.get(name) ?? 'unknown'}`;
     const own = clusterOriginOf(info, here) === 'own' ? ' (this one)' : '';
     const time = new Date(Math.max(timeOfName(name), 0)).toISOString().replace(/\.\d+/, '');

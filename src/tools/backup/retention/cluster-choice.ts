@@ -52,10 +52,11 @@ export function chooseForNamespaces(
   const warnings = unresolvedBreaks(newest, all, undefined)
     .filter(({ group }) => !namespaces.has(namespaceIn(group)))
     .map(
-      (one) => `${historyBreakText(one, all)}. ${restoreAdvice(one, { all, info: newest.info })}`,
+      (historyBreak) =>
+        `${historyBreakText(historyBreak, all)}. ${restoreAdvice(historyBreak, { all, info: newest.info })}`,
     );
   for (const namespace of [...namespaces].filter(
-    (one) => !matchesAnyNamespace(excludeNamespace, one),
+    (candidate) => !matchesAnyNamespace(excludeNamespace, candidate),
   )) {
     const scope = namespaceScope(namespace);
     const commandFor = (name: string) => commandForPart(name, { only: namespace });

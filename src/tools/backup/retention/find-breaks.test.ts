@@ -96,21 +96,25 @@ function backUp({ scope = 'shop.db', workloads, unread, byReleasedVersion }: Opt
     createdMs: new Map(
       all.map(({ claim }) => [keyOf(claim), Date.parse(claim.metadata.creationTimestamp!)]),
     ),
-    unrecorded: new Map(unrecordedBackups(history).map((one) => [one, unrecorded.get(one)!])),
+    unrecorded: new Map(
+      unrecordedBackups(history).map((backup) => [backup, unrecorded.get(backup)!]),
+    ),
   });
   backups.push({ name, info: { ...info, breaks } });
   const own = backups.filter(
-    (one) => one.name.endsWith(scope) && one.info?.identity?.system === system,
+    (backup) => backup.name.endsWith(scope) && backup.info?.identity?.system === system,
   );
-  const expired = expiredBackups(own, { keep: 1 }).filter((one) => !held().includes(one.name));
-  if (!unread) backups = backups.filter((one) => !expired.includes(one));
+  const expired = expiredBackups(own, { keep: 1 }).filter(
+    (backup) => !held().includes(backup.name),
+  );
+  if (!unread) backups = backups.filter((backup) => !expired.includes(backup));
   return name;
 }
 
 const held = () => [...heldBackups(backups).keys()].toSorted();
 const restore = (scope = 'shop.db') => checkHistoryBreaks(backups.at(-1)!, backups, { scope });
 const change = (name: string, fields: Partial<DescribedBackup>) =>
-  (backups = backups.map((one) => (one.name === name ? { ...one, ...fields } : one)));
+  (backups = backups.map((backup) => (backup.name === name ? { ...backup, ...fields } : backup)));
 
 function expectRefusal(earlier: string, scope?: string) {
   expect(backups.map(({ name }) => name)).toContain(earlier);
@@ -287,7 +291,7 @@ describe('a rebuilt cluster', () => {
 
   it("is compared with production's backup, although a staging cluster has the newest backup", () => {
     const production = backUp();
-    const own = new Map(replaceAll().map((one) => [one.claim.metadata.name!, one]));
+    const own = new Map(replaceAll().map((volume) => [volume.claim.metadata.name!, volume]));
     refreshStaging(production);
     backUp();
     system = 'rebuilt';
@@ -465,7 +469,10 @@ describe('backups that record no volumes', () => {
   it.for<[string, () => unknown]>([
     ['replaced', () => replaceAll(FULL)],
     ['emptied', () => resizeAll(0)],
-    ['initialized again', () => volumes.forEach((one) => (one.databases = [nowMs / 1000 + 1]))],
+    [
+      'initialized again',
+      () => volumes.forEach((volume) => (volume.databases = [nowMs / 1000 + 1])),
+    ],
   ])('are kept if the volumes were %s between two of these backups', ([, incident]) => {
     const first = backUp(old);
     const second = backUp(old);

@@ -46,20 +46,20 @@ interface Recorded {
 
 export function findHistoryBreaks(history: BackupHistoryInput): HistoryBreak[] {
   const { name, info, earlier } = history;
-  const recorded = comparable(history).filter((one) => one.info.volumes);
-  const ofScope = recorded.filter((one) => backupScopeOf(one.name) === backupScopeOf(name));
+  const recorded = comparable(history).filter((backup) => backup.info.volumes);
+  const ofScope = recorded.filter((backup) => backupScopeOf(backup.name) === backupScopeOf(name));
   const present = groupsOf(info);
   const groups = new Set([
     ...present.keys(),
-    ...ofScope.flatMap((one) => [...groupsOf(one.info).keys()]),
-    ...ofScope.flatMap((one) => one.info.breaks ?? []).map(({ group }) => group),
+    ...ofScope.flatMap((backup) => [...groupsOf(backup.info).keys()]),
+    ...ofScope.flatMap((backup) => backup.info.breaks ?? []).map(({ group }) => group),
   ]);
   return [...groups].flatMap((group) => {
     const canHold = new Set(
-      earlier.filter((one) => !isReleasedFor(one, group)).map((one) => one.name),
+      earlier.filter((backup) => !isReleasedFor(backup, group)).map((backup) => backup.name),
     );
     const withGroup = present.has(group)
-      ? recorded.filter((one) => groupsOf(one.info).has(group))
+      ? recorded.filter((backup) => groupsOf(backup.info).has(group))
       : [];
     const baselines = [
       ...new Set([withGroup, ofScope].flatMap((some) => baselinesAmong(some, group, info))),
@@ -73,10 +73,10 @@ export function findHistoryBreaks(history: BackupHistoryInput): HistoryBreak[] {
       ...withUnrecorded(group, history),
     ].filter(({ before }) => canHold.has(before));
     // The backup before this one must be late enough too, so that one wrong clock ends no hold.
-    const hasEnded = (one: HistoryBreak) =>
-      one.state === 'settled' &&
-      [name, baselines[0]?.name ?? ''].every((backup) => hasHeldLongEnough(one, backup));
-    return merged(inherited, found).filter((one) => !hasEnded(one));
+    const hasEnded = (historyBreak: HistoryBreak) =>
+      historyBreak.state === 'settled' &&
+      [name, baselines[0]?.name ?? ''].every((backup) => hasHeldLongEnough(historyBreak, backup));
+    return merged(inherited, found).filter((historyBreak) => !hasEnded(historyBreak));
   });
 }
 
@@ -98,7 +98,9 @@ export function unrecordedBackups(
         backupScopeOf(later.name) === backupScopeOf(history.name) &&
         clusterOriginOf(later.info, recordedIdentity(history.info)) === 'own',
     );
-  return all.filter((one) => !one.info.volumes && !isSuperseded(one)).map(({ name }) => name);
+  return all
+    .filter((backup) => !backup.info.volumes && !isSuperseded(backup))
+    .map(({ name }) => name);
 }
 
 /**
@@ -122,15 +124,15 @@ function comparable({
  */
 function baselinesAmong(backups: readonly Recorded[], group: string, own: BackupInfo): Recorded[] {
   const originOfOne = ({ info }: Recorded) => clusterOriginOf(info, recordedIdentity(own));
-  const certain = backups.filter((one) => originOfOne(one) === 'own');
-  const line = backups.filter((one) => originOfOne(one) !== 'other');
+  const certain = backups.filter((backup) => originOfOne(backup) === 'own');
+  const line = backups.filter((backup) => originOfOne(backup) !== 'other');
   const chosen =
     certain.length > 0
       ? lastOfLine({ line, certain }, group)
       : [backups, ...groupByCluster(backups)].flatMap((all) =>
           lastOfLine({ line: all, certain: all }, group),
         );
-  return backups.filter((one) => chosen.includes(one)).toReversed();
+  return backups.filter((backup) => chosen.includes(backup)).toReversed();
 }
 
 /** The last backup that is certainly of the line, and earlier ones for PVCs that it may lack. */
@@ -146,10 +148,10 @@ function lastOfLine(
     const complete = certain.findLast(({ info }) => !mayLackClaimData(info, claim));
     const later = complete ? line.slice(line.indexOf(complete) + 1) : line;
     const hasSomeData = ({ info }: Recorded) =>
-      recordsOf(info, group).some((one) => one.claim === claim && one.measure);
+      recordsOf(info, group).some((record) => record.claim === claim && record.measure);
     chosen.add(complete).add(later.findLast(hasSomeData));
   }
-  return line.filter((one) => chosen.has(one));
+  return line.filter((backup) => chosen.has(backup));
 }
 
 const groupCache = new WeakMap<BackupInfo, Map<string, VolumeRecord[]>>();
@@ -158,8 +160,8 @@ function groupsOf(info: BackupInfo): ReadonlyMap<string, readonly VolumeRecord[]
   let groups = groupCache.get(info);
   if (groups) return groups;
   groupCache.set(info, (groups = new Map<string, VolumeRecord[]>()));
-  for (const one of info.volumes ?? [])
-    groups.set(one.group, [...(groups.get(one.group) ?? []), one]);
+  for (const record of info.volumes ?? [])
+    groups.set(record.group, [...(groups.get(record.group) ?? []), record]);
   return groups;
 }
 
@@ -167,7 +169,7 @@ const recordsOf = (info: BackupInfo | undefined, group: string) =>
   (info && groupsOf(info).get(group)) ?? [];
 
 const infoOf = (name: string | undefined, { earlier }: BackupHistoryInput) =>
-  earlier.find((one) => one.name === name)?.info;
+  earlier.find((backup) => backup.name === name)?.info;
 
 /** The PVC that has the same volume or has received its data, or else the one of the same name. */
 function successorOf(old: VolumeRecord, { volumes = [] }: BackupInfo): VolumeRecord | undefined {
@@ -187,11 +189,13 @@ function inheritedFrom(
   group: string,
   history: BackupHistoryInput,
 ): HistoryBreak[] {
-  const breaks = (baseline.info.breaks ?? []).filter((one) => one.group === group);
+  const breaks = (baseline.info.breaks ?? []).filter(
+    (historyBreak) => historyBreak.group === group,
+  );
   const records = recordsOf(history.info, group);
   const last = recordsOf(baseline.info, group);
-  return breaks.map((one) => {
-    const earlier = recordsOf(infoOf(one.before, history), group);
+  return breaks.map((historyBreak) => {
+    const earlier = recordsOf(infoOf(historyBreak.before, history), group);
     const isBack = ({ claim, cause, measure }: VolumeDataLoss) => {
       const isNamed = (record: VolumeRecord) => record.claim === claim;
       const now = records.find(isNamed);
@@ -202,9 +206,9 @@ function inheritedFrom(
       return !!old && sharesVolumeId(now, old) && !lossOfContents(old.measure, now.measure);
     };
     // Members that compact at different times need not all be large in the same backup.
-    const losses = one.losses.filter((loss) => !(isSmaller(loss) && isBack(loss)));
-    const isSettled = one.state === 'total' ? losses.some(isBack) : losses.every(isBack);
-    return isSettled ? { ...one, state: 'settled' } : { ...one, losses };
+    const losses = historyBreak.losses.filter((loss) => !(isSmaller(loss) && isBack(loss)));
+    const isSettled = historyBreak.state === 'total' ? losses.some(isBack) : losses.every(isBack);
+    return isSettled ? { ...historyBreak, state: 'settled' } : { ...historyBreak, losses };
   });
 }
 
@@ -228,7 +232,7 @@ function compare(
   // others.
   const isStillLost = ({ claim, measure }: VolumeRecord) =>
     inherited
-      .flatMap((one) => (one.state === 'settled' ? [] : one.losses))
+      .flatMap((historyBreak) => (historyBreak.state === 'settled' ? [] : historyBreak.losses))
       .filter((loss) => !isSmaller(loss))
       .some((loss) => loss.claim === claim && !!measure && hasShrunk(loss.measure, measure));
   const running = pairs.filter(({ old, now }) => !old.isIdle && !now.isIdle);
@@ -286,10 +290,12 @@ function sinceRestore(
   });
   const certain = lost.filter(({ loss }) => !isSmaller(loss));
   const state = certain.length === records.length ? 'total' : 'partial';
-  return [...new Map(lost.map((one) => [one.before, one])).values()].map(({ before, scopes }) => {
-    const losses = lost.filter((one) => one.before === before).map(({ loss }) => loss);
-    return { before, after: history.name, group, scopes, losses, state };
-  });
+  return [...new Map(lost.map((entry) => [entry.before, entry])).values()].map(
+    ({ before, scopes }) => {
+      const losses = lost.filter((entry) => entry.before === before).map(({ loss }) => loss);
+      return { before, after: history.name, group, scopes, losses, state };
+    },
+  );
 }
 
 /**
@@ -363,7 +369,7 @@ function withUnrecorded(group: string, history: BackupHistoryInput): HistoryBrea
     if (losses.length === 0) return [];
     const isTotal =
       losses.length === compared.length &&
-      losses.every((one) => one.cause !== 'unknown' && !isSmaller(one));
+      losses.every((loss) => loss.cause !== 'unknown' && !isSmaller(loss));
     const scopes = records[0]?.scopes ?? [];
     return [
       { before, after: history.name, group, scopes, losses, state: isTotal ? 'total' : 'partial' },
@@ -371,7 +377,9 @@ function withUnrecorded(group: string, history: BackupHistoryInput): HistoryBrea
   });
   // Only the last total break stays total, so that a restore asks the user about that one alone.
   const last = breaks.findLast(({ state }) => state === 'total');
-  return breaks.map((one) => (one === last ? one : { ...one, state: 'partial' }));
+  return breaks.map((historyBreak) =>
+    historyBreak === last ? historyBreak : { ...historyBreak, state: 'partial' },
+  );
 }
 
 /**
@@ -384,11 +392,16 @@ function merged(
 ): HistoryBreak[] {
   const isTotal = found.some(({ state }) => state === 'total');
   const breaks = new Map<string, HistoryBreak>();
-  for (const one of inherited) {
-    const state = isTotal && one.state === 'partial' && !isOnlySmaller(one) ? 'total' : one.state;
-    if (!breaks.has(one.before)) breaks.set(one.before, { ...one, state });
+  for (const historyBreak of inherited) {
+    const state =
+      isTotal && historyBreak.state === 'partial' && !isOnlySmaller(historyBreak)
+        ? 'total'
+        : historyBreak.state;
+    if (!breaks.has(historyBreak.before))
+      breaks.set(historyBreak.before, { ...historyBreak, state });
   }
-  for (const one of found) breaks.set(one.before, updated(breaks.get(one.before), one));
+  for (const historyBreak of found)
+    breaks.set(historyBreak.before, updated(breaks.get(historyBreak.before), historyBreak));
   return [...breaks.values()].toSorted((one, other) => (one.before < other.before ? -1 : 1));
 }
 

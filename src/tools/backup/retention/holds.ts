@@ -38,9 +38,9 @@ const SMALLER_HOLD_DAYS = 30;
 const DAY_MS = 24 * 3600 * 1000;
 
 /** Whether the hold for smaller volumes has lasted its minimum by the time of `backup`. */
-export function hasHeldLongEnough(one: HistoryBreak, backup: string): boolean {
-  const sinceMs = Math.max(timeOfName(one.before), timeOfName(one.after));
-  return isOnlySmaller(one) && timeOfName(backup) - sinceMs >= SMALLER_HOLD_DAYS * DAY_MS;
+export function hasHeldLongEnough(historyBreak: HistoryBreak, backup: string): boolean {
+  const sinceMs = Math.max(timeOfName(historyBreak.before), timeOfName(historyBreak.after));
+  return isOnlySmaller(historyBreak) && timeOfName(backup) - sinceMs >= SMALLER_HOLD_DAYS * DAY_MS;
 }
 
 export const SMALLER_HOLD_TEXT = `A compaction does that too, so the larger backup is held only until ${SMALLER_HOLD_DAYS} days have passed and half of the size is back`;
@@ -64,9 +64,9 @@ export function isOfOtherCluster({ before }: HistoryBreak, { all, info }: Record
 const NOT_KNOWN = 'Ordinal cannot tell whether another cluster had the data of this one';
 
 /** A sentence that says how to get the data back. It recommends no backup of another cluster. */
-export function restoreAdvice(one: HistoryBreak, recording: Recording): string {
-  const { before, group, losses } = one;
-  if (isOfOtherCluster(one, recording)) {
+export function restoreAdvice(historyBreak: HistoryBreak, recording: Recording): string {
+  const { before, group, losses } = historyBreak;
+  if (isOfOtherCluster(historyBreak, recording)) {
     const labels = clusterLabels(recording.all);
     const candidates = (recording.info?.breaks ?? [])
       .filter((other) => other.group === group && isOfOtherCluster(other, recording))
@@ -105,8 +105,8 @@ export function heldBackups(all: readonly DescribedBackup[]): Map<string, Histor
   // Later backups repeat a break, with its current state.
   const current = new Map<string, readonly [HistoryBreak, DescribedBackup]>();
   for (const backup of all)
-    for (const one of backup.info?.breaks ?? [])
-      current.set(`${one.before} ${one.group}`, [one, backup]);
+    for (const historyBreak of backup.info?.breaks ?? [])
+      current.set(`${historyBreak.before} ${historyBreak.group}`, [historyBreak, backup]);
   const held = new Map<string, HistoryBreak[]>();
   for (const [one, recorder] of current.values()) {
     if (hasEnded(one, recorder, all)) continue;
@@ -119,14 +119,18 @@ export function heldBackups(all: readonly DescribedBackup[]): Map<string, Histor
  * The hold for smaller volumes has ended if a later backup of those volumes no longer repeats it.
  * `recorder` is the last backup that does.
  */
-function hasEnded(one: HistoryBreak, recorder: DescribedBackup, all: readonly DescribedBackup[]) {
-  if (!isOnlySmaller(one)) return false;
+function hasEnded(
+  historyBreak: HistoryBreak,
+  recorder: DescribedBackup,
+  all: readonly DescribedBackup[],
+) {
+  if (!isOnlySmaller(historyBreak)) return false;
   const last = all.findLast(
     ({ info }) =>
       clusterOriginOf(info, recordedIdentity(recorder.info!)) === 'own' &&
-      info?.volumes?.some(({ group }) => group === one.group),
+      info?.volumes?.some(({ group }) => group === historyBreak.group),
   );
-  return !!last && last.name > recorder.name && hasHeldLongEnough(one, last.name);
+  return !!last && last.name > recorder.name && hasHeldLongEnough(historyBreak, last.name);
 }
 
 /**
@@ -143,7 +147,8 @@ export function heldFor(
     name <= before &&
     backupScopeOf(name) === backupScopeOf(before) &&
     (!last.info || clusterOriginOf(info, recordedIdentity(last.info)) !== 'other');
-  const scope = scopes.find((one) => scopesIn(last).includes(one)) ?? backupScopeOf(before);
+  const scope =
+    scopes.find((candidate) => scopesIn(last).includes(candidate)) ?? backupScopeOf(before);
   if (isUsableBackup(backupViewForScope(last, scope))) return [before];
   const good = backupViewsWithScope(all.filter(isOfLine), scope).findLast(isUsableBackup);
   return good && !isReleasedFor(good, group) ? [good.name, before] : [before];
@@ -165,18 +170,21 @@ export function unresolvedBreaks(
   const { info } = (backup.info?.volumes ? backup : all.findLast(isSource)) ?? {};
   const isWhole = scope === undefined || scope === backupScopeOf(backup.name);
   return (info?.breaks ?? []).filter(
-    (one) =>
-      one.state !== 'settled' &&
-      (isWhole || one.scopes.includes(scope)) &&
-      heldFor(one, all).length > 0,
+    (historyBreak) =>
+      historyBreak.state !== 'settled' &&
+      (isWhole || historyBreak.scopes.includes(scope)) &&
+      heldFor(historyBreak, all).length > 0,
   );
 }
 
 /** Says what happened, and which backup still has the earlier data. */
-export function historyBreakText(one: HistoryBreak, all: readonly DescribedBackup[]): string {
-  const [good = one.before] = heldFor(one, all);
-  const other = good === one.before ? '' : `; the last good backup before it is ${good}`;
-  return `${volumeLossText(one)} since the backup ${one.before}${sizesText(one, all)}${other}`;
+export function historyBreakText(
+  historyBreak: HistoryBreak,
+  all: readonly DescribedBackup[],
+): string {
+  const [good = historyBreak.before] = heldFor(historyBreak, all);
+  const other = good === historyBreak.before ? '' : `; the last good backup before it is ${good}`;
+  return `${volumeLossText(historyBreak)} since the backup ${historyBreak.before}${sizesText(historyBreak, all)}${other}`;
 }
 
 /** The sizes help to tell a compaction from a wipe. */
@@ -199,21 +207,28 @@ export function checkHistoryBreaks(
 ): string[] {
   const breaks = unresolvedBreaks(backup, all, scope);
   const total = breaks.filter(({ state }) => state === 'total');
-  const smaller = breaks.filter((one) => !total.includes(one) && one.losses.some(isSmaller));
+  const smaller = breaks.filter(
+    (historyBreak) => !total.includes(historyBreak) && historyBreak.losses.some(isSmaller),
+  );
   if (total.length === 0 || isRehearsal) {
     if (smaller.length > 0) onSmaller?.();
     const advice = '; if that was no compaction, add the name of that backup to the source';
-    return breaks.map((one) => historyBreakText(one, all) + (smaller.includes(one) ? advice : ''));
+    return breaks.map(
+      (historyBreak) =>
+        historyBreakText(historyBreak, all) + (smaller.includes(historyBreak) ? advice : ''),
+    );
   }
-  const earlier = [...new Set(total.map((one) => heldFor(one, all)[0] ?? one.before))];
-  if (total.some((one) => isOfOtherCluster(one, { all, info: backup.info }))) {
+  const earlier = [
+    ...new Set(total.map((historyBreak) => heldFor(historyBreak, all)[0] ?? historyBreak.before)),
+  ];
+  if (total.some((historyBreak) => isOfOtherCluster(historyBreak, { all, info: backup.info }))) {
     const here = recordedIdentity(backup.info!);
     const lines = candidateLines([...earlier, backup.name], { all, here, commandFor });
     const losses = [...new Set(total.map(volumeLossText))].join('; ');
     const message = `the last backup, ${backup.name}, does not continue the data in the backups of other clusters: ${losses}. ${NOT_KNOWN}. These are the candidates:${lines}`;
     throw new OrdinalError('ORD_BACKUP_BREAK', message, { action: 'choose one of them' });
   }
-  const message = `the last backup, ${backup.name}, does not continue the earlier data: ${[...total, ...smaller].map((one) => historyBreakText(one, all)).join('; ')}`;
+  const message = `the last backup, ${backup.name}, does not continue the earlier data: ${[...total, ...smaller].map((historyBreak) => historyBreakText(historyBreak, all)).join('; ')}`;
   const action = `add ${abbreviatedList(
     earlier.map((name) => `/${name}`),
     ' or ',

@@ -48,38 +48,38 @@ export function lastBackup(
   const { here, scope, allowFailed, isRehearsal } = preferences;
   const backups = all
     .filter(({ info }) => !info?.previous)
-    .map((one) => backupViewForScope(one, scope ?? backupScopeOf(one.name)));
+    .map((backup) => backupViewForScope(backup, scope ?? backupScopeOf(backup.name)));
   const isOwn = ({ info }: DescribedBackup) => clusterOriginOf(info, here) === 'own';
   const hasOwn = backups.some(isOwn);
-  const eligible = hasOwn ? backups.filter((one) => isOwn(one) || !one.info) : backups;
+  const eligible = hasOwn ? backups.filter((backup) => isOwn(backup) || !backup.info) : backups;
   const newest = eligible.at(-1);
   if (!newest) return undefined;
-  const hasFailed = (one: DescribedBackup) => !allowFailed && !!failedVerificationOf(one);
+  const hasFailed = (backup: DescribedBackup) => !allowFailed && !!failedVerificationOf(backup);
   // An older backup of another set is no substitute.
   const isAlike = ({ name }: DescribedBackup) =>
     !!scope || backupScopeOf(name) === backupScopeOf(newest.name);
   const isPassedOver = (backup: DescribedBackup) => hasFailed(backup) || isCutShort(backup.info);
-  const last = eligible.findLast((one) => !isPassedOver(one) && isAlike(one));
+  const last = eligible.findLast((backup) => !isPassedOver(backup) && isAlike(backup));
   if (!last) throw isCutShort(newest.info) ? onlyCutShort(newest) : allFailed(newest);
   const complete = eligible.findLast(isUsableBackup);
   if (!last.info) throw unreadable(last, complete);
   const newer = backups.slice(backups.indexOf(last) + 1).filter(isAlike);
   const warnings = newer
-    .filter((one) => eligible.includes(one))
+    .filter((backup) => eligible.includes(backup))
     .map(
-      (one) =>
-        `${isCutShort(one.info) ? cutShortText(one) : failedVerificationText(one)}; using the older backup ${last.name}`,
+      (backup) =>
+        `${isCutShort(backup.info) ? cutShortText(backup) : failedVerificationText(backup)}; using the older backup ${last.name}`,
     );
-  const strangers = newer.filter((one) => !eligible.includes(one));
+  const strangers = newer.filter((backup) => !eligible.includes(backup));
   const doubtful = strangers.findLast(
-    (one) => clusterOriginOf(one.info, here) === 'unknown' && !isPassedOver(one),
+    (backup) => clusterOriginOf(backup.info, here) === 'unknown' && !isPassedOver(backup),
   );
   if (doubtful && !isRehearsal) {
     const message = `${last.name} is the last backup that is known to be from this cluster, but ${doubtful.name} is newer and may be from it too`;
     throw new OrdinalError('ORD_BACKUP_AMBIGUOUS', message, { action: NAME_ONE });
   }
   const foreign = backups.findLast(
-    (one) => clusterOriginOf(one.info, here) === 'other' && isAlike(one),
+    (backup) => clusterOriginOf(backup.info, here) === 'other' && isAlike(backup),
   );
   if (strangers.length > 0) {
     warnings.push(

@@ -22,7 +22,7 @@ function departureTest(all: readonly DescribedBackup[]): (namespace: string) => 
   const namespacesOf = (backups: readonly DescribedBackup[]) =>
     new Set(backups.flatMap(scopesIn).map(namespaceIn));
   const ever = namespacesOf(clusters.flat());
-  const now = namespacesOf(clusters.map((one) => one.at(-1)!));
+  const now = namespacesOf(clusters.map((cluster) => cluster.at(-1)!));
   return (namespace) => ever.has(namespace) && !now.has(namespace);
 }
 
@@ -70,7 +70,9 @@ export function manyHoldsWarnings(
   const unsettled = new Set([...holds.values()].flat().filter(isOpen).map(namespaceOfHold));
   const hasDeparted = departureTest(all);
   const pattern = commonPattern(
-    holders.flatMap((one) => (hasDeparted(one) ? patternsFor(one) : unsettled.has(one) ? [] : one)),
+    holders.flatMap((holder) =>
+      hasDeparted(holder) ? patternsFor(holder) : unsettled.has(holder) ? [] : holder,
+    ),
   );
   if (!pattern) return [`${count}; \`ordinal backup list\` shows the reason for each`];
   const names = abbreviatedList([
@@ -102,10 +104,10 @@ const patternsFor = (namespace: string) => [
  */
 function commonPattern(patterns: readonly string[]): string | undefined {
   const counts = new Map<string, number>();
-  for (const one of patterns) counts.set(one, (counts.get(one) ?? 0) + 1);
+  for (const pattern of patterns) counts.set(pattern, (counts.get(pattern) ?? 0) + 1);
   const most = Math.max(...counts.values());
   const fixedLength = (pattern: string) => pattern.replace('*', '').length;
   return [...counts.keys()]
-    .filter((one) => counts.get(one)! > Math.max(most / 2, 1))
+    .filter((key) => counts.get(key)! > Math.max(most / 2, 1))
     .toSorted((one, other) => fixedLength(other) - fixedLength(one))[0];
 }

@@ -60,12 +60,14 @@ test.for(partsOf(6, 150))(
         // A backup that only another namespace has kept counts as if this one had kept it too.
         everTaken.push(alone.backups.at(-1)!);
         withSameNights.nowMs = alone.nowMs;
-        withSameNights.backups = everTaken.filter((one) => together.names.includes(one.name));
+        withSameNights.backups = everTaken.filter((backup) => together.names.includes(backup.name));
         const { restored } = withSameNights.answersFor('shop');
         expect(together.answersFor('shop')).toEqual({ ...expected, restored });
         if (restored === expected.restored) continue;
         expect(shop).toMatch(/failing|excluded/);
-        expect(together.names.filter((one) => !alone.names.includes(one))).toContain(restored);
+        expect(together.names.filter((candidate) => !alone.names.includes(candidate))).toContain(
+          restored,
+        );
         expect(expected.restored === 'refused' || expected.restored < restored).toBe(true);
       }
     });

@@ -27,7 +27,7 @@ export async function overdueBackups(
   for (const scope of scopes) {
     const own = due
       .filter(({ name }) => backupScopeOf(name) === scope)
-      .map((one) => backupViewForScope(one, scope));
+      .map((backup) => backupViewForScope(backup, scope));
     const { name, info } = own.findLast(verified ? isVerified : isUsableBackup) ?? {};
     if (!name || !info) continue;
     const { removable } = await planRemoval(
@@ -37,7 +37,9 @@ export async function overdueBackups(
     );
     // Replaced data is not reported. It expires by age, and so may expire between two retention
     // runs.
-    overdue.push(...removable.filter((one) => !one.info?.previous).map((one) => one.name));
+    overdue.push(
+      ...removable.filter((backup) => !backup.info?.previous).map((backup) => backup.name),
+    );
   }
   return overdue;
 }

@@ -17,12 +17,12 @@ const dayOf = (name: string) => Number(name.slice(6, 8));
 
 /** What follows the backup of the 20th, with the days of the backups that are deleted. */
 async function planned(related: readonly DescribedBackup[], isIntact: IsIntact = async () => true) {
-  const { name, info } = related.find((one) => dayOf(one.name) === 20)!;
+  const { name, info } = related.find((backup) => dayOf(backup.name) === 20)!;
   const { removable, remarks } = await planRemoval(
     { name, info: info!, here, policy: { keep: 1 } },
     { related, nowMs: Date.UTC(2026, 11, 22), isIntact },
   );
-  return { days: removable.map((one) => dayOf(one.name)), remarks };
+  return { days: removable.map((backup) => dayOf(backup.name)), remarks };
 }
 
 const deleted = async (related: readonly DescribedBackup[], damaged: readonly number[] = []) =>

@@ -113,7 +113,9 @@ export async function planRemoval(
     keep(name, `it is the last verified one${of(scope)}`);
   for (const [{ name }, claim] of [ours, series].flatMap((some) => [...lastBackupsWithData(some)]))
     keep(name, `it is the last one of PVC ${claim}`);
-  for (const { info } of related.filter((one) => one.name > newest && !isReplacedDataOfCopy(one)))
+  for (const { info } of related.filter(
+    (backup) => backup.name > newest && !isReplacedDataOfCopy(backup),
+  ))
     keep(info?.previous?.replacedBy, 'no backup has followed its restore yet');
   const staying = ours.filter(({ name }) => !expired.has(name));
   remarks.push(...manyHoldsWarnings(staying, { all: inOrder, policy, source }));
@@ -122,8 +124,8 @@ export async function planRemoval(
 }
 
 function holdReason(backup: string, holds: readonly HistoryBreak[]): string {
-  const lasting = holds.filter((one) => !isOnlySmaller(one));
-  const commands = new Set(lasting.map((one) => releaseCommand(backup, one)));
+  const lasting = holds.filter((historyBreak) => !isOnlySmaller(historyBreak));
+  const commands = new Set(lasting.map((historyBreak) => releaseCommand(backup, historyBreak)));
   const others = commands.size > 1 ? '; other namespaces hold it too' : '';
   return lasting[0]
     ? `${volumeLossText(lasting[0])} after it; to let --keep delete it, run ${releaseCommand(backup, lasting[0])}${others}`
@@ -136,8 +138,8 @@ function holdReason(backup: string, holds: readonly HistoryBreak[]): string {
  * a break holds them.
  */
 function historiesOf(backups: readonly DescribedBackup[], own: string) {
-  const histories = new Map([[own, backups.map((one) => backupViewForScope(one, own))]]);
-  const contents = backups.map((one) => new Set(scopesIn(one)));
+  const histories = new Map([[own, backups.map((backup) => backupViewForScope(backup, own))]]);
+  const contents = backups.map((backup) => new Set(scopesIn(backup)));
   for (const namespace of namespacesIn(backups)) {
     const scope = namespaceScope(namespace);
     const first = backups.findIndex(({ info }, at) => !info?.contains || contents[at]!.has(scope));
@@ -145,7 +147,7 @@ function historiesOf(backups: readonly DescribedBackup[], own: string) {
     const included = since.filter(({ info }) => !info?.excluded?.includes(namespace));
     histories.set(
       scope,
-      included.map((one) => backupViewForScope(one, scope)),
+      included.map((backup) => backupViewForScope(backup, scope)),
     );
   }
   return histories;
@@ -155,7 +157,7 @@ function historiesOf(backups: readonly DescribedBackup[], own: string) {
 function lastVerified(backups: readonly DescribedBackup[]): Map<string, string | undefined> {
   const newest = backups.at(-1);
   const tried = new Set(
-    backups.flatMap((one) => one.verifications ?? []).map(({ scope }) => scope),
+    backups.flatMap((backup) => backup.verifications ?? []).map(({ scope }) => scope),
   );
   const mayExist = (scope: string) => {
     const { info } = newest!;
@@ -164,7 +166,7 @@ function lastVerified(backups: readonly DescribedBackup[]): Map<string, string |
     return info.excluded?.includes(namespaceIn(scope));
   };
   const lastOf = (scope: string) =>
-    backups.findLast((one) => isVerified(backupViewForScope(one, scope)))?.name;
+    backups.findLast((backup) => isVerified(backupViewForScope(backup, scope)))?.name;
   return new Map([...tried].filter(mayExist).map((scope) => [scope, lastOf(scope)]));
 }
 

@@ -41,10 +41,10 @@ export async function pruneBackups(
   const nowMs = systemClock.now();
   for (const warning of futureWarnings(names, nowMs)) work.warn(warning);
   const good = described.filter(
-    (one) =>
-      !isInFuture(one.name, nowMs) &&
-      !isCutShort(one.info) &&
-      isUsableBackup(backupViewForScope(one, backupScopeOf(one.name))),
+    (candidate) =>
+      !isInFuture(candidate.name, nowMs) &&
+      !isCutShort(candidate.info) &&
+      isUsableBackup(backupViewForScope(candidate, backupScopeOf(candidate.name))),
   );
   for (const { name, info } of good.toReversed()) {
     if (!info || done.some((own) => isOfSameSeries(info, own, recordedIdentity(own)))) continue;
@@ -67,8 +67,8 @@ export async function pruneBackups(
       { ...retention, isDryRun: options.dryRun },
       work,
     );
-    for (const one of removal.deleted) deleted.add(one);
-    for (const one of removal.refused) refused.add(one);
+    for (const backupName of removal.deleted) deleted.add(backupName);
+    for (const backupName of removal.refused) refused.add(backupName);
   }
   return {
     deleted: [...deleted],

@@ -11,7 +11,7 @@ export async function describeRelatedBackups(
   scope: string,
   names: readonly string[],
 ): Promise<DescribedBackup[]> {
-  const namespaceOf = (one: string) => one.split('.')[0];
+  const namespaceOf = (backupName: string) => backupName.split('.')[0];
   const isRelated = (other: string) =>
     scope === 'all' || other === 'all' || namespaceOf(other) === namespaceOf(scope);
   return await describeBackups(

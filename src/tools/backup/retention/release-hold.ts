@@ -51,7 +51,7 @@ export async function releaseHold(
       .get(backup)
       ?.map(({ group }) => namespaceIn(group)),
   );
-  const others = [...holders].filter((one) => one !== (namespace ?? one));
+  const others = [...holders].filter((holder) => holder !== (namespace ?? holder));
   const result = { released: backup, ...(others.length > 0 && { stillHeldFor: others }) };
   if (isReleased || releasedNamespaces.includes(namespace ?? '')) return result;
   if (holders.size === others.length) {

@@ -90,7 +90,7 @@ const at = (time: string) => ({ ...on(''), name: `${time}.000Z-shop.db` });
 /** The months and days of the backups that stay. */
 function keptDays(backups: readonly DescribedBackup[], policy: RetentionPolicy) {
   const expired = expiredBackups(backups, policy);
-  return backups.filter((one) => !expired.includes(one)).map(({ name }) => name.slice(4, 8));
+  return backups.filter((backup) => !expired.includes(backup)).map(({ name }) => name.slice(4, 8));
 }
 
 test('any --keep option turns retention on, and without one it is off', () => {

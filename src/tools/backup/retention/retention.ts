@@ -64,7 +64,7 @@ export function expiredBackups(
   const newestFirst = backups.toReversed();
   const count = policy.keep ?? 1;
   // Backups that have failed their verification must not push out those that work.
-  const working = newestFirst.filter((one) => !failedVerificationOf(one));
+  const working = newestFirst.filter((backup) => !failedVerificationOf(backup));
   const kept = new Set([...newestFirst.slice(0, count), ...working.slice(0, count)]);
   const sinceMs = keptSinceMs(backups, policy);
   for (const backup of backups) if (timeOfName(backup.name) >= sinceMs) kept.add(backup);
@@ -113,7 +113,9 @@ export function lastBackupsWithData(
     backups.flatMap(({ info }) => info?.volumes ?? []).map(({ claim }) => claim),
   );
   const lastCopies = new Map<DescribedBackup, string>();
-  for (const claim of [...claims].filter((one) => newest && mayLackClaimData(newest, one))) {
+  for (const claim of [...claims].filter(
+    (candidate) => newest && mayLackClaimData(newest, candidate),
+  )) {
     const withData = backups.filter(({ info }) =>
       info?.volumes?.some((volume) => volume.claim === claim && volume.measure),
     );
@@ -150,14 +152,16 @@ export function expiredReplacedData(
   const scopeFor = (name: string) => {
     // The replaced data of a single PVC is followed by a backup of what uses that PVC.
     const claim = backupScopeOf(name).replace(/^([^.]+)\.pvc\./, '$1/');
-    const record = later.info?.volumes?.find((one) => one.claim === claim);
+    const record = later.info?.volumes?.find((volume) => volume.claim === claim);
     return record?.scopes.find((scope) => scopesIn(later).includes(scope)) ?? backupScopeOf(name);
   };
   const isFollowed = (scope: string) =>
     scopesIn(later).includes(scope) &&
     isUsableBackup(backupViewForScope(later, scope)) &&
     unresolvedBreaks(later, all, scope).length === 0;
-  const untilNewest = all.filter((one) => one.name <= newest && !isReplacedDataOfCopy(one));
+  const untilNewest = all.filter(
+    (backup) => backup.name <= newest && !isReplacedDataOfCopy(backup),
+  );
   const beforeMs = Math.min(
     nowMs - REPLACED_DATA_RETENTION_DAYS * DAY_MS,
     keptSinceMs(untilNewest, policy),
@@ -178,8 +182,8 @@ export function expiredReplacedData(
  */
 export const expiredDataOfCopy = (earlier: readonly DescribedBackup[], nowMs: number) =>
   earlier.filter(
-    (one) =>
-      isReplacedDataOfCopy(one) &&
-      one.info?.previous?.isKept === false &&
-      timeOfName(one.name) < nowMs - REPLACED_DATA_RETENTION_DAYS * DAY_MS,
+    (backup) =>
+      isReplacedDataOfCopy(backup) &&
+      backup.info?.previous?.isKept === false &&
+      timeOfName(backup.name) < nowMs - REPLACED_DATA_RETENTION_DAYS * DAY_MS,
   );

@@ -59,10 +59,10 @@ export function selectBackupsToList<Backup extends DescribedBackup>(
     scopes.flatMap((scope) => backupViewsWithScope(all, scope)).map(({ name }) => name),
   );
   const judged = all.filter(({ name }) => containing.has(name) || isOfSet(backupScopeOf(name)));
-  const shown = (one: Backup) =>
-    found.length === 1 && !isOfSet(backupScopeOf(one.name))
-      ? { ...one, ...backupViewForScope(one, found[0]!) }
-      : one;
+  const shown = (backup: Backup) =>
+    found.length === 1 && !isOfSet(backupScopeOf(backup.name))
+      ? { ...backup, ...backupViewForScope(backup, found[0]!) }
+      : backup;
   return { backups: judged.map(shown), judged, scopes };
 }
 

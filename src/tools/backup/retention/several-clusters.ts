@@ -35,7 +35,7 @@ export function refuseSeveralClusters(
   const names = groupByCluster(backups).map((own) => (own.findLast(works) ?? own.at(-1)!).name);
   if (names.length < 2) return;
   const commandFor = (name: string) => {
-    const last = all.find((one) => one.name === name)!;
+    const last = all.find((backup) => backup.name === name)!;
     const [first, ...others] =
       scope === 'all' ? clusterChoices(last, listing) : ownChoices(last, listing);
     return [first, ...heldChoices(last, listing), ...others].join('\n    ');
@@ -59,7 +59,7 @@ function clusterChoices(last: DescribedBackup, listing: Listing): string[] {
   const { all, commandFor = restoreCommandFor } = listing;
   const { exceptions } = chooseForNamespaces({ ...last, info: last.info! }, all, listing);
   const stored = new Set((last.info?.contains ?? scopesIn(last)).map(namespaceIn));
-  const except = [...exceptions.keys()].filter((one) => stored.has(one));
+  const except = [...exceptions.keys()].filter((key) => stored.has(key));
   const commands = [commandFor(last.name, { except })];
   const refusals: string[] = [];
   for (const [only, choice] of exceptions) {
@@ -79,13 +79,13 @@ function clusterChoices(last: DescribedBackup, listing: Listing): string[] {
 
 function heldChoices(last: DescribedBackup, listing: Listing): string[] {
   const { all, scope, excludeNamespace, commandFor = restoreCommandFor } = listing;
-  return unresolvedBreaks(last, all, scope).flatMap((one) => {
-    const [held = one.before] = heldFor(one, all);
-    const only = namespaceIn(one.group);
+  return unresolvedBreaks(last, all, scope).flatMap((historyBreak) => {
+    const [held = historyBreak.before] = heldFor(historyBreak, all);
+    const only = namespaceIn(historyBreak.group);
     // Each cluster's backups are listed under that cluster.
-    if (isOfOtherCluster(one, { all, info: last.info })) return [];
+    if (isOfOtherCluster(historyBreak, { all, info: last.info })) return [];
     if (matchesAnyNamespace(excludeNamespace, only)) return [];
     const command = commandFor(held, scope === 'all' ? { only } : {});
-    return `for the earlier data, which is held because ${volumeLossText(one)}: ${command}`;
+    return `for the earlier data, which is held because ${volumeLossText(historyBreak)}: ${command}`;
   });
 }

@@ -31,7 +31,7 @@ async function backUp(day: number) {
   const checks = parseChecks(await place().read(nameOf(day), CHECKS_FILE));
   const isRead = (index: number) => checks.get(files[index]!)!.readMs > startMs;
   return {
-    read: [...files.keys()].filter((one) => isRead(one) && !written.includes(one)),
+    read: [...files.keys()].filter((key) => isRead(key) && !written.includes(key)),
     written,
   };
 }

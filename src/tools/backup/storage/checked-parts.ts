@@ -68,7 +68,7 @@ export const formatChecks = (checks: PartChecks) =>
   bytesOf(checks) > READ_BYTES_MIN ? Buffer.from(JSON.stringify([...checks])) : undefined;
 
 const bytesOf = (checks: PartChecks) =>
-  [...checks.values()].reduce((sum, one) => sum + one.bytes, 0);
+  [...checks.values()].reduce((sum, check) => sum + check.bytes, 0);
 
 /** Drops the parts that have not been read for the longest time, so that they are read now. */
 function withoutDue(checks: PartChecks): PartChecks {

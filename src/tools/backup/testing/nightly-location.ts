@@ -63,8 +63,9 @@ export class NightlyLocation {
     const created = new Date(nowMs).toISOString();
     const name = nextBackupName(created, undefined, this.names);
     const those = (...wanted: State[]) =>
-      Object.keys(states).filter((one) => wanted.includes(states[one]!));
-    for (const one of those('deleted')) this.#deletions.set(`${identity.system} ${one}`, nowMs);
+      Object.keys(states).filter((key) => wanted.includes(states[key]!));
+    for (const namespace of those('deleted'))
+      this.#deletions.set(`${identity.system} ${namespace}`, nowMs);
     const read = those('healthy', 'verified', 'changing', 'failing');
     const uidIn = (place: string) => `${place} ${this.#deletions.get(place)}`;
     const objects = [...read, ...those('unread')].map((namespace) => ({
@@ -80,13 +81,13 @@ export class NightlyLocation {
     }));
     const leftOut = [
       ...unlisted,
-      ...those('unread').map((one) => `data of PVC ${one}/data`),
-      ...those('changing').map((one) => `a consistent copy of PVC ${one}/data`),
+      ...those('unread').map((namespace) => `data of PVC ${namespace}/data`),
+      ...those('changing').map((namespace) => `a consistent copy of PVC ${namespace}/data`),
     ].map((what) => ({ what, reason: '' }));
     const measures = new Map(
-      read.map((one) => [
-        `${one}/data`,
-        this.contents.get(one) ?? { storedBytes: 1e6, compression: '' },
+      read.map((namespace) => [
+        `${namespace}/data`,
+        this.contents.get(namespace) ?? { storedBytes: 1e6, compression: '' },
       ]),
     );
     const begun = {
@@ -112,13 +113,13 @@ export class NightlyLocation {
           { related, nowMs, isIntact: async () => true },
         );
     this.remarks = remarks;
-    const verifications = those('verified', 'failing').map((one) => ({
-      scope: namespaceScope(one),
+    const verifications = those('verified', 'failing').map((namespace) => ({
+      scope: namespaceScope(namespace),
       time: created,
-      ...(states[one] === 'failing' && { failure: 'it crashed' }),
+      ...(states[namespace] === 'failing' && { failure: 'it crashed' }),
     }));
     this.backups = byName([
-      ...this.backups.filter((one) => !removable.includes(one)),
+      ...this.backups.filter((backup) => !removable.includes(backup)),
       { name, info, verifications },
     ]);
     return name;

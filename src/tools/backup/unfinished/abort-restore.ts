@@ -57,7 +57,7 @@ export async function abortRestores(
   const name = kind === 'Namespace' ? undefined : set?.split('/').at(-1);
   const read = async () =>
     (await readUnfinishedRestores(client, await viewNamespace(client, namespace))).filter(
-      (one) => !name || restoreAffects(one, name),
+      (restore) => !name || restoreAffects(restore, name),
     );
   const restores = await awaitJobExpiry(client, read, work);
   if (restores.length === 0) {
@@ -85,7 +85,7 @@ async function awaitJobExpiry(
     const restores = await read();
     for (const pod of restores
       .filter(({ data }) => data === 'untouched')
-      .flatMap((one) => one.pods)) {
+      .flatMap((restore) => restore.pods)) {
       const name = pod.metadata.annotations?.[RESTORED_BY_ANNOTATION];
       const job =
         name &&

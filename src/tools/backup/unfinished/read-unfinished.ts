@@ -25,13 +25,13 @@ export async function readUnfinishedRestores(
     const ofClaims =
       restore.claims.length > 0 ? (await findOwners(client, restore.claims)).owners : [];
     const owners = new Map(
-      [...ofClaims, ...(await readWorkloadOwners(client, workloads))].map((one) => [
-        one.title,
-        one,
+      [...ofClaims, ...(await readWorkloadOwners(client, workloads))].map((owner) => [
+        owner.title,
+        owner,
       ]),
     );
     const suspended = [...owners.values()].filter(
-      (one) => isSuspended(one) && isSuspendedFor(one, suspensionPurposeOf(restore)),
+      (owner) => isSuspended(owner) && isSuspendedFor(owner, suspensionPurposeOf(restore)),
     );
     restores.push({ ...restore, suspended });
   }

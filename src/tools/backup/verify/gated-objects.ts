@@ -132,16 +132,16 @@ function withGate<T extends KubernetesObject>(object: T, gate: Container): T {
   const patches = ((changed as Partial<AnySet>).spec?.overrides ?? []).flatMap(
     (override) => override.template ?? [],
   );
-  for (const one of [template, ...patches] as Template[]) {
-    const { initContainers, terminationGracePeriodSeconds } = one.spec ?? {};
+  for (const other of [template, ...patches] as Template[]) {
+    const { initContainers, terminationGracePeriodSeconds } = other.spec ?? {};
     // The init containers of an override would come before those of the template.
-    if (one === template || initContainers) {
+    if (other === template || initContainers) {
       const others = (initContainers ?? []).filter(({ name }) => name !== gate.name);
-      one.spec = { ...one.spec, initContainers: [gate, ...others] };
+      other.spec = { ...other.spec, initContainers: [gate, ...others] };
     }
     // Without a grace period, the plugin forgets a deleted pod while its containers still run.
     if (terminationGracePeriodSeconds === 0)
-      one.spec = { ...one.spec, terminationGracePeriodSeconds: 1 };
+      other.spec = { ...other.spec, terminationGracePeriodSeconds: 1 };
   }
   return changed;
 }

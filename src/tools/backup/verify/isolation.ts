@@ -208,7 +208,7 @@ async function isolateProbe(
   if (!isBlocked) return POLICIES_NOT_ENFORCED_TEXT;
   if (!before) return undefined;
   const after = await openTargetsOf(inside);
-  const targets = before.filter((one) => !after.includes(one));
+  const targets = before.filter((target) => !after.includes(target));
   const place = { namespace: isolation.scratch.name, name: isolation.policy };
   await saveStartGate(client, place, { pod: inside.pod, targets });
   return undefined;

@@ -58,7 +58,7 @@ export async function observeCopy(
   });
   const members: MemberResult[] = [];
   for (const pod of working) {
-    const isChecked = run !== undefined && checked.some((one) => belongsTo(one, pod));
+    const isChecked = run !== undefined && checked.some((object) => belongsTo(object, pod));
     const outcome = isChecked ? await runIn(cluster, { pod, run }, work) : { output: '' };
     members.push({ member: nameOf(pod), ...outcome });
     copy.onMember?.(members.at(-1)!);
@@ -149,9 +149,11 @@ function settingsOf(pod: Pod, objects: readonly KubernetesObject[]): string[] {
   const { configMaps, secrets } = podReferences(pod);
   const valuesOf = (kind: string, names: ReadonlySet<string>) =>
     objects
-      .filter((one) => one.kind === kind && names.has(nameOf(one)))
-      .flatMap((one) => Object.values((one as ConfigMap).data ?? {}));
-  const decoded = valuesOf('Secret', secrets).map((one) => Buffer.from(one, 'base64').toString());
+      .filter((object) => object.kind === kind && names.has(nameOf(object)))
+      .flatMap((object) => Object.values((object as ConfigMap).data ?? {}));
+  const decoded = valuesOf('Secret', secrets).map((value) =>
+    Buffer.from(value, 'base64').toString(),
+  );
   return [...valuesOf('ConfigMap', configMaps), ...decoded];
 }
 

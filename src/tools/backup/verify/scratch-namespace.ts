@@ -135,7 +135,8 @@ export async function withScratchNamespace<T>(
 
 async function openNamespace(client: Client, { name, original }: ScratchRequest) {
   const api = client.resource(namespaces);
-  const read = (one: string) => api.get({ name: one }).catch(ignoring(isNotFoundOrForbidden));
+  const read = (namespace: string) =>
+    api.get({ name: namespace }).catch(ignoring(isNotFoundOrForbidden));
   const existing = await read(name);
   const mark = existing?.metadata.labels?.[SCRATCH_LABEL] ?? '';
   if (name === original || (existing && !['true', TEMPORARY].includes(mark))) {
@@ -232,8 +233,10 @@ async function emptyNamespace(
         const isAbsent = OPTIONAL_KINDS.includes(kind) ? isNotFoundOrForbidden : isNotFound;
         const list = await client.resource(kind).list(selection).catch(ignoring(isAbsent));
         const items = (list?.items ?? [])
-          .filter((one) => ![LOCK, 'kube-root-ca.crt'].includes(nameOf(one)))
-          .filter((one) => !deleted || !RETURNING_KINDS.includes(kind) || deleted.has(uidOf(one)));
+          .filter((object) => ![LOCK, 'kube-root-ca.crt'].includes(nameOf(object)))
+          .filter(
+            (object) => !deleted || !RETURNING_KINDS.includes(kind) || deleted.has(uidOf(object)),
+          );
         for (const object of items) await remove(client, { kind, object }, work);
         left.push(...items);
       }

@@ -36,7 +36,7 @@ export async function saveStartGate(
     image: spec?.containers[0]?.image ?? '',
     user: `${spec?.securityContext?.runAsUser || NOBODY}`,
     targets: targets.join(' '),
-    targetsOfApiUsers: targets.filter((one) => one !== 'api-server').join(' '),
+    targetsOfApiUsers: targets.filter((target) => target !== 'api-server').join(' '),
   };
   const metadata = { ...place, labels: { [ISOLATION_LABEL]: place.name } };
   const api = client.resource(configMaps);

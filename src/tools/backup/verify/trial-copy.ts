@@ -63,7 +63,7 @@ export function trialCopy(
   return wanted.filter(isCopied).map(({ object, earlier, skipped, ...rest }) => ({
     ...rest,
     object: withOwner(unpaused(withOperatorCa(confineToNamespace(object, members))), trial.owner),
-    earlier: earlier?.map((one) => confineToNamespace(one, members)),
+    earlier: earlier?.map((set) => confineToNamespace(set, members)),
     skipped: skipped?.by === 'operator' ? skipped : undefined,
   }));
 }
@@ -138,7 +138,7 @@ function withLocalMembers(set: AnySet, claims: readonly string[], cluster?: stri
       : claims.some((claim) => memberClaimParts(claim, set)?.ordinal === `${ordinal}`);
   const offline = [
     ...(spec.ordinals?.offline ?? []),
-    ...ordinalsOf(set).filter((one) => !isHere(one)),
+    ...ordinalsOf(set).filter((ordinal) => !isHere(ordinal)),
   ];
   const { fence: _fence, ...hooks } = spec.hooks ?? {};
   return { ...set, spec: { ...spec, hooks, ordinals: { ...spec.ordinals, offline } } };

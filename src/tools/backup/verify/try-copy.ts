@@ -69,7 +69,9 @@ export async function runTrialCopy(
       cluster: backup.info.divided?.find((part) => part.set === key)?.cluster,
     });
     const isStarted = (object: KubernetesObject) =>
-      attempt.workloads.some((one) => one.kind === object.kind && nameOf(one) === nameOf(object));
+      attempt.workloads.some(
+        (other) => other.kind === object.kind && nameOf(other) === nameOf(object),
+      );
     const workloads = wanted.map(({ object }) => object).filter(isStarted);
     const [member] = workloads.flatMap(membersOf);
     if (!member || (attempt.unused.length > 0 && !wanted.some(({ volume }) => volume))) {
@@ -163,7 +165,7 @@ async function dropVolumesAfterwards(
   const claims = [...live, ...wanted.map(({ object }) => object).filter(isClaim)];
   const isTemporary = ({ metadata, spec }: PersistentVolume) =>
     !metadata.annotations?.[REFUSED] &&
-    !live.some((one) => isUnexamined(one) && one.spec?.volumeName === metadata.name) &&
+    !live.some((claim) => isUnexamined(claim) && claim.spec?.volumeName === metadata.name) &&
     spec?.claimRef?.namespace === scratch.name &&
     isProvisionedFor(metadata.name ?? '', spec.claimRef.uid) &&
     Date.parse(metadata.creationTimestamp ?? '') >= scratch.sinceMs;

@@ -46,7 +46,7 @@ export function verificationScopeOf(
   const isOfSets = isSetName(subject) || !!subject.custom;
   const candidates = all
     .filter(({ object }) => (isOfSets ? isSet(object) : isWorkload(object)) && hasPods(object))
-    .map((one) => withNeeds(one, all));
+    .map((object) => withNeeds(object, all));
   // A workload without data that uses the API server or its node is not started, because it is a
   // controller or an agent.
   const started = candidates.filter(
@@ -54,12 +54,12 @@ export function verificationScopeOf(
       isOfSets || hasData || !(needs.some(isBinding) || isolationLeakOf(needs)),
   );
   const needed = new Set(started.flatMap(({ needs }) => needs));
-  const wanted = all.filter((one) =>
-    groupKindOf(one.object) === '/Service'
-      ? !isExternalName(one.object)
-      : isOfSets || needed.has(one),
+  const wanted = all.filter((object) =>
+    groupKindOf(object.object) === '/Service'
+      ? !isExternalName(object.object)
+      : isOfSets || needed.has(object),
   );
-  const left = all.filter((one) => !wanted.includes(one));
+  const left = all.filter((object) => !wanted.includes(object));
   const workloads = started.map(({ object }) => object);
   const withData = started.filter(({ hasData }) => hasData).map(({ object }) => object);
   const usual = isOfSets || withData.length === 0 ? workloads : withData;
@@ -72,7 +72,10 @@ export function verificationScopeOf(
     apiUsers: isOfSets && all.some(isBinding) ? [{}] : selectors,
     notStarted: left
       .map(({ object }) => object)
-      .filter((one) => namedPodTemplatesOf(one).length > 0 || isCustom(one) || isExternalName(one))
+      .filter(
+        (object) =>
+          namedPodTemplatesOf(object).length > 0 || isCustom(object) || isExternalName(object),
+      )
       .map(shortTitle),
     unused: left.filter(({ volume }) => volume),
   };
@@ -84,14 +87,15 @@ function withNeeds({ object, earlier }: ObjectToRestore, all: readonly ObjectToR
     ? [object, ...(earlier ?? [])].flatMap(overrideVariantsOf)
     : [object];
   const own = new Set(versions.flatMap((version) => workloadObjects(objects, version)));
-  const needs = all.filter((one) => own.has(one.object));
+  const needs = all.filter((candidate) => own.has(candidate.object));
   return { object, needs, hasData: needs.some(({ volume }) => volume) };
 }
 
 function named(word: string, workloads: readonly KubernetesObject[]): KubernetesObject[] {
   const types: Record<string, string> = { StatefulSet: 'sts', OrdinalSet: 'oset' };
-  const wordOf = (one: KubernetesObject) => `${types[one.kind] ?? 'deploy'}/${nameOf(one)}`;
-  const found = workloads.filter((one) => wordOf(one) === word);
+  const wordOf = (object: KubernetesObject) =>
+    `${types[object.kind] ?? 'deploy'}/${nameOf(object)}`;
+  const found = workloads.filter((object) => wordOf(object) === word);
   if (found.length > 0 || workloads.length === 0) return found;
   throw new OrdinalError('ORD_BACKUP_WHAT', `--run-in ${word} names no workload of the copy`, {
     action: `specify ${abbreviatedList(workloads.map(wordOf), ' or ')}`,

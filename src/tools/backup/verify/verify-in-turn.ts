@@ -70,7 +70,7 @@ async function planTurn({ client }: OpenCluster, options: VerifyOptions) {
     ? all.find(({ name }) => name === backup)
     : (all.findLast(({ info }) => clusterOriginOf(info, here) === 'own') ?? all.at(-1));
   const order = (newest ? nextNamespaces(newest, all) : []).filter(
-    (one) => !matchesAnyNamespace(options.excludeNamespace, one),
+    (namespace) => !matchesAnyNamespace(options.excludeNamespace, namespace),
   );
   if (!newest || order.length === 0) {
     const message = `${options.from} has no backup of a whole cluster with the data of a volume`;

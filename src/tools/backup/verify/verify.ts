@@ -144,7 +144,8 @@ async function verifyAndStore(cluster: OpenCluster, options: VerifyOptions, find
     examine(cluster, { ...options, backup, original: set, findings }, own);
   await retryIfHelperLost(work, attempt).catch(async (error: unknown) => {
     if (isDamage(error)) {
-      const { file = '' } = [error, error.cause].find((one) => one instanceof DamagedBackup) ?? {};
+      const { file = '' } =
+        [error, error.cause].find((cause) => cause instanceof DamagedBackup) ?? {};
       const claims = backup.volumes
         .filter(({ files }) => files.includes(file))
         .map(({ claim }) => claim);

@@ -25,7 +25,10 @@ export const EPHEMERAL_RESOURCES: readonly EphemeralResource[] = [
     kinds: ['Kafka.kafka.strimzi.io', 'KafkaNodePool.kafka.strimzi.io'],
     name: 'Kafka',
     when: {
-      fields: STRIMZI_SECTIONS.flatMap((one) => [`${one}.type`, `${one}.volumes[].type`]),
+      fields: STRIMZI_SECTIONS.flatMap((section) => [
+        `${section}.type`,
+        `${section}.volumes[].type`,
+      ]),
       value: /^ephemeral$/,
     },
     advice: 'Use the type persistent-claim. An existing cluster needs a new node pool for that.',
@@ -90,7 +93,8 @@ export function ephemeralStorageOf(object: KubernetesObject) {
 }
 
 function reasonOf({ when }: EphemeralResource, object: KubernetesObject): string | undefined {
-  const setAt = (paths: readonly FieldPath[]) => paths.flatMap((one) => [...fieldsAt(object, one)]);
+  const setAt = (paths: readonly FieldPath[]) =>
+    paths.flatMap((path) => [...fieldsAt(object, path)]);
   if ('none' in when) return setAt(when.none).length > 0 ? undefined : `${when.none[0]} is not set`;
   if ('emptyDirIn' in when) {
     // Percona's operators ignore an emptyDir beside a PVC.

@@ -24,7 +24,7 @@ function secretsInHeader([name, value]: readonly [string, string]): string[] {
 
 export function secretsInRequests(http: HttpWorkload): string[] {
   const steps = [...(http.prepare ?? []), http.write, http.read];
-  const headers = [http, ...steps].flatMap((one) => Object.entries(one.headers ?? {}));
+  const headers = [http, ...steps].flatMap((request) => Object.entries(request.headers ?? {}));
   const inQueries = steps.flatMap(({ request }) => secretsInValues(request));
   return [...headers.flatMap(secretsInHeader), ...inQueries].filter(
     (text) => canBeHidden(text) && !VARIABLE.test(text),

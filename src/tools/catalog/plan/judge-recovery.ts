@@ -29,7 +29,9 @@ export const patchAt = (path: Path, value: Json) =>
   path.reduceRight<Json>((inner, key) => ({ [key]: inner }), value);
 
 export const isMatch = (object: unknown, { path, value }: FieldMatch) =>
-  valuesAt(object, path).some((one) => !value || (typeof one !== 'object' && value.test(`${one}`)));
+  valuesAt(object, path).some(
+    (other) => !value || (typeof other !== 'object' && value.test(`${other}`)),
+  );
 
 /** True for an object of an unknown operator whose name suggests a one-time action. */
 export const looksLikeOneTimeAction = (object: KubernetesObject) =>
@@ -45,10 +47,10 @@ export const looksLikeOneTimeAction = (object: KubernetesObject) =>
 export function isFinishedAction(object: KubernetesObject): boolean {
   if (looksLikeOneTimeAction(object)) return Object.keys(statusToBackUp(object)!).length > 0;
   return (operatorRecoveryOf(object)?.actions ?? []).some(
-    (one) =>
-      one.kinds.includes(object.kind) &&
-      (!one.if || isMatch(object, one.if)) &&
-      !(one.unless && isMatch(object, one.unless)),
+    (kinds) =>
+      kinds.kinds.includes(object.kind) &&
+      (!kinds.if || isMatch(object, kinds.if)) &&
+      !(kinds.unless && isMatch(object, kinds.unless)),
   );
 }
 

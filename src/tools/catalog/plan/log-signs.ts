@@ -33,6 +33,8 @@ export const LOGGED_CAUSES: readonly LoggedCause[] = CATALOG.flatMap((database) 
 /** The line of a server's log which shows that the server was not shut down before this start. */
 export function crashRecoveryIn(log: string): string | undefined {
   const { crashRecovery } =
-    CATALOG.find((one) => one.crashRecovery?.test(log) && !one.copiedFiles?.test(log)) ?? {};
+    CATALOG.find(
+      (database) => database.crashRecovery?.test(log) && !database.copiedFiles?.test(log),
+    ) ?? {};
   return crashRecovery && log.split('\n').find((line) => crashRecovery.test(line));
 }

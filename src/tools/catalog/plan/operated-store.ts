@@ -56,7 +56,7 @@ export const scalarText = (value: Json | undefined) =>
 
 const textsAt = (object: KubernetesObject, fields: readonly FieldPath[]) =>
   fields.flatMap((path) =>
-    [...fieldsAt(object, path).values()].flatMap((one) => scalarText(one) ?? []),
+    [...fieldsAt(object, path).values()].flatMap((field) => scalarText(field) ?? []),
   );
 
 export const conditionHolds = ({ fields, value }: Condition, object: KubernetesObject) =>

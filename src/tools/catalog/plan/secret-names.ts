@@ -54,8 +54,10 @@ const HOLDER = /(passwords|tokens|secrets|secretenv)$/;
  */
 export function isSecretPath(path: readonly string[]): boolean {
   const names = path.map((name) => name.toLowerCase().replaceAll(/[^a-z\d]/g, ''));
-  const [name = '', parent = ''] = names.filter((one) => !NEUTRAL.test(one)).toReversed();
-  if (names.some((one) => REFERENCE.test(one))) return false;
+  const [name = '', parent = ''] = names
+    .filter((candidate) => !NEUTRAL.test(candidate))
+    .toReversed();
+  if (names.some((candidate) => REFERENCE.test(candidate))) return false;
   if (/^keys?$/.test(name)) return /encryption|tls|auth|license|api/.test(parent);
   if (secretKindOf(name) !== undefined || /(auth|pw)$/.test(name)) return true;
   return HOLDER.test(parent) && !name.endsWith('name');

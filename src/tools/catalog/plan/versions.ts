@@ -21,7 +21,9 @@ export const parseVersion = (text: string): Version => text.split('.').map(Numbe
 /** Returns undefined if the image's name and tag show no version. */
 export function versionOf(image: string | undefined, { versions }: Database): Version | undefined {
   const { name, tag } = parseImage(image);
-  const found = (versions?.patterns ?? [START_OF_TAG]).map((one) => one.exec(`${name}:${tag}`));
+  const found = (versions?.patterns ?? [START_OF_TAG]).map((pattern) =>
+    pattern.exec(`${name}:${tag}`),
+  );
   const text = found.find((match) => match !== null)?.[1];
   return text === undefined ? undefined : parseVersion(text);
 }
@@ -77,7 +79,7 @@ export function versionTexts(versions: VersionRules, from: Version, to: Version)
 function releasesOf({ series = [], formats = [] }: VersionRules, version: Version): Version[] {
   const known = [...series, ...formats].map(parseVersion);
   const meant = known.filter(
-    (one) => one.length > version.length && compareVersions(one, version) === 0,
+    (other) => other.length > version.length && compareVersions(other, version) === 0,
   );
   return meant.length > 0 ? meant : [version];
 }
@@ -98,7 +100,9 @@ export function judgeVersions(
     compareVersions(from, target) > 0
   )
     return undefined;
-  const verdicts = releasesOf(versions, from).map((one) => judgeReleases(versions, one, target));
+  const verdicts = releasesOf(versions, from).map((version) =>
+    judgeReleases(versions, version, target),
+  );
   const newest = verdicts.at(-1);
   if (!newest?.isCertain || verdicts.every((verdict) => verdict?.isCertain)) return newest;
   const effect = `${newest.effect} if the old tag stood for its newest release`;

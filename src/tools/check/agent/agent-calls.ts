@@ -50,10 +50,14 @@ export function agentCalls(driver: Driver): AgentCallHandlers {
           async (one) => [one.member, await ask(driver, { asking, one }, roleOf)] as const,
         ),
       );
-      return Object.fromEntries(answers.flatMap((one) => ('value' in one ? [one.value] : [])));
+      return Object.fromEntries(
+        answers.flatMap((result) => ('value' in result ? [result.value] : [])),
+      );
     },
     async read(asking) {
-      return (await Promise.all(asking.members.map((one) => read(driver, asking, one)))).flat();
+      return (
+        await Promise.all(asking.members.map((address) => read(driver, asking, address)))
+      ).flat();
     },
   };
 }

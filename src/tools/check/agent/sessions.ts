@@ -102,7 +102,7 @@ export async function openForWriting(
     throw mostTelling(driver, errors);
   });
   for (const attempt of attempts)
-    attempt.then((one) => one === first || one.close()).catch(() => {});
+    attempt.then((session) => session === first || session.close()).catch(() => {});
   return first;
 }
 

@@ -48,7 +48,7 @@ export async function applyObjects(
   }
   for (const object of [
     ...objects.filter(isNamespaceOrCrd),
-    ...objects.filter((one) => !isNamespaceOrCrd(one)),
+    ...objects.filter((candidate) => !isNamespaceOrCrd(candidate)),
   ]) {
     const refusal = await apply(client, object, place);
     if (refusal === undefined) continue;

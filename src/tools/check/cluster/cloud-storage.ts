@@ -35,7 +35,7 @@ export async function provideStorageClasses(client: Client): Promise<void> {
   const drivers = (await client.resource(csiDrivers).list()).items.map(nameOf);
   for (const name of new Set(pending.map(({ spec }) => spec?.storageClassName))) {
     if (!name) continue;
-    const own = classes.find((one) => nameOf(one) === name);
+    const own = classes.find((storageClass) => nameOf(storageClass) === name);
     if (own && [LOCAL_PROVISIONER, NO_PROVISIONER, ...drivers].includes(own.provisioner)) continue;
     if (own) await api.delete({ name });
     const { labels, annotations } = own?.metadata ?? {};

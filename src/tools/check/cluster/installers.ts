@@ -65,7 +65,7 @@ function manifestInstaller(
     async uninstall(cluster) {
       // PVCs are skipped, as they would be by a user who wants to keep the data.
       const removed = objects.filter(
-        (one) => !isNamespaceOrCrd(one) && !one.kind.startsWith('PersistentVolume'),
+        (object) => !isNamespaceOrCrd(object) && !object.kind.startsWith('PersistentVolume'),
       );
       await deleteObjects(cluster.client, removed, cluster.namespace ?? namespace);
       return undefined;
@@ -146,7 +146,7 @@ export function renderingInstaller(source: ChartSource): Installer {
       const rendered = await render(cluster, tools);
       // Each sync runs the hooks again.
       const hooks = rendered.objects.filter(
-        (one) => hookEventsOf(one).length > 0 && one.kind === 'Job',
+        (object) => hookEventsOf(object).length > 0 && object.kind === 'Job',
       );
       await deleteObjects(cluster.client, hooks, rendered.namespace);
       return await manifestInstaller(rendered).install(cluster, tools);

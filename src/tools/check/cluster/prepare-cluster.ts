@@ -145,7 +145,10 @@ export class ClusterPreparer {
     this.firstStartMs ||= monotonicMs(systemClock) - startMs;
     await refuseHostPrograms(application, options);
     const state = await application.read();
-    if (options.allowsHostPrograms && state.groups.flatMap(imagesOf).some((one) => one !== 'host'))
+    if (
+      options.allowsHostPrograms &&
+      state.groups.flatMap(imagesOf).some((image) => image !== 'host')
+    )
       this.notes.add(HOST_PROGRAMS_NOTE);
     application.expectMembers(state);
     for (const { object, members } of targetsOf(state)) {

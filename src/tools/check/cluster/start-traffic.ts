@@ -71,7 +71,9 @@ export async function startTraffic(
     // total loss would look like an accepted one.
     const warmUpMs = WARM_UP_MS + (limits.maxLossMs ? limits.maxLossMs + WARM_UP_MS : 0);
     if (workloads.length > 0) await sleep(systemClock, warmUpMs, signal);
-    const synced = await Promise.all(workloads.map((one) => firstSync(one, options, timeoutMs)));
+    const synced = await Promise.all(
+      workloads.map((workload) => firstSync(workload, options, timeoutMs)),
+    );
     const databases = synced.map(({ workload: { database, endpoint }, reads }) => {
       return {
         ...database,

@@ -43,7 +43,7 @@ async function uncordon(run: Run, node: string): Promise<void> {
     const { groups, pods: all } = await run.application.read();
     const isPlaced = ({ pod }: { pod: Pod }) => pod.spec?.nodeName && !isTerminating(pod);
     return (
-      groups.every((one) => one.members.filter(isPlaced).length >= one.replicas) ||
+      groups.every((group) => group.members.filter(isPlaced).length >= group.replicas) ||
       all.some(isUnschedulable)
     );
   });

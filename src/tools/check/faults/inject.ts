@@ -42,7 +42,8 @@ const FAULTS: Readonly<Record<FaultName, Fault>> = {
 /** Why a schedule cannot run on a user's own cluster, if it cannot. */
 export function ownClusterObstacle(schedule: Schedule): string | undefined {
   const step = schedule.find(
-    (one): one is Injection => one.do === 'inject' && !FAULT_TRAITS[one.fault].isWithinNamespace,
+    (candidate): candidate is Injection =>
+      candidate.do === 'inject' && !FAULT_TRAITS[candidate.fault].isWithinNamespace,
   );
   if (!step) return undefined;
   const need =
@@ -112,8 +113,8 @@ function membersFor(
     return target.index === undefined ? members : members.slice(target.index, target.index + 1);
   }
   if (target.role === 'all' && target.database === undefined) return all;
-  const database = databases.find((one) =>
-    target.database === undefined ? isReplicated(one) : one.name === target.database,
+  const database = databases.find((layout) =>
+    target.database === undefined ? isReplicated(layout) : layout.name === target.database,
   );
   if (!database && target.database !== undefined) return [];
   const own = database

@@ -32,7 +32,7 @@ export const partition: Fault = async (run, { nodes: names, members, begin }) =>
   const [node = ''] = names;
   const groups = members.map(({ group }) => group);
   const affected = run.setting.workloads.filter(({ database }) =>
-    database.groups.some((one) => groups.includes(one)),
+    database.groups.some((group) => groups.includes(group)),
   );
   const stops = await Promise.all(affected.map((workload) => workload.startOnCutNode(node)));
   const what = names.join(', ');

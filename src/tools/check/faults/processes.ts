@@ -41,7 +41,7 @@ export const pause: Fault = async (run, { members, names, begin }) => {
     run.step(`${names} continues`);
     // A liveness probe or an operator may have replaced the pod.
     await Promise.all(
-      targets.map((one) => healTarget(run.client, one).catch(ignoring(isNotFound))),
+      targets.map((target) => healTarget(run.client, target).catch(ignoring(isNotFound))),
     );
   };
   return { heal, away: names };

@@ -40,7 +40,7 @@ export const scaleDown: Fault = async (run, { groups: [group], step, begin }) =>
   begin(`scale ${object} to ${replicas - 1}`, `${object} was scaled down and up again`);
   const isSmaller = async () => {
     const { members = [] } =
-      (await application.read()).groups.find((one) => one.object === object) ?? {};
+      (await application.read()).groups.find((podGroup) => podGroup.object === object) ?? {};
     return members.length < replicas;
   };
   const heal = async () => {
@@ -51,7 +51,7 @@ export const scaleDown: Fault = async (run, { groups: [group], step, begin }) =>
     // missing afterwards, the recovery step reports that.
     await run.until(async () =>
       (await application.read()).groups.some(
-        (one) => one.object === object && one.replicas >= replicas,
+        (podGroup) => podGroup.object === object && podGroup.replicas >= replicas,
       ),
     );
   };

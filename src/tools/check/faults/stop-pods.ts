@@ -33,7 +33,7 @@ export async function stopMember(run: Run, member: CheckedMember): Promise<void>
 
 async function deleteMember(run: Run, { pod, group }: CheckedMember): Promise<void> {
   const isStateless = run.setting.layout.groups.some(
-    (one) => one.object === group && !one.isTarget,
+    (layout) => layout.object === group && !layout.isTarget,
   );
   const own = pod.spec?.terminationGracePeriodSeconds ?? 30;
   const graceMs = Math.min(1000 * own, GRACE_MS_MAX);

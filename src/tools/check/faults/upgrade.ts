@@ -105,7 +105,9 @@ export const rollingRestart: Fault = async (run, { groups, step, begin }) => {
       continue;
     }
     for (const { name } of group.members.toReversed().slice(0, waits ? undefined : 1)) {
-      const member = allMembers(await run.application.read()).find((one) => one.name === name);
+      const member = allMembers(await run.application.read()).find(
+        (checkedMember) => checkedMember.name === name,
+      );
       if (member) await stopMember(run, member);
       if (waits) await recover(run);
     }

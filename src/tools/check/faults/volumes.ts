@@ -94,13 +94,13 @@ export const fileDamageFault =
   async (run, { members, names, step, begin }) => {
     const [member] = withVolumes(members, names);
     const listing = (await listStoredFiles(run.application)).members.find(
-      (one) => one.member === member?.name,
+      (memberFiles) => memberFiles.member === member?.name,
     );
     if (!member || !listing?.files)
       throw await skipForMissingSandbox(run, 'this cluster cannot list the files of a pod');
     const earlier = run.events
       .find((event) => event.kind === 'files')
-      ?.members.find((one) => one.member === member.name);
+      ?.members.find((memberFiles) => memberFiles.member === member.name);
     const files = filesToDamage(earlier, listing);
     const file = files[step.file ?? 0] ?? files[0];
     if (!file) throw new Error(`the fault had no effect: ${member.name} has no data file`);

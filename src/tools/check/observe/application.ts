@@ -136,7 +136,9 @@ export class Application {
     const subject = checkedApplicationOf([...controllers, ...pods]);
     const groups = this.#withExpected(subject.groups.map((group) => this.#withNames(group)));
     const found = await Promise.all(groups.map((group) => this.ownerOf(group)));
-    const owners = new Map(found.flatMap((one) => (one ? [[uidOf(one.owner), one.owner]] : [])));
+    const owners = new Map(
+      found.flatMap((entry) => (entry ? [[uidOf(entry.owner), entry.owner]] : [])),
+    );
     return { ...subject, groups, owners: [...owners.values()], jobs: ownJobs, pods };
   }
 
@@ -161,7 +163,7 @@ export class Application {
 
   #withExpected(groups: readonly PodGroup[]): PodGroup[] {
     const absent = [...this.expected.values()].filter(
-      (one) => !groups.some(({ object }) => object === one.object),
+      (group) => !groups.some(({ object }) => object === group.object),
     );
     return [...groups, ...absent.map((group) => ({ ...group, members: [] }))].map((group) => ({
       ...group,

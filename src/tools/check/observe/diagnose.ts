@@ -32,7 +32,7 @@ async function explain(application: Application): Promise<string> {
   const own = explanations.filter(
     ({ object }) => object !== `Node/${application.cluster.clientNode}`,
   );
-  const shown = isReady ? own.map((one) => ({ ...one, members: [] })) : own;
+  const shown = isReady ? own.map((explanation) => ({ ...explanation, members: [] })) : own;
   const text = explanationText(shown, systemClock.now()).trimEnd();
   const pending = new Set(state.pods.filter((pod) => pod.status?.phase === 'Pending').map(uidOf));
   const warnings = (await application.list(events))
@@ -52,7 +52,7 @@ export async function diagnose(application: Application, suspects: readonly stri
   const members = allMembers(await application.read());
   const unready = members.filter(({ pod }) => !isUp(pod));
   const named = [...new Set(suspects)].flatMap((name) =>
-    members.filter((one) => one.name === name),
+    members.filter((member) => member.name === name),
   );
   const logs = (unready.length > 0 ? unready : named)
     .slice(0, LOGS_MAX)

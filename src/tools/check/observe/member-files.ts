@@ -29,7 +29,7 @@ export async function listFilesBeforeFaults(application: Application, signal: Ab
   const second = await listStoredFiles(application);
   return {
     ...second,
-    members: second.members.map((one) => withUnchangedTablesOnly(one, first.members)),
+    members: second.members.map((files) => withUnchangedTablesOnly(files, first.members)),
   };
 }
 
@@ -109,7 +109,8 @@ function mountsOf(pod: Pod, claims: readonly PersistentVolumeClaim[]): ClaimMoun
       const claim = volumes.find(({ name }) => name === mount.name)?.persistentVolumeClaim
         ?.claimName;
       if (claim === undefined) return [];
-      const { spec } = claims.find((one) => keyOf(one) === `${namespaceOf(pod)}/${claim}`) ?? {};
+      const { spec } =
+        claims.find((other) => keyOf(other) === `${namespaceOf(pod)}/${claim}`) ?? {};
       const path = `/${mount.mountPath}`.replace(/^\/+/, '/').replace(/\/$/, '');
       const subPath = (mount.subPath ?? mount.subPathExpr ?? '').replace(/^\.(\/|$)|\/$/g, '');
       return [{ path, subPath, claim, volume: spec?.volumeName ?? '' }];

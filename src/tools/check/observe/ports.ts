@@ -51,7 +51,7 @@ export async function recordListeningPorts(application: Application): Promise<vo
       .flatMap(({ spec }) => spec?.ports ?? [])
       .map(({ targetPort, port }) => targetPort ?? port);
     const declared = podSpec.containers.flatMap(({ ports = [] }) =>
-      ports.map((one) => one.containerPort),
+      ports.map((port) => port.containerPort),
     );
     const known = application.installation.ports.get(object) ?? new Set();
     application.installation.ports.set(object, known);

@@ -70,7 +70,8 @@ export function storedFiles(
   const mountOf = mountFinder(mounts);
   const isStored = ({ storage, path }: WrittenFile) => {
     const mount = storage === 'claim' ? mountOf(path) : undefined;
-    if (!mount || TRANSIENT.test(path) || excluded.some((one) => one.test(path))) return false;
+    if (!mount || TRANSIENT.test(path) || excluded.some((pattern) => pattern.test(path)))
+      return false;
     // If a chart divides a PVC among several mounts, the `subPath` shows which part holds logs or
     // temporary files.
     const isDivided = mounts.some((other) => other !== mount && other.claim === mount.claim);
@@ -113,7 +114,9 @@ export function dataOutsideClaims(pod: PodFiles): WrittenFile[] {
     return hidesClaim || DATABASE_FILE.test(path) || DATA_NAME.test(path);
   };
   return pod.files
-    .filter(({ storage, path }) => storage !== 'claim' && !excluded.some((one) => one.test(path)))
+    .filter(
+      ({ storage, path }) => storage !== 'claim' && !excluded.some((pattern) => pattern.test(path)),
+    )
     .filter(isData);
 }
 

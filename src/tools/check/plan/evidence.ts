@@ -10,7 +10,8 @@ export const comparedCountOf = (
   what: ComparedData['what'],
 ) =>
   compared.reduce(
-    (sum, one) => sum + (one.store === store && one.what === what ? one.count : 0),
+    (sum, comparedData) =>
+      sum + (comparedData.store === store && comparedData.what === what ? comparedData.count : 0),
     0,
   );
 
@@ -50,8 +51,8 @@ export function evidenceOf(history: History, compared: readonly ComparedData[]):
   });
 }
 
-export const isPassing = (one: StoreEvidence): one is PassingEvidence =>
-  one.verified !== 'nothing' || one.accepted !== undefined;
+export const isPassing = (evidence: StoreEvidence): evidence is PassingEvidence =>
+  evidence.verified !== 'nothing' || evidence.accepted !== undefined;
 
 /** The outcome of a run that was completed without a failure. */
 export function outcomeOf(stores: readonly StoreEvidence[]): Outcome {

@@ -20,7 +20,9 @@ export function summarizeUnchangedFiles(history: History): History {
   if (!first || !last) return history;
   const folded = new Map<MemberFiles, MemberFiles>();
   for (const before of first.members) {
-    const after = last.members.find((one) => placesOf(history, one) === placesOf(history, before));
+    const after = last.members.find(
+      (member) => placesOf(history, member) === placesOf(history, before),
+    );
     if (!after || folded.has(after)) continue;
     const files = unchangedFiles(history, before, after).slice(LISTED_UNCHANGED_MAX);
     if (files.length === 0) continue;
@@ -33,7 +35,7 @@ export function summarizeUnchangedFiles(history: History): History {
   }
   const fold = (event: HistoryEvent): HistoryEvent =>
     event.kind === 'files'
-      ? { ...event, members: event.members.map((one) => folded.get(one) ?? one) }
+      ? { ...event, members: event.members.map((files) => folded.get(files) ?? files) }
       : event;
   return { ...history, events: history.events.map(fold) };
 }
@@ -45,7 +47,7 @@ export function summarizeUnchangedFiles(history: History): History {
 const placesOf = ({ name }: History, { member, mounts }: MemberFiles) =>
   JSON.stringify([
     member,
-    mounts.map((one) => (name === 'restore' ? { ...one, volume: '' } : one)),
+    mounts.map((mount) => (name === 'restore' ? { ...mount, volume: '' } : mount)),
   ]);
 
 function unchangedFiles({ limits }: History, before: MemberFiles, after: MemberFiles) {

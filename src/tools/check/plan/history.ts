@@ -33,7 +33,11 @@ export const acceptanceOf = (
   { accepted = [] }: CheckTolerances,
   rule: CheckAcceptance['rule'],
   store: string,
-) => accepted.find((one) => one.rule === rule && (one.object?.toLowerCase() ?? store) === store);
+) =>
+  accepted.find(
+    (acceptance) =>
+      acceptance.rule === rule && (acceptance.object?.toLowerCase() ?? store) === store,
+  );
 
 export interface ClaimMount {
   readonly path: string;

@@ -37,7 +37,8 @@ export function pendingHookWarnings(pods: readonly Pod[], events: readonly Event
 export function blockedHook(pods: readonly Pod[], events: readonly Event[]): string | undefined {
   for (const pod of pods.filter(isPendingHook)) {
     const holder = volumeHolderOf(pod, pods);
-    if (!holder || !warningsOf(pod, events).some((one) => one.includes('Multi-Attach'))) continue;
+    if (!holder || !warningsOf(pod, events).some((warning) => warning.includes('Multi-Attach')))
+      continue;
     return `the hook ${hookName(pod)} on node ${pod.spec?.nodeName} waits for a ReadWriteOnce volume that pod ${nameOf(holder)} uses on node ${holder.spec?.nodeName}. Give the hook a pod affinity to that pod.`;
   }
   return undefined;

@@ -44,9 +44,11 @@ export function judgeHistory(history: History, rerun: string): ScenarioResult {
   const skip = failures.length > 0 ? undefined : eventsOf(history, 'skip')[0];
   const outcomes = skip ? [] : writeOutcomes(history);
   const sum = (count: (outcome: WriteOutcome) => number) =>
-    outcomes.length > 0 ? outcomes.reduce((total, one) => total + count(one), 0) : null;
+    outcomes.length > 0
+      ? outcomes.reduce((total, writeOutcome) => total + count(writeOutcome), 0)
+      : null;
   const gapsMs = outcomes
-    .map((one) => longestGap(history, one))
+    .map((writeOutcome) => longestGap(history, writeOutcome))
     .map((gap) => gap.toMs - gap.fromMs);
   const isRead = outcomes.every(({ final }) => final && final.readable.length > 0);
   const stores = skip ? [] : evidenceOf(history, compared);

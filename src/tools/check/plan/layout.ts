@@ -57,7 +57,9 @@ export function targetsOf(
 ): PodGroup[] {
   const running = groups.filter(({ replicas }) => replicas > 0);
   const served = new Set(databases.flatMap((database) => database.groups));
-  const stateful = running.filter((one) => one.isStore || isSet(one) || served.has(one.object));
+  const stateful = running.filter(
+    (group) => group.isStore || isSet(group) || served.has(group.object),
+  );
   return stateful.length > 0 ? stateful : running;
 }
 
@@ -66,7 +68,8 @@ const OTHER_VOLUME = /(^|-)(te?mp|cache|logs?|conf\w*|shared|run|scratch)(-|$)|m
 
 /** Detects a data volume that is an emptyDir, which charts render when persistence is disabled. */
 function hasDataOnEmptyDir({ isStore, podSpec }: PodGroup): boolean {
-  if (isStore || podSpec.containers.some((one) => databaseOf(one)?.mayBeCache)) return false;
+  if (isStore || podSpec.containers.some((container) => databaseOf(container)?.mayBeCache))
+    return false;
   return (podSpec.volumes ?? []).some(
     ({ name, emptyDir }) =>
       emptyDir &&
@@ -79,7 +82,7 @@ function hasDataOnEmptyDir({ isStore, podSpec }: PodGroup): boolean {
 function transientDirectoriesOf({ members: [member] }: PodGroup, application: Application) {
   const servers = member ? serversIn(podWorkloadOf(member.pod), application) : [];
   const directories = servers.flatMap(directoriesOffPvc);
-  return directories.filter((one) => !outlivesPod(one)).map(({ path }) => path);
+  return directories.filter((directory) => !outlivesPod(directory)).map(({ path }) => path);
 }
 
 export const hasAnyPvc = ({ groups }: ApplicationLayout): boolean =>
@@ -93,7 +96,7 @@ export function storesOf({ groups, databases, refused }: ApplicationLayout): Gro
   const all = [...databases, ...refused.map(({ database }) => database)];
   const served = new Set(all.flatMap((database) => database.groups));
   const stores = groups.filter(
-    (one) => one.isStore || one.hasDataOnEmptyDir || served.has(one.object),
+    (layout) => layout.isStore || layout.hasDataOnEmptyDir || served.has(layout.object),
   );
   return stores.length > 0 ? stores : groups.filter(({ isTarget }) => isTarget);
 }

@@ -16,7 +16,7 @@ export function changedPasswords(
   pods: readonly Pod[],
 ): string[] {
   return after.flatMap((secret) => {
-    const old = before.find((one) => keyOf(one) === keyOf(secret))?.data ?? {};
+    const old = before.find((other) => keyOf(other) === keyOf(secret))?.data ?? {};
     if (!pods.some((pod) => uses(pod, secret))) return [];
     return Object.entries(secret.data ?? {})
       .filter(([key, value]) => isStored(key) && key in old && old[key] !== value)

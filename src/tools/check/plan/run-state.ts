@@ -30,6 +30,8 @@ export function damagedMemberOf({ events }: RecordedEvents): string | undefined 
 
 /** Whether the member led its database at the time. */
 export function wasLeader(run: RecordedEvents, member: string, atMs: number): boolean {
-  const known = eventsOf(run, 'roles').filter((one) => one.atMs <= atMs && member in one.roles);
+  const known = eventsOf(run, 'roles').filter(
+    (event) => event.atMs <= atMs && member in event.roles,
+  );
   return known.at(-1)?.roles[member] === 'leader';
 }

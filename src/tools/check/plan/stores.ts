@@ -37,7 +37,7 @@ export function plannedStores(subject: CheckedApplication, choice: WorkloadChoic
   const groups = subject.groups
     .filter(({ isStore }) => isStore)
     .map((group) => {
-      const database = databases.find((one) => one.groups.includes(group.object));
+      const database = databases.find((candidate) => candidate.groups.includes(group.object));
       return {
         object: group.object,
         workload: database && canLogIn(database) ? database.workload : plain,
@@ -63,7 +63,7 @@ export function checkedStores(runs: readonly JudgedRun[]): CheckedStore[] {
   // has not passed.
   const lacking = begun.flatMap(({ history, result }) =>
     storesOf(history.layout).filter(({ object }) =>
-      result.stores.some((one) => one.store === object && !isPassing(one)),
+      result.stores.some((evidence) => evidence.store === object && !isPassing(evidence)),
     ),
   );
   const groups = [...(main ? storesOf(main.history.layout) : []), ...lacking];
@@ -93,13 +93,13 @@ function storeOf(group: GroupLayout, all: readonly JudgedRun[]): CheckedStore {
     ({ lacksWrites, result }) => lacksWrites && result.result !== 'failed',
   );
   const runs =
-    untested.length < judged.length ? judged.filter((one) => !untested.includes(one)) : judged;
+    untested.length < judged.length ? judged.filter((run) => !untested.includes(run)) : judged;
   // A failure may have ended a run before its data was compared, so failed runs count only if all
   // runs have failed.
   const completed = runs.filter(({ result }) => result.result !== 'failed');
-  const strongest = EVIDENCE_LEVELS.findLast((kind) => runs.some((one) => one.verified === kind));
+  const strongest = EVIDENCE_LEVELS.findLast((kind) => runs.some((run) => run.verified === kind));
   const verified = completed.length > 0 ? weakestEvidenceOf(completed) : (strongest ?? 'nothing');
-  const alike = [...completed, ...runs].filter((one) => one.verified === verified);
+  const alike = [...completed, ...runs].filter((run) => run.verified === verified);
   const [first] = alike;
   if (verified === 'writes') return { object, images, verified, ...writesOf(group, alike) };
   const workload = all.some(({ history }) => history.comparesFiles) ? 'files' : 'none';
@@ -107,7 +107,7 @@ function storeOf(group: GroupLayout, all: readonly JudgedRun[]): CheckedStore {
     const detail = 'no scenario got as far as the comparison';
     return { object, images, workload, verified, detail };
   }
-  const names = completed.filter((one) => one.verified === verified).map((one) => one.result.name);
+  const names = completed.filter((run) => run.verified === verified).map((run) => run.result.name);
   const scope = names.length < completed.length ? ` (in ${names.join(', ')})` : '';
   const refusal = workloadRefusalFor(first.history, object);
   if (first.verified !== 'nothing') {
@@ -149,7 +149,7 @@ function writesOf({ object, isStore, members: own }: GroupLayout, runs: readonly
   const { databases = [], finals = [] } = read[0] ?? {};
   const { workload = '', credentials = '', endpoint } = databases[0] ?? {};
   const members = finals.flatMap(({ readable }) => readable.map(({ member }) => member)).join(', ');
-  const unread = neverRead(read.flatMap((one) => one.finals));
+  const unread = neverRead(read.flatMap((entry) => entry.finals));
   const how =
     databases.length > 1
       ? `${members} are separate servers, and each was written to and read on its own`
@@ -159,7 +159,7 @@ function writesOf({ object, isStore, members: own }: GroupLayout, runs: readonly
     ...[...unread].map(([member, error]) => `${member} could not be read: ${error}`),
   ].join('; ');
   // If a member could be read before the fault, `read-fails` reports it instead.
-  const readAtFirst = read.flatMap((one) => one.databases).flatMap((one) => one.members);
+  const readAtFirst = read.flatMap((entry) => entry.databases).flatMap((entry) => entry.members);
   const unreadMembers = own
     .map(({ name }) => name)
     .filter((name) => isStore && unread.has(name) && !readAtFirst.includes(name));

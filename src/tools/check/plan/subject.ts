@@ -104,7 +104,9 @@ function controlledGroup(controller: AnySet | Deployment, pods: readonly Pod[]):
     name,
     persistentVolumeClaim: { claimName: name },
   }));
-  const own = (spec?.volumes ?? []).filter(({ name }) => !claims.some((one) => one.name === name));
+  const own = (spec?.volumes ?? []).filter(
+    ({ name }) => !claims.some((claim) => claim.name === name),
+  );
   const podSpec = { containers: [], ...spec, volumes: [...claims, ...own] };
   const object = kindAndNameOf(controller);
   const name = nameOf(controller);

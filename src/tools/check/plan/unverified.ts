@@ -52,7 +52,7 @@ function earlyGapOf(history: History, store: string): EvidenceGap | undefined {
     members.every(({ isTruncated }) => isTruncated) && 'not all of its files could be listed',
     members.every((member) => storedFiles(member, limits.notData).length === 0) &&
       `it has stored no files on its PVCs at ${[...paths].join(', ')}, apart from any logs, caches and temporary files`,
-  ].find((one) => one !== false);
+  ].find((reason) => reason !== false);
   if (cause === undefined) return undefined;
   const [outside] = members.flatMap((member) => outsideFiles(history, member));
   if (outside) return { store, cause, nextStep: `Mount the PVC where it keeps ${outside.path}.` };

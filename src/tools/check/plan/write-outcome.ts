@@ -53,7 +53,9 @@ export interface WriteOutcome {
 export function writeOutcomes(history: History): WriteOutcome[] {
   const excused = excusedMembersIn(history);
   return eventsOf(history, 'writes').map(({ database, runs }) => {
-    const read = eventsOf(history, 'reads').find((one) => one.database === database && one.isFinal);
+    const read = eventsOf(history, 'reads').find(
+      (event) => event.database === database && event.isFinal,
+    );
     const members = read?.members.filter(({ member }) => !excused.includes(member));
     return { database, runs, final: members && compareReads(acknowledgedOf(runs), members) };
   });
@@ -120,7 +122,7 @@ export function lossOf(history: History, { runs, final }: WriteOutcome): WriteLo
   const earlier = lost.filter(({ startMs }) => startMs < firstKeptMs).map(({ ids }) => ids);
   const windows = joinedRuns(lost).map(({ startMs, endMs, isFromCutNode }) => {
     const fault = faults.find(({ atMs }) => endMs <= atMs + INJECTION_MS);
-    const isLast = fault && !kept.some((one) => one.startMs >= endMs && one.endMs < fault.atMs);
+    const isLast = fault && !kept.some((run) => run.startMs >= endMs && run.endMs < fault.atMs);
     return isLast && !isFromCutNode ? { fault, ms: Math.max(fault.atMs - startMs, 0) } : undefined;
   });
   const known = windows.filter((window) => window !== undefined);
@@ -152,7 +154,7 @@ export interface WriteGap {
 
 /** The longest time without an acknowledged write, up to the comparison of the data. */
 export function longestGap(history: History, { database, runs }: WriteOutcome): WriteGap {
-  const check = eventsOf(history, 'write-check').find((one) => one.database === database);
+  const check = eventsOf(history, 'write-check').find((event) => event.database === database);
   const endMs = check?.outcome === 'ok' ? check.fromMs : history.durationMs;
   const times = runs
     .filter(({ outcome, isFromCutNode }) => outcome === 'acknowledged' && !isFromCutNode)

@@ -77,7 +77,7 @@ export function htmlReport(report: CheckReport): string {
 <p>${text(conclusionOf(report))}</p>
 <table><tr>${headings.map((heading) => `<th>${heading}`).join('')}
 ${rows.map(row).join('\n')}</table>
-<ul>${report.stores.map((one) => `<li class="${colourOf(one)}">${text(storeLine(one))}`).join('\n')}</ul>
+<ul>${report.stores.map((store) => `<li class="${colourOf(store)}">${text(storeLine(store))}`).join('\n')}</ul>
 ${findingsHtml(report)}
 ${nextStepLines(report)
   .map((line) => `<p><b>${text(line)}</b></p>`)

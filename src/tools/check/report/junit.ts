@@ -26,8 +26,8 @@ export function junitReport(report: CheckReport): string {
     `<testsuites ${totals}>`,
     `  <testsuite name="ordinal check" ${totals}>`,
     ...scenarios.map(
-      (one) =>
-        `    <testcase classname="ordinal check" name="${one.name}" time="${one.seconds}">${propertiesOf(one)}${outcomeOf(one, summary)}</testcase>`,
+      (result) =>
+        `    <testcase classname="ordinal check" name="${result.name}" time="${result.seconds}">${propertiesOf(result)}${outcomeOf(result, summary)}</testcase>`,
     ),
     `    <system-out>${summary}</system-out>`,
     '  </testsuite>',
@@ -49,7 +49,9 @@ function outcomeOf(scenario: ScenarioResult, summary: string): string {
     return `<error type="unverified" message="The data of a store was not verified.">${summary}</error>`;
   const [first] = failures;
   if (first) {
-    const text = escapeMarkup([...failures.map((one) => failureText(one)), rerun].join('\n\n'));
+    const text = escapeMarkup(
+      [...failures.map((failure) => failureText(failure)), rerun].join('\n\n'),
+    );
     return `<failure type="${first.reason}" message="${escapeMarkup(first.message)}">${text}</failure>`;
   }
   if (skipReason === undefined) return '';

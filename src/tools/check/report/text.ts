@@ -40,7 +40,7 @@ export function summaryRows({ scenarios, hasWorkload }: CheckReport): string[][]
 }
 
 function gapText({ stores }: ScenarioResult): string {
-  const lacking = stores.filter((one) => !isPassing(one));
+  const lacking = stores.filter((evidence) => !isPassing(evidence));
   const names = lacking.map(({ store }) => store).join(', ');
   return lacking.every(({ lacksWrites }) => lacksWrites)
     ? `not tested, because nothing was written to ${names}`
@@ -77,7 +77,7 @@ export function nextStepLines(report: CheckReport): string[] {
 function acceptanceLines({ scenarios, stores, hasWorkload }: CheckReport): string[] {
   const lacking = scenarios
     .filter(({ result }) => result === 'unverified')
-    .flatMap((scenario) => scenario.stores.filter((one) => !isPassing(one)));
+    .flatMap((scenario) => scenario.stores.filter((evidence) => !isPassing(evidence)));
   const entries = [...new Set(lacking.map(({ store }) => store))].map(
     (store) => `{ rule: nothing-verified, object: ${store}, reason: Its data may be lost. }`,
   );
@@ -86,8 +86,8 @@ function acceptanceLines({ scenarios, stores, hasWorkload }: CheckReport): strin
   // would otherwise hide a loss that the check can find.
   const comparesAny =
     hasWorkload ||
-    [...stores, ...scenarios.flatMap((one) => one.stores)].some(
-      (one) => one.verified !== 'nothing',
+    [...stores, ...scenarios.flatMap((result) => result.stores)].some(
+      (store) => store.verified !== 'nothing',
     );
   const flag = comparesAny ? '' : 'pass --workload none, or ';
   return [
@@ -122,12 +122,12 @@ export function conclusionOf(report: CheckReport): string {
   const { scenarios, sets, stateless = [], stores, seconds } = report;
   const checked = sets.filter((object) => !stateless.includes(object));
   const count = (result: string) =>
-    `${scenarios.filter((one) => one.result === result).length} ${result}`;
+    `${scenarios.filter((other) => other.result === result).length} ${result}`;
   const hasUnverified = scenarios.some(({ result }) => result === 'unverified');
   const results = ['passed', ...(hasUnverified ? ['unverified'] : []), 'failed', 'skipped'];
   const counts = results.map(count).join(', ');
   const errors = scenarios
-    .filter((one) => one.isError && !one.isInterrupted)
+    .filter((result) => result.isError && !result.isInterrupted)
     .map(({ name }) => name);
   const unread = stores.flatMap(({ unreadMembers = [] }) => unreadMembers);
   const gaps = [
@@ -158,11 +158,13 @@ export function failureText({ message, evidence, why, fix }: Failure, before?: F
 export function detailsText({ scenarios, notes }: CheckReport): string {
   // A problem that existed before any fault fails every scenario, so it is explained only once.
   const firstLike = ({ message }: Failure) =>
-    scenarios.flatMap(({ failures }) => failures).find((one) => one.message === message);
+    scenarios.flatMap(({ failures }) => failures).find((failure) => failure.message === message);
   const failed = scenarios
     .filter(({ failures }) => failures.length > 0)
     .flatMap(({ name, failures: all, rerun }) => {
-      const failures = all.filter((one) => !one.isOlderThanFaults || firstLike(one) === one);
+      const failures = all.filter(
+        (failure) => !failure.isOlderThanFaults || firstLike(failure) === failure,
+      );
       if (failures.length === 0) return [];
       const parts = failures.map(
         (failure, index) => `FAILED ${name}: ${failureText(failure, failures[index - 1])}`,

@@ -34,7 +34,7 @@ export function timelineSvg({ durationMs, steps, members, leaders, writes }: Tim
     });
   });
   const roles = leaders.flatMap(({ atMs, name, isLeader }, index) => {
-    const next = leaders.find((one, at) => at > index && one.name === name);
+    const next = leaders.find((leader, at) => at > index && leader.name === name);
     const width = xOf(next?.atMs ?? durationMs) - xOf(atMs);
     return isLeader && names.includes(name)
       ? bar(names.indexOf(name), xOf(atMs), width, 'leader')

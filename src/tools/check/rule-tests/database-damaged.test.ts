@@ -48,7 +48,7 @@ test('a table that the running application changes is not compared', () => {
   const listing = (rows: string) => ({ member: 'db-0', sqlite: [state(rows)] }) as never;
   const resultAfter = (earlier: string) =>
     withUnchangedTablesOnly(listing('abc'), [listing(earlier)]).sqlite.map(
-      (one) => verdict(one, state('a')).result,
+      (sqliteState) => verdict(sqliteState, state('a')).result,
     );
   expect(resultAfter('abcd')).toEqual(['passed']);
   expect(resultAfter('abc')).toEqual(['failed']);

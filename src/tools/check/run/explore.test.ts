@@ -31,7 +31,7 @@ test('explore() shrinks a failing schedule to one step, and reproduces the failu
 
 test('an interrupted explore() has already reported the shortest failure found so far', async () => {
   const found: ExploreResult[] = [];
-  const searching = explore(failingRunner(2), search, (one) => found.push(one));
+  const searching = explore(failingRunner(2), search, (result) => found.push(result));
   await expect(searching).rejects.toThrow('interrupted');
   const [first, shorter] = found.map(({ exploration }) => exploration.failure);
   expect(shorter).toMatchObject({ foundSteps: first?.steps.length, repetitions: 0 });

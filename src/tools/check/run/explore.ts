@@ -72,7 +72,7 @@ export async function explore(
     } while (!last.failed && skipsInRow < SKIPS_MAX && monotonicMs(systemClock) < endMs);
   });
   const exploration = { seed, schedules, errors };
-  const reasons = (last.failed ? findFailures(last.failed) : []).map((one) => one.reason);
+  const reasons = (last.failed ? findFailures(last.failed) : []).map((finding) => finding.reason);
   const reason = reasons.includes('lost-writes') ? 'lost-writes' : reasons[0];
   const other = last.error ?? last.passed ?? last.skipped;
   if (!last.failed || !reason) {
@@ -81,7 +81,7 @@ export async function explore(
   }
   const foundSteps = last.failed.schedule.length;
   const resultOf = (history: History, repeated: readonly History[] = []): ExploreResult => {
-    const reproduced = repeated.filter((one) => failsWith(one, reason)).length;
+    const reproduced = repeated.filter((candidate) => failsWith(candidate, reason)).length;
     const counts = { foundSteps, reproduced, repetitions: repeated.length };
     const failure = { reason, steps: history.schedule, ...counts };
     return { history, exploration: { ...exploration, failure } };

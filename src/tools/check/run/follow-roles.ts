@@ -14,7 +14,9 @@ const QUIET_ROLES_MS = 5000;
 
 export async function readRoles(run: Run, workload: Workload): Promise<void> {
   const { name: database } = workload.database;
-  if (!run.setting.layout.databases.some((one) => one.name === database && isReplicated(one)))
+  if (
+    !run.setting.layout.databases.some((layout) => layout.name === database && isReplicated(layout))
+  )
     return;
   const roles = await workload.roles().catch(() => undefined);
   if (!roles || JSON.stringify(roles) === JSON.stringify(lastRolesOf(run, database))) return;

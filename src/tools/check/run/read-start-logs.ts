@@ -21,11 +21,11 @@ export async function readStartLogs(run: Run): Promise<void> {
   const { fault, members: [name] = [], atMs = 0 } = faultStepsOf(run).at(-1) ?? {};
   if (fault !== 'restart' || name === undefined) return;
   const { groups } = await run.application.read();
-  const group = groups.find(({ members }) => members.some((one) => one.name === name));
+  const group = groups.find(({ members }) => members.some((member) => member.name === name));
   if (!group?.isStore) return;
   // For a Deployment, take the newest pod, because its pods may have swapped their member numbers.
   const [successor] = group.members
-    .filter((one) => one.name === name || !isSet(group))
+    .filter((member) => member.name === name || !isSet(group))
     .sort((left, right) => createdAt(right).localeCompare(createdAt(left)));
   const logs = successor ? await firstLogsOf(run, successor.pod) : [];
   if (logs.length === 0) return;
@@ -44,7 +44,9 @@ export async function readStartLogs(run: Run): Promise<void> {
  */
 async function firstLogsOf({ client }: Run, pod: Pod): Promise<string[]> {
   const path = `/api/v1/namespaces/${namespaceOf(pod)}/pods/${nameOf(pod)}/log`;
-  const statuses = (pod.status?.containerStatuses ?? []).filter((one) => one.restartCount === 0);
+  const statuses = (pod.status?.containerStatuses ?? []).filter(
+    (status) => status.restartCount === 0,
+  );
   const reads = statuses.map(({ name: container }) => {
     const query = { container, limitBytes: String(START_BYTES) };
     const signal = AbortSignal.timeout(LOG_MS_MAX);

@@ -174,7 +174,7 @@ class Execution {
       if (!this.#isRecovered) await recover(run);
       if (!this.#isRecovered && run.setting.name === 'restart') await readStartLogs(run);
       if (!this.#isRecovered && !areWritesStopped(run))
-        await Promise.all(run.setting.workloads.map((one) => this.#read(one)));
+        await Promise.all(run.setting.workloads.map((workload) => this.#read(workload)));
       this.#isRecovered = true;
       return;
     }
@@ -246,8 +246,8 @@ class Execution {
       const limitMs = Math.max(FAILOVER_MS_MAX, (options.limits.maxDowntimeMs ?? 0) + IN_FLIGHT_MS);
       for (const workload of workloads) {
         const { groups, member } = workload.database;
-        const members = layout.groups.flatMap((one) =>
-          groups.includes(one.object) ? one.members : [],
+        const members = layout.groups.flatMap((group) =>
+          groups.includes(group.object) ? group.members : [],
         );
         if (members.length < 2 || member !== undefined) continue;
         if (await run.untilWritten(workload, sinceMs + IN_FLIGHT_MS, leftOf(limitMs))) continue;

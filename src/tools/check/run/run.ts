@@ -96,15 +96,15 @@ export class Run {
     this.#lastSeen.set(uid, pod);
     if (isGone) this.#present.delete(uid);
     else this.#present.set(uid, pod);
-    const peers = [...this.#present.values()].filter((one) => groupOf(one) === groupOf(pod));
+    const peers = [...this.#present.values()].filter((other) => groupOf(other) === groupOf(pod));
     const name = this.application.nameOf(pod, peers);
     const state = isGone ? 'absent' : stateOf(pod);
     // A Deployment's new pod may take over the member name before the old pod is gone.
     const isReplaced = peers.some(
-      (one) =>
-        uidOf(one) !== uid &&
-        !one.metadata.deletionTimestamp &&
-        this.application.nameOf(one, peers) === name,
+      (peer) =>
+        uidOf(peer) !== uid &&
+        !peer.metadata.deletionTimestamp &&
+        this.application.nameOf(peer, peers) === name,
     );
     if (state === 'terminating' && this.setting.deafGroups.has(groupOf(pod))) {
       // The pod ignores SIGTERM, so its grace period is cut short. If that request fails, the run

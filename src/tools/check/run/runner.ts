@@ -126,7 +126,8 @@ export class Runner {
       );
     } finally {
       // A cluster that is kept should not be written to any more.
-      if (this.options.keep) await Promise.allSettled(prepared.workloads.map((one) => one.stop()));
+      if (this.options.keep)
+        await Promise.allSettled(prepared.workloads.map((workload) => workload.stop()));
       for (const workload of prepared.workloads) workload.close();
     }
   }

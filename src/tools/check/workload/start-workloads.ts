@@ -50,15 +50,15 @@ type Opened = { close(): void }[];
 export async function startWorkloads(setting: WorkloadContext): Promise<StartedWorkloads> {
   const opened: Opened = [];
   const settled = await Promise.allSettled(await startEach(setting, opened));
-  const failure = settled.find((one) => one.status === 'rejected');
+  const failure = settled.find((result) => result.status === 'rejected');
   if (failure) {
-    for (const one of opened) one.close();
+    for (const connection of opened) connection.close();
     throw failure.reason;
   }
-  const outcomes = settled.flatMap((one) => (one.status === 'fulfilled' ? one.value : []));
+  const outcomes = settled.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
   return {
-    workloads: outcomes.filter((one) => 'writes' in one),
-    refused: outcomes.filter((one) => 'reason' in one),
+    workloads: outcomes.filter((outcome) => 'writes' in outcome),
+    refused: outcomes.filter((outcome) => 'reason' in outcome),
   };
 }
 

@@ -83,8 +83,8 @@ export function permissionsForAdvice(
   resources: readonly ResourceDefinition[],
 ): RequiredPermission[] {
   const type = ADVISED[args[0] ?? ''];
-  const [word = '', name = ''] = args.find((one) => one.includes('/'))?.split('/') ?? [];
-  const resource = resources.find((one) => namesResource(one, word));
+  const [word = '', name = ''] = args.find((arg) => arg.includes('/'))?.split('/') ?? [];
+  const resource = resources.find((definition) => namesResource(definition, word));
   const namespace = args.includes('-n') ? (args[args.indexOf('-n') + 1] ?? '') : '';
   if (!type || !resource) return [];
   return requiredPermissions({ type, target: { kind: resource.kind, namespace, name } }, resource);

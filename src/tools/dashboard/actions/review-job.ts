@@ -35,8 +35,8 @@ export interface JobReview {
 export async function reviewJob({ commands }: ActionJob, tools: Tools): Promise<JobReview> {
   const reviews = await Promise.all(commands.map((command) => reviewCommand(command, tools)));
   return {
-    losses: reviews.flatMap((one) => one?.risks ?? []),
-    warnings: reviews.flatMap((one) => [...(one?.warnings ?? []), ...keptText(one)]),
+    losses: reviews.flatMap((review) => review?.risks ?? []),
+    warnings: reviews.flatMap((review) => [...(review?.warnings ?? []), ...keptText(review)]),
   };
 }
 
@@ -104,7 +104,7 @@ function patchOf(
     : [];
   const number = optionOf(command, '--to-revision');
   const revision = number
-    ? history.find((one) => `${one.revision}` === number)
+    ? history.find((candidate) => `${candidate.revision}` === number)
     : set && previousRevision(set, history);
   // For other kinds, it matters only that their pods are replaced.
   return set && revision && action === 'undo' ? undoPatch(set, revision) : restartPatch('review');

@@ -119,10 +119,10 @@ async function confirmedCommands(
   if (unconfirmed.length > 0)
     throw new Error(`Nothing was changed, because data could be lost: ${unconfirmed.join('. ')}`);
   // Ordinal's own commands would ask again.
-  return job.commands.map((one) =>
-    losses.length > 0 && one.program === 'ordinal'
-      ? { ...one, args: [...one.args, '--allow-data-loss'] }
-      : one,
+  return job.commands.map((invocation) =>
+    losses.length > 0 && invocation.program === 'ordinal'
+      ? { ...invocation, args: [...invocation.args, '--allow-data-loss'] }
+      : invocation,
   );
 }
 

@@ -38,7 +38,9 @@ export function streamTopics(
         onOutput: (bytes) => channel.send(bytes.toString('base64')),
       });
       // Input that arrives before the shell opens is queued in order.
-      channel.onInput((input) => void opening.then((one) => pass(input, one)).catch(() => {}));
+      channel.onInput(
+        (input) => void opening.then((terminal) => pass(input, terminal)).catch(() => {}),
+      );
       const exitCode = await (await opening).ended;
       if (exitCode !== 0) throw new Error(`the shell ended with exit code ${exitCode}`);
     },

@@ -99,11 +99,15 @@ function listTopics(state: ClusterState, write: WriteStep): Handlers<Lists> {
       show(channel, () => snapshotRows(found(snapshots.list(), filter))),
     services: (filter, channel) =>
       show(channel, () =>
-        badFirst(found(services.list(), filter).map((one) => serviceRow(one, factsOf(one), write))),
+        badFirst(
+          found(services.list(), filter).map((service) =>
+            serviceRow(service, factsOf(service), write),
+          ),
+        ),
       ),
     nodes: (filter, channel) =>
       show(channel, () =>
-        badFirst(found(nodes.list(), filter).map((one) => nodeRow(one, factsOf(one), write))),
+        badFirst(found(nodes.list(), filter).map((node) => nodeRow(node, factsOf(node), write))),
       ),
   };
 }

@@ -46,7 +46,7 @@ const indexes = new WeakMap<readonly Pod[], Map<string, Pod[]>>();
 
 function indexOf(pods: readonly Pod[]): Map<string, Pod[]> {
   const index = new Map<string, Pod[]>();
-  for (const pod of pods.filter((one) => !isTerminal(one))) {
+  for (const pod of pods.filter((candidate) => !isTerminal(candidate))) {
     for (const label of Object.entries(pod.metadata.labels ?? {})) {
       const key = label.join('=');
       if (!index.get(key)?.push(pod)) index.set(key, [pod]);

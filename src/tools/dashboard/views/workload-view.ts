@@ -91,7 +91,7 @@ export const podsInOrder = (pods: readonly Pod[]): Pod[] =>
 function memberView(box: ReplicaCard, { set, facts }: Workload, { usage, write }: ViewTools) {
   const { name, ordinal, tone, state, pod, cluster, claims, reasons } = box;
   const { containers = [], initContainers = [], nodeName } = pod?.spec ?? {};
-  const node = facts.nodes?.find((one) => nameOf(one) === nodeName);
+  const node = facts.nodes?.find((candidate) => nameOf(candidate) === nodeName);
   const parts = [...(pod ? [pod] : []), ...(node ? [node] : []), ...claims];
   return {
     name,

@@ -49,7 +49,7 @@ export function retainCommand(name: string, known: readonly PersistentVolume[]):
   const type = { apiVersion: 'v1', kind: 'PersistentVolume' };
   const retained = { persistentVolumeReclaimPolicy: 'Retain' };
   const patch = patchCommand({ ...type, metadata: { name } }, { spec: retained });
-  const volume = known.find((one) => nameOf(one) === name);
+  const volume = known.find((candidate) => nameOf(candidate) === name);
   if (!volume) return patch;
   const { metadata, spec }: Partial<PersistentVolume> = lastApplied(volume);
   const manifest = { ...type, metadata: { ...metadata, name }, spec: { ...spec, ...retained } };

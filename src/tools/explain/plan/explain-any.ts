@@ -114,9 +114,9 @@ export function explainNamespace(facts: ClusterFacts): DerivedExplanation[] {
   const used = new Set(facts.pods.flatMap((pod) => claimNames(pod)));
   // Reasons about pods are dropped from Services and Ingresses, because they are reported with the
   // workloads.
-  const ways = [...all('Service'), ...all('Ingress')].map((one) => ({
-    ...one,
-    waits: one.waits.filter(({ about }) => !about?.startsWith('Pod/')),
+  const ways = [...all('Service'), ...all('Ingress')].map((explanation) => ({
+    ...explanation,
+    waits: explanation.waits.filter(({ about }) => !about?.startsWith('Pod/')),
   }));
   const rest = [
     ...all('Deployment'),
@@ -131,8 +131,8 @@ export function explainNamespace(facts: ClusterFacts): DerivedExplanation[] {
     ...ways,
     ...all('HorizontalPodAutoscaler'),
   ];
-  const needsAttention = (one: DerivedExplanation) =>
-    hasProblem(one) || one.notes?.some((note) => note.startsWith('warning: '));
+  const needsAttention = (explanation: DerivedExplanation) =>
+    hasProblem(explanation) || explanation.notes?.some((note) => note.startsWith('warning: '));
   return [...all('StatefulSet'), ...all('OrdinalSet'), ...rest.filter(needsAttention)];
 }
 

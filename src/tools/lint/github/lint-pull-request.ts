@@ -48,8 +48,8 @@ function runLint({ environment, ordinal }: Step, event: WorkflowEvent) {
   // The templates of a pull request must not see the token.
   const { INPUT_TOKEN: _token, ...env } = environment;
   const options = env['INPUT_OPTIONS']?.match(/\S+/g) ?? [];
-  const namesInput = options.some((one) =>
-    /^(--(since|chart|filename|kustomize)(=|$)|-[fk])/.test(one),
+  const namesInput = options.some((option) =>
+    /^(--(since|chart|filename|kustomize)(=|$)|-[fk])/.test(option),
   );
   const base = namesInput ? undefined : baseRevision(event);
   const args = ['lint', ...(base ? ['--since', base] : []), '--output', 'json', ...options];

@@ -5,8 +5,8 @@ import type { Acceptance, Finding } from './finding.ts';
 const object = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'data' } };
 const finding = { rule: 'pvc-deleted', severity: 'error', object } as Finding;
 const entry = (name: string) => ({ rule: 'pvc-deleted', object: name, reason: 'a cache' }) as const;
-const isUnused = (one: Acceptance, findings: Finding[], isUpgrade = false) =>
-  unusedEntries([one], { findings, objects: [object], isUpgrade }).length > 0;
+const isUnused = (acceptance: Acceptance, findings: Finding[], isUpgrade = false) =>
+  unusedEntries([acceptance], { findings, objects: [object], isUpgrade }).length > 0;
 
 test('an accept entry with a mistyped object is reported as unused while its rule has an open finding', () => {
   expect(isUnused(entry('pvc/dtaa'), [finding])).toBe(true);

@@ -64,13 +64,14 @@ interface Run {
 export function unusedEntries(accepted: readonly Acceptance[], run: Run): Acceptance[] {
   return accepted.filter((entry) => {
     const { rule, object, application } = entry;
-    if (application !== undefined || run.findings.some((one) => acceptsFinding(entry, one)))
+    if (application !== undefined || run.findings.some((finding) => acceptsFinding(entry, finding)))
       return false;
     // The rule has an open finding that the entry does not match, so the entry's `object` is
     // probably mistyped.
-    if (run.findings.some((one) => one.rule === rule && one.accepted === undefined)) return true;
+    if (run.findings.some((finding) => finding.rule === rule && finding.accepted === undefined))
+      return true;
     if (!isAudited(rule)) return run.isUpgrade;
-    return object !== undefined && run.objects.some((one) => isAbout(entry, one));
+    return object !== undefined && run.objects.some((candidate) => isAbout(entry, candidate));
   });
 }
 

@@ -150,5 +150,5 @@ export function objectsOfKind<T extends KubernetesObject>(
   { objects }: Application,
   kind: string,
 ): T[] {
-  return [...objects.values()].filter((one) => one.kind === kind && isBuiltIn(one)) as T[];
+  return [...objects.values()].filter((object) => object.kind === kind && isBuiltIn(object)) as T[];
 }

@@ -68,7 +68,8 @@ export function changeOf(
   const applied = from.application;
   const after = to.application;
   const live = new Map(renders.live?.map((object) => [identityOf(object), object]));
-  const present = () => (renders.previous ?? []).map((one) => live.get(identityOf(one)) ?? one);
+  const present = () =>
+    (renders.previous ?? []).map((object) => live.get(identityOf(object)) ?? object);
   const before = live.size === 0 ? applied : applicationOf(present());
   const { upgrade, rollback } = renders.previous
     ? effectsOf(transition, { passesRefusals: true })

@@ -66,7 +66,7 @@ export function credentialsOf(application: Application): Map<string, Credential>
   ];
   // For each namespace, its first database, or else its first store.
   const ranked = [...stores.filter(({ pod }) => pod.containers?.some(databaseOf)), ...stores];
-  const mainStores = new Map(ranked.toReversed().map((one) => [one.namespace, one]));
+  const mainStores = new Map(ranked.toReversed().map((workload) => [workload.namespace, workload]));
   const credentials = new Map<string, Credential>();
   const ofStores = new Set<string>();
   for (const user of [...stores, ...clients]) {

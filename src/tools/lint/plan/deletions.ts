@@ -23,7 +23,7 @@ export const shortKindOf = ({ kind }: KubernetesObject) => SHORT_KINDS[kind] ?? 
 /** The outcomes in which an object of a built-in kind is deleted or replaced. */
 export const deletionOutcomesOf = ({ effect }: Change, kind: string) =>
   [...effect.outcomes.values()].filter(
-    (one) => one.object.kind === kind && isDeletedOrReplaced(one),
+    (outcome) => outcome.object.kind === kind && isDeletedOrReplaced(outcome),
   );
 
 /**
@@ -91,7 +91,7 @@ function whyItLeaves(object: KubernetesObject, { after, renders }: Change): stri
   const noun = shortKindOf(object);
   const isIn = (objects: readonly KubernetesObject[] = []) =>
     objects.some(
-      (one) => one.metadata.name === object.metadata.name && identityOf(one) === identity,
+      (other) => other.metadata.name === object.metadata.name && identityOf(other) === identity,
     );
   if (after.objects.has(identity)) {
     return `This ${noun} becomes a hook, which is not a part of the release`;
@@ -108,7 +108,9 @@ const runsInUpgrade = (object: KubernetesObject) =>
 /** Whether Helm deletes the object when it runs it as a hook of the upgrade. */
 export const isDeletedAsHook = (object: KubernetesObject) =>
   runsInUpgrade(object) &&
-  deletionPoliciesOf(object).some((one) => /^(before-hook-creation|hook-succeeded)$/.test(one));
+  deletionPoliciesOf(object).some((policy) =>
+    /^(before-hook-creation|hook-succeeded)$/.test(policy),
+  );
 
 /**
  * Returns advice if the new manifest would overwrite the annotation that protects the object from
@@ -119,7 +121,9 @@ export function keepAnnotationObstacle(
   { deployer }: Change,
 ): string | undefined {
   const { annotations = {} } = wanted.metadata;
-  const key = Object.keys(deployer.keepingAnnotations).find((one) => one in annotations);
+  const key = Object.keys(deployer.keepingAnnotations).find(
+    (candidate) => candidate in annotations,
+  );
   if (key === undefined || deployer.keeps(wanted)) return undefined;
   return `First make the chart set the annotation ${key} of ${kindAndNameOf(wanted)} to exactly "${deployer.keepingAnnotations[key]}". Otherwise a rollback deletes it.`;
 }
@@ -146,7 +150,7 @@ export function preventionSteps(
     runsInUpgrade(hook) && !appliesHooks(change.renders.helmVersion ?? RECENT_HELM);
   const isHook = [object, outcome.object]
     .flatMap((one) => change.after.objects.get(identityOf(one)) ?? [])
-    .some((one) => isDeletedAsHook(one) || isInTheWay(one));
+    .some((candidate) => isDeletedAsHook(candidate) || isInTheWay(candidate));
   if (isHook || cause?.is !== 'removed') {
     const how = `No annotation keeps a hook. Change the chart or its values so that ${name} is no hook of an upgrade.`;
     return { steps: [{ how }] };

@@ -36,7 +36,7 @@ function foreign(object: KubernetesObject, change: Change): Problem {
   const noun = shortKindOf(object);
   const message = (origin: string) =>
     `This ${noun} already exists${origin}, but does not belong to the release. ${deployer.name} refuses the upgrade.`;
-  const isInCrds = renders.previousCrds?.some((one) => identityOf(one) === identity);
+  const isInCrds = renders.previousCrds?.some((crd) => identityOf(crd) === identity);
   const isOfSet =
     !change.live.has(identity) && effect.outcomeOf(object)?.object.kind === 'PersistentVolumeClaim';
   const origin = applied.objects.has(identity)

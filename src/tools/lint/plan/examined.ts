@@ -33,7 +33,9 @@ export function examinedCountsOf({
 }: Pick<Change, 'before' | 'after' | 'renders'>): ExaminedCounts {
   const workloads = new Map([...before.workloads, ...after.workloads]);
   const declared = new Set(
-    [before, after].flatMap((one) => objectsOfKind(one, 'PersistentVolumeClaim')).map(identityOf),
+    [before, after]
+      .flatMap((application) => objectsOfKind(application, 'PersistentVolumeClaim'))
+      .map(identityOf),
   );
   const mounted = new Set<string>();
   for (const { namespace, disks } of [...before.workloads.values(), ...after.workloads.values()]) {
@@ -54,7 +56,8 @@ export function examinedCountsOf({
     notExamined: {
       customResources: custom.length - understood,
       externalPvcs: [...mounted].filter((identity) => !declared.has(identity)).length,
-      hooks: [...after.objects.values()].filter((one) => isHook(one) && runsScript(one)).length,
+      hooks: [...after.objects.values()].filter((object) => isHook(object) && runsScript(object))
+        .length,
       upgrade: renders.refusal !== undefined,
     },
   };

@@ -73,14 +73,14 @@ function deepestBlock(lines: readonly string[], path: ValuePath) {
       // A list item may have the same indentation as its parent key, so it counts as half a column
       // deeper.
       const column = indent.length + 0.5;
-      const position = Number(open.find((one) => one.column === column)?.key ?? -1) + 1;
-      open = [...open.filter((one) => one.column < column), { column, key: position }];
+      const position = Number(open.find((parent) => parent.column === column)?.key ?? -1) + 1;
+      open = [...open.filter((parent) => parent.column < column), { column, key: position }];
     }
     if (key !== undefined) {
       const column = indent.length + dash.length;
-      open = [...open.filter((one) => one.column < column), { column, key }];
+      open = [...open.filter((parent) => parent.column < column), { column, key }];
     }
-    const leaves = open.findIndex((one, level) => one.key !== path[level]);
+    const leaves = open.findIndex((parent, level) => parent.key !== path[level]);
     const depth = leaves < 0 ? open.length : leaves;
     if (depth > deepest.depth) deepest = { index, depth };
   }

@@ -96,8 +96,10 @@ function problemsOf(
     severity === 'warning' && isUnchanged === undefined;
   if (!change.renders.previous || !problems.some(isOpen)) return problems;
   const standing = new Set(find(withoutUpgrade(change)).map(({ object }) => identityOf(object)));
-  return problems.map((one) =>
-    isOpen(one) && standing.has(identityOf(one.object)) ? { ...one, isUnchanged: true } : one,
+  return problems.map((problem) =>
+    isOpen(problem) && standing.has(identityOf(problem.object))
+      ? { ...problem, isUnchanged: true }
+      : problem,
   );
 }
 
@@ -126,7 +128,8 @@ export function findingOf(
       (object) => object?.metadata.annotations?.[`${ACCEPT_ANNOTATION}${rule}`],
     ),
     accepted.find(
-      (one) => one.application === undefined && acceptsFinding(one, { rule, ...problem }),
+      (acceptance) =>
+        acceptance.application === undefined && acceptsFinding(acceptance, { rule, ...problem }),
     )?.reason,
   ].find((text) => typeof text === 'string' && text.trim() !== '');
   return { rule, ...problem, ...(reason === undefined ? {} : { accepted: reason }) };

@@ -24,9 +24,9 @@ export function withForecastDeletions(
   const own = [...change.after.workloads].flatMap(([identity, { object }]) => {
     const { deletedClaims } =
       forecasts.find(
-        (one) =>
-          one.object === `${object.kind}/${nameOf(object)}` &&
-          one.namespace === namespaceOf(object),
+        (forecast) =>
+          forecast.object === `${object.kind}/${nameOf(object)}` &&
+          forecast.namespace === namespaceOf(object),
       ) ?? {};
     if (deletedClaims) known.add(identity);
     const lost = deletedClaims?.filter(({ cause, hasData }) => cause === 'retention' && hasData);
@@ -35,6 +35,8 @@ export function withForecastDeletions(
     const problem = scaleDownProblem(object, names, change);
     return findingOf('pvc-deleted', problem, { change, accepted });
   });
-  const others = findings.filter((one) => !one.isOfScaleDown || !known.has(identityOf(one.object)));
+  const others = findings.filter(
+    (finding) => !finding.isOfScaleDown || !known.has(identityOf(finding.object)),
+  );
   return [...own, ...others];
 }

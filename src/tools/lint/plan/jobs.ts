@@ -51,7 +51,7 @@ export function deleteJobPodsCommands(jobs: readonly Workload[]): Command[] {
           FINISHED,
         ),
   );
-  return [...new Map(commands.map((one) => [one.args.join(' '), one])).values()];
+  return [...new Map(commands.map((command) => [command.args.join(' '), command])).values()];
 }
 
 const FINISHED =

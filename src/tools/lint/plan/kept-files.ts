@@ -25,7 +25,7 @@ export function dataVolumeNamesOf({ workload, application }: Pods): string[] {
   if (!workload.pod.volumes?.some(({ hostPath, nfs }) => hostPath ?? nfs)) return claims;
   // The catalog has no data directories for applications, so all their writable mounts count.
   const ofApplications = (workload.pod.containers ?? [])
-    .filter((one) => catalogEntryOf(one)?.application === 'with-pvc')
+    .filter((container) => catalogEntryOf(container)?.application === 'with-pvc')
     .flatMap(({ volumeMounts = [] }) => volumeMounts.filter(({ readOnly }) => !readOnly))
     .map(({ name }) => locateVolume(name, workload));
   const others = [...serversIn(workload, application).flatMap(directoriesOf), ...ofApplications];
@@ -86,7 +86,7 @@ export const containersWithFiles = ({
 }: ContainerInVersion): ContainerInVersion[] =>
   allContainers(workload)
     .map((container) => ({ container, workload, application }))
-    .filter((one) => keptMountsOf(one).length > 0);
+    .filter((entry) => keptMountsOf(entry).length > 0);
 
 /** The command lines and scripts of these containers. */
 export const scriptsOfDataContainers = (running: ContainerInVersion): string =>

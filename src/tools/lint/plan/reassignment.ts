@@ -51,12 +51,12 @@ export function volumeReassignmentSteps(move: Move): Pick<Problem, 'steps' | 'so
   };
   const users = [...usersOf(after, replacement), ...usersOf(before, disk)];
   // Either version may run, depending on how far the upgrade or an automatic rollback has come.
-  const stops = [...new Map(users.map((one) => [identityOf(one.object), one]))].flatMap(
-    ([identity, one]) => {
-      const [first, second] = [before, after].map(({ workloads }) => workloads.get(identity));
-      return first && second ? stopBothVersions(first, second) : stopCommands(one);
-    },
-  );
+  const stops = [
+    ...new Map(users.map((workload) => [identityOf(workload.object), workload])),
+  ].flatMap(([identity, one]) => {
+    const [first, second] = [before, after].map(({ workloads }) => workloads.get(identity));
+    return first && second ? stopBothVersions(first, second) : stopCommands(one);
+  });
   const jobs = [before, after].flatMap((application) =>
     jobsMounting(application, old.namespace, [...disk.claims, ...replacement.claims]),
   );

@@ -28,16 +28,21 @@ export function referencesOf(workload: Workload): Reference[] {
       ...variables.map(({ valueFrom }) => valueFrom?.configMapKeyRef),
       ...sources.map(({ configMapRef }) => configMapRef),
     ],
-    PersistentVolumeClaim: volumes.map((one) => ({ name: one.persistentVolumeClaim?.claimName })),
+    PersistentVolumeClaim: volumes.map((volume) => ({
+      name: volume.persistentVolumeClaim?.claimName,
+    })),
     // The `default` ServiceAccount counts as optional, because Kubernetes recreates it.
     ServiceAccount: [
       { name: pod.serviceAccountName, optional: pod.serviceAccountName === 'default' },
     ],
   };
   return Object.entries(byKind).flatMap(([kind, references]) =>
-    references.flatMap((one) =>
-      one?.name
-        ? { identity: `${kind}/${namespace}/${one.name}`, isOptional: one.optional === true }
+    references.flatMap((reference) =>
+      reference?.name
+        ? {
+            identity: `${kind}/${namespace}/${reference.name}`,
+            isOptional: reference.optional === true,
+          }
         : [],
     ),
   );

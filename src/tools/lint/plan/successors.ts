@@ -51,7 +51,7 @@ function pairUp(gone: readonly Workload[], added: readonly Workload[]): Workload
     for (const traitsOf of TRAITS) {
       const olds = new Map<string, Workload[]>();
       const news = new Map<string, Workload[]>();
-      for (const old of gone.filter((one) => !pairs.has(one))) {
+      for (const old of gone.filter((workload) => !pairs.has(workload))) {
         for (const trait of new Set(traitsOf(old, containersOn(old, old.disks))))
           append(olds, trait, old);
       }
@@ -60,9 +60,9 @@ function pairUp(gone: readonly Workload[], added: readonly Workload[]): Workload
           append(news, trait, next);
       }
       for (const [trait, sharing] of olds) {
-        const candidates = new Set(news.get(trait)?.filter((one) => free.has(one)));
+        const candidates = new Set(news.get(trait)?.filter((workload) => free.has(workload)));
         if (!allowsGuess && (sharing.length > 1 || candidates.size > 1)) continue;
-        for (const old of sharing.filter((one) => !pairs.has(one))) {
+        for (const old of sharing.filter((workload) => !pairs.has(workload))) {
           const next = mostSimilar(old, candidates);
           if (!next) break;
           for (const pool of [free, candidates]) pool.delete(next);
@@ -80,7 +80,7 @@ type Traits = (workload: Workload, containers: readonly Container[]) => string[]
 const placesOn: Traits = ({ disks }, containers) =>
   disks.flatMap((disk) =>
     containers
-      .flatMap((one) => mountsOf(one, disk))
+      .flatMap((container) => mountsOf(container, disk))
       .map(({ subPath = '' }) => `${disk.claims[0]} ${subPath}`),
   );
 const images: Traits = (_, containers) => containers.map(imageNameOf);
@@ -125,13 +125,15 @@ export function successorContainerOf(old: Container, next: Workload): Container 
   const containers = next.pod.containers ?? [];
   return (
     containers.find(({ name }) => name === old.name) ??
-    containers.find((one) => imageNameOf(one) === imageNameOf(old)) ??
+    containers.find((container) => imageNameOf(container) === imageNameOf(old)) ??
     (containers.length === 1 ? containers[0] : undefined)
   );
 }
 
 export const mountPathsOf = (workload: Workload, disk: PvcVolume) =>
-  allContainers(workload).flatMap((one) => mountsOf(one, disk).map(({ mountPath }) => mountPath));
+  allContainers(workload).flatMap((container) =>
+    mountsOf(container, disk).map(({ mountPath }) => mountPath),
+  );
 
 /** Returns the successor's disk that replaces `disk` and uses new PVCs. */
 export function replacementOf(
@@ -145,7 +147,7 @@ export function replacementOf(
   const left = old.disks.filter(({ claims }) => !after.users.has(`${old.namespace}/${claims[0]}`));
   const paths = mountPathsOf(old, disk);
   return (
-    fresh.find((one) => mountPathsOf(next, one).some((path) => paths.includes(path))) ??
+    fresh.find((volume) => mountPathsOf(next, volume).some((path) => paths.includes(path))) ??
     fresh.find(({ volume }) => volume === disk.volume) ??
     (fresh.length === 1 && left.length === 1 ? fresh[0] : undefined)
   );

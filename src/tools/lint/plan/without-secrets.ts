@@ -35,7 +35,7 @@ export function withoutSecrets(findings: readonly Finding[], change: Change): Fi
     ...containers.flatMap(({ name, image }) => [name, image]),
   ].join('\n');
   const secrets = [
-    ...secretsInSecrets(objects.filter((one): one is Secret => one.kind === 'Secret')),
+    ...secretsInSecrets(objects.filter((object): object is Secret => object.kind === 'Secret')),
     ...containers.flatMap(secretsInContainer),
   ]
     .filter((secret) => !names.includes(secret))

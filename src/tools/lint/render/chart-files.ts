@@ -68,7 +68,7 @@ function treeOf(all: ReadonlyMap<string, Buffer>, depth: number): ChartFiles {
       inner.set(name, (inner.get(name) ?? new Map<string, Buffer>()).set(rest, content));
     else if (name.endsWith('.tgz')) inner.set(name, filesInArchive(content));
   }
-  return { files, subcharts: [...inner.values()].map((one) => treeOf(one, depth + 1)) };
+  return { files, subcharts: [...inner.values()].map((subchart) => treeOf(subchart, depth + 1)) };
 }
 
 /** Empty if the file is missing. Helm accepts some files that our parser does not. */
@@ -88,10 +88,10 @@ export function namedSubcharts(chart: ChartFiles): [name: string, subchart: Char
   return chart.subcharts.flatMap((subchart) => {
     const { name } = mappingIn(subchart, 'Chart.yaml');
     const names = dependencies
-      .filter((one) => one['name'] === name)
+      .filter((object) => object['name'] === name)
       .map(({ alias }) => alias || name);
-    return (names.length > 0 ? names : [name]).flatMap((one): [string, ChartFiles][] =>
-      typeof one === 'string' ? [[one, subchart]] : [],
+    return (names.length > 0 ? names : [name]).flatMap((alias): [string, ChartFiles][] =>
+      typeof alias === 'string' ? [[alias, subchart]] : [],
     );
   });
 }

@@ -76,7 +76,11 @@ export function servedKindsOf(capabilities: Capabilities): ServedKind[] {
   const minor = Number(serverVersionOf(capabilities).minor);
   const current = [...builtinResources, ...otherResources]
     .filter(({ group, version }) => OF_KUBERNETES.test(group) && /^v\d+$/.test(version))
-    .map((one) => ({ ...one, apiVersion: groupVersion(one), plural: one.resource }))
+    .map((definition) => ({
+      ...definition,
+      apiVersion: groupVersion(definition),
+      plural: definition.resource,
+    }))
     .filter(
       ({ apiVersion, kind }) => minor >= (ADDED[`${apiVersion}/${kind}`] ?? ADDED[apiVersion] ?? 0),
     );

@@ -30,15 +30,17 @@ export function modelClusterReader(
     const [match, core, grouped, namespace, plural, name] = PATH.exec(path) ?? [];
     if (match === undefined) return general.get(path);
     const apiVersion = core ?? grouped;
-    const ofVersion = kinds.filter((one) => one.apiVersion === apiVersion);
+    const ofVersion = kinds.filter((servedKind) => servedKind.apiVersion === apiVersion);
     if (plural === undefined)
       return { groupVersion: apiVersion, resources: resourcesOf(ofVersion) };
-    const kind = ofVersion.find((one) => one.plural === plural)?.kind;
+    const kind = ofVersion.find((servedKind) => servedKind.plural === plural)?.kind;
     const items = objects
-      .filter((one) => one.kind === kind && groupOf(one.apiVersion) === groupOf(apiVersion))
-      .filter((one) => namespace === undefined || namespaceOf(one) === namespace)
-      .filter((one) => name === undefined || nameOf(one) === name)
-      .map((one) => withSecretData(complete(one)));
+      .filter(
+        (object) => object.kind === kind && groupOf(object.apiVersion) === groupOf(apiVersion),
+      )
+      .filter((object) => namespace === undefined || namespaceOf(object) === namespace)
+      .filter((object) => name === undefined || nameOf(object) === name)
+      .map((object) => withSecretData(complete(object)));
     return name === undefined ? { apiVersion, kind: `${kind}List`, metadata: {}, items } : items[0];
   };
   const groupLists = new Map([
@@ -59,7 +61,7 @@ const aggregated = (groups: ReturnType<typeof groupsOf>, kinds: readonly ServedK
     metadata: { name: group },
     versions: versions.map(({ groupVersion, version }) => ({
       version,
-      resources: resourcesOf(kinds.filter((one) => one.apiVersion === groupVersion)).map(
+      resources: resourcesOf(kinds.filter((kind) => kind.apiVersion === groupVersion)).map(
         ({ name, kind, namespaced, verbs }) => ({
           resource: name,
           responseKind: { group, version, kind },
@@ -98,7 +100,7 @@ function withSecretData(object: KubernetesObject): KubernetesObject {
 }
 
 function resourcesOf(kinds: readonly ServedKind[]) {
-  const first = new Map(kinds.toReversed().map((one) => [one.kind, one]));
+  const first = new Map(kinds.toReversed().map((kind) => [kind.kind, kind]));
   // Helm takes an API version without resources for a broken one.
   return [...first.values()].map(({ plural, kind, namespaced }) => ({
     name: plural,

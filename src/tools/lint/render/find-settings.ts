@@ -26,7 +26,7 @@ export async function findSettings(
   changes: readonly WantedChange[],
   tools: ProcessContext,
 ): Promise<ChartSettings> {
-  const distinct = [...new Map(changes.map((one) => [keyOfChange(one), one]))].slice(
+  const distinct = [...new Map(changes.map((change) => [keyOfChange(change), change]))].slice(
     0,
     CHANGES_MAX,
   );
@@ -65,7 +65,7 @@ async function search(wanted: WantedChange, laboratory: ReturnType<typeof labora
   const attempts = laboratory.values
     .toSorted((left, right) => likelihood(right, wanted) - likelihood(left, wanted))
     .flatMap((value) => experiment.attemptsWith(value));
-  const distinct = [...new Map(attempts.map((one) => [one.join(), one])).values()];
+  const distinct = [...new Map(attempts.map((attempt) => [attempt.join(), attempt])).values()];
   const unchanged = distinct.length > 0 ? await laboratory.unchanged() : undefined;
   if (!unchanged || experiment.isMade(unchanged, unchanged)) return undefined;
   for (const attempt of distinct.slice(0, ATTEMPTS_MAX)) {

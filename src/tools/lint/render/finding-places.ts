@@ -117,14 +117,16 @@ function inManifests({ filename, kustomize, previous, recursive }: ApplicationFl
   return (object) => {
     const among = (candidates: typeof documents) => {
       const ofKind = candidates.filter(
-        (one) =>
-          one.object.kind === object.kind &&
-          ['', namespaceOf(object)].includes(namespaceOf(one.object)),
+        (location) =>
+          location.object.kind === object.kind &&
+          ['', namespaceOf(object)].includes(namespaceOf(location.object)),
       );
       return (
-        ofKind.find((one) => nameOf(one.object) === nameOf(object)) ??
+        ofKind.find((location) => nameOf(location.object) === nameOf(object)) ??
         // kustomize adds prefixes and suffixes.
-        ofKind.find((one) => kustomize !== undefined && nameOf(object).includes(nameOf(one.object)))
+        ofKind.find(
+          (location) => kustomize !== undefined && nameOf(object).includes(nameOf(location.object)),
+        )
       );
     };
     const fallback = kustomization ?? current[0];

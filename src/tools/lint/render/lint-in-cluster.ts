@@ -53,7 +53,7 @@ export async function lintApply(manifests: Objects, { cluster, accepted }: Setti
   });
   // A manifest with only metadata, such as a label, leaves a spec that no apply has written.
   const withKeptSpec = (manifest: KubernetesObject) => {
-    const at = present.live.findIndex((one) => identityOf(one) === identityOf(manifest));
+    const at = present.live.findIndex((object) => identityOf(object) === identityOf(manifest));
     const live = present.live[at];
     const applied = previous[at];
     const isKept = live && applied && 'spec' in live && !('spec' in applied || 'spec' in manifest);
@@ -115,7 +115,7 @@ export async function lintRelease(
   ]);
   const { objects: upgraded, helmVersion } = upgrade;
   const crds = crdsInUse(folderCrds, upgrade);
-  const all = new Map([...previous, ...upgraded].map((one) => [identityOf(one), one]));
+  const all = new Map([...previous, ...upgraded].map((object) => [identityOf(object), object]));
   const present = await readPresent(cluster.client, [...all.values()]);
   // If the user may not read CRDs, an administrator is assumed to have installed them.
   const presentCrds = await readPresent(cluster.client, crds).catch(ignoring(isForbidden));
@@ -146,7 +146,7 @@ const readPath = (client: Client, path: string) =>
 async function readPresent(client: Client, objects: Objects) {
   const kinds = new KindFinder(client);
   const live: KubernetesObject[] = [];
-  for (const object of objects.filter((one) => nameOf(one) !== '')) {
+  for (const object of objects.filter((candidate) => nameOf(candidate) !== '')) {
     const kind = await kinds.find(object);
     const namespace = namespaceOf(object);
     if (!kind) continue;
@@ -164,7 +164,9 @@ async function readClaims(client: Client, objects: Objects) {
   const lists = await Promise.all(
     namespaces.map((namespace) => listAll(client.resource(persistentVolumeClaims), { namespace })),
   ).catch(ignoring(isForbidden));
-  return lists && new Map(lists.flatMap(({ items }) => items.map((one) => [keyOf(one), one])));
+  return (
+    lists && new Map(lists.flatMap(({ items }) => items.map((claim) => [keyOf(claim), claim])))
+  );
 }
 
 /** The members of a stalled or stopped set have an earlier spec than the stored one. */

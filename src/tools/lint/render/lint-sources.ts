@@ -93,7 +93,7 @@ export async function renderCharts(
     asValue,
   );
   const similar = upgrading.then(
-    (one) => (one instanceof OrdinalError ? undefined : one),
+    (result) => (result instanceof OrdinalError ? undefined : result),
     () => undefined,
   );
   const [upgrade, fresh] = await Promise.all([

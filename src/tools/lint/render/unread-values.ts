@@ -66,7 +66,7 @@ function hasPlaceFor(value: Json | undefined, [name, ...rest]: Path): boolean {
 /** The templates of a library chart read the values of the chart that includes them. */
 function mentionsIn(chart: ChartFiles): string[] {
   const libraries = chart.subcharts.filter(
-    (one) => mappingIn(one, 'Chart.yaml')['type'] === 'library',
+    (files) => mappingIn(files, 'Chart.yaml')['type'] === 'library',
   );
   const own = [...chart.files]
     .filter(([path]) => path.startsWith('templates/'))

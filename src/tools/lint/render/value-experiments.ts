@@ -34,7 +34,8 @@ const SIZE = '8Gi';
 function workloadIn(objects: Objects, object: string) {
   const name = object.slice(object.indexOf('/') + 1);
   return objects.find(
-    (one) => /^(Deployment|StatefulSet|OrdinalSet)$/.test(one.kind) && nameOf(one) === name,
+    (candidate) =>
+      /^(Deployment|StatefulSet|OrdinalSet)$/.test(candidate.kind) && nameOf(candidate) === name,
   ) as (AnySet & Deployment) | undefined;
 }
 
@@ -49,7 +50,7 @@ function claimMountsIn(objects: Objects, object: string) {
   const names = [
     ...(templates ?? []).map(({ metadata }) => metadata?.name),
     ...(volumes ?? [])
-      .filter((one) => created.includes(one.persistentVolumeClaim?.claimName ?? ''))
+      .filter((volume) => created.includes(volume.persistentVolumeClaim?.claimName ?? ''))
       .map(({ name }) => name),
   ];
   return (containers ?? []).flatMap((container) =>
@@ -126,7 +127,8 @@ const recreateStrategy = (object: string): Experiment => ({
 function oneEviction(object: string): Experiment {
   const budgetIn = (objects: Objects) =>
     objects.find(
-      (one): one is PodDisruptionBudget => `${one.kind.toLowerCase()}/${nameOf(one)}` === object,
+      (other): other is PodDisruptionBudget =>
+        `${other.kind.toLowerCase()}/${nameOf(other)}` === object,
     );
   return {
     attemptsWith({ path, initial }) {
@@ -175,17 +177,19 @@ export function experimentFor(wanted: WantedChange): Experiment {
     case 'readiness-probe':
       return {
         attemptsWith: switchingOn(/readiness\w*\.?enabled$/i),
-        isMade: onServers((one) => one.readinessProbe),
+        isMade: onServers((container) => container.readinessProbe),
       };
     case 'startup-probe':
       return {
         attemptsWith: switchingOn(/startup\w*\.?enabled$/i),
-        isMade: onServers((one) => one.startupProbe),
+        isMade: onServers((container) => container.startupProbe),
       };
     case 'interrupt-hook':
       return {
         attemptsWith: setting('preStop.exec.command', '{sh,-c,kill -INT 1}', /lifecycle(hooks)?$/i),
-        isMade: onServers((one) => one.lifecycle?.preStop?.exec?.command?.at(-1) === 'kill -INT 1'),
+        isMade: onServers(
+          (container) => container.lifecycle?.preStop?.exec?.command?.at(-1) === 'kill -INT 1',
+        ),
       };
     case 'replicas':
       return {
@@ -198,9 +202,9 @@ export function experimentFor(wanted: WantedChange): Experiment {
         attemptsWith: setting('runAsUser', wanted.value, /securityContext$/i),
         isMade(rendered) {
           const { runAsUser } = podIn(rendered, object).securityContext ?? {};
-          return onServers((one) => (one.securityContext?.runAsUser ?? runAsUser) === wanted.value)(
-            rendered,
-          );
+          return onServers(
+            (container) => (container.securityContext?.runAsUser ?? runAsUser) === wanted.value,
+          )(rendered);
         },
       };
   }

@@ -112,7 +112,10 @@ test('the fix for a renamed custom resource offers to keep the old name, or to k
 
 test('commands printed for an application in a repository always select it with --app', () => {
   const result = lintObjects({ release: 'db', previous: [set('db')], current: [set('new')] });
-  const findings = result.findings.map((one) => ({ ...one, scenarios: ['upgrade' as const] }));
+  const findings = result.findings.map((finding) => ({
+    ...finding,
+    scenarios: ['upgrade' as const],
+  }));
   const report = writeFindings({ ...result, findings }, { app: 'db', since: 'v1', offline: true });
   expect(lintText(report)).toContain('check --app db --since v1 --offline --only upgrade');
   expect(lintText(report)).not.toContain('--previous');

@@ -27,7 +27,7 @@ export function writeFindings(result: LintResult, given: PrintedCommandFlags): L
   const { change, examined } = result;
   const findings = withoutSecrets(result.findings, change);
   const secret = new Set(
-    allSettings(given).filter((one) => settingsInSecrets([one], change).length > 0),
+    allSettings(given).filter((setting) => settingsInSecrets([setting], change).length > 0),
   );
   const flags = { ...given, isSecret: (setting: string) => secret.has(setting) };
   const open = findings.filter(({ accepted }) => accepted === undefined);
@@ -56,10 +56,10 @@ const RELEASE_NOTE =
 function remedyOf(result: LintResult, flags: PrintedCommandFlags): Partial<LintReport> {
   const errors = result.findings.filter(({ severity }) => severity === 'error');
   // The commands of an accepted error are not printed, so they resolve nothing.
-  const solved = errors.filter((one) => one.solved && one.accepted === undefined);
+  const solved = errors.filter((finding) => finding.solved && finding.accepted === undefined);
   if (solved.length === 0) return {};
   const details = {
-    valuesFiles: solved.flatMap((one) => one.solved?.valuesFile ?? []),
+    valuesFiles: solved.flatMap((finding) => finding.solved?.valuesFile ?? []),
     chartVersion: result.releases?.[0]?.chartVersion,
     usesPlainHttp: result.usesPlainHttp === true,
   };
@@ -68,8 +68,8 @@ function remedyOf(result: LintResult, flags: PrintedCommandFlags): Partial<LintR
   const upgrade = isComplete ? upgradeCommand(flags, details) : undefined;
   // While an error blocks the upgrade, rollback steps are printed only for commands that need
   // undoing.
-  const isBlocked = errors.some((one) => !one.solved && one.accepted === undefined);
-  const hasWayBack = !isBlocked || solved.some((one) => one.solved?.undo?.length);
+  const isBlocked = errors.some((finding) => !finding.solved && finding.accepted === undefined);
+  const hasWayBack = !isBlocked || solved.some((finding) => finding.solved?.undo?.length);
   return {
     resolved: solved.map(({ rule, object }) => ({ rule, object: kindAndNameOf(object) })),
     ...(upgrade === undefined ? {} : { upgrade }),
@@ -78,7 +78,7 @@ function remedyOf(result: LintResult, flags: PrintedCommandFlags): Partial<LintR
 }
 
 function wayBack(solved: readonly Finding[], result: LintResult, flags: PrintedCommandFlags) {
-  const undo = solved.toReversed().flatMap((one) => one.solved?.undo ?? []);
+  const undo = solved.toReversed().flatMap((finding) => finding.solved?.undo ?? []);
   const command = rollbackCommand(flags, result.revision);
   // Several findings may need the same pods stopped.
   const printed = new Set<string>();

@@ -25,7 +25,7 @@ const isPlain = (text: string) =>
 const quoted = (text: string) =>
   JSON.stringify(text).replaceAll(
     /[\u007f-\u009f\u200b-\u200f\u2028-\u202e\u2066-\u2069\ufeff]/g,
-    (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`,
+    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
   );
 
 /** `{ rule: pvc-deleted, object: pvc/cache, reason: WHY }`. */
@@ -49,16 +49,17 @@ export function withAcceptEntries(report: LintReport, optionsFile: string): Lint
     const entry = { rule, application, from, namespace, object: named, severity };
     return { ...finding, accept: acceptEntryText({ ...entry, reason: REASON_PLACEHOLDER }) };
   };
-  const ofApplication = (one: WrittenApplication): WrittenApplication => {
-    if (one.examined || one.accepted !== undefined) return one;
-    const { name: application, from } = one;
+  const ofApplication = (writtenApplication: WrittenApplication): WrittenApplication => {
+    if (writtenApplication.examined || writtenApplication.accepted !== undefined)
+      return writtenApplication;
+    const { name: application, from } = writtenApplication;
     const accept = acceptEntryText({
       rule: 'not-examined',
       application,
       from,
       reason: REASON_PLACEHOLDER,
     });
-    return { ...one, accept };
+    return { ...writtenApplication, accept };
   };
   return {
     ...report,

@@ -25,7 +25,8 @@ export function lintMarkdown(report: LintReport, view: ReportViewOptions): strin
     ...shownFindings(report, view).flatMap(findingParagraphs),
     ...(unexamined.length === 0 ? [] : ['### Not examined']),
     ...unexamined.map(
-      (one) => `- ${escapeMarkdown(`${one.name} (${one.deployer}): ${unexaminedText(one)}`)}`,
+      (application) =>
+        `- ${escapeMarkdown(`${application.name} (${application.deployer}): ${unexaminedText(application)}`)}`,
     ),
     ...(resolved ? ['### Upgrade', escapeMarkdown(resolvedText(report))] : []),
     ...(upgrade === undefined ? [] : [codeBlock([upgrade])]),

@@ -128,7 +128,8 @@ const ALIKE_MAX = 3;
 /** For people: many applications with the same reason are one entry. */
 export function groupedUnexamined(report: LintReport): WrittenApplication[] {
   const groups = new Map<string, WrittenApplication[]>();
-  for (const one of unexaminedOf(report)) append(groups, one.deployer + unexaminedText(one), one);
+  for (const application of unexaminedOf(report))
+    append(groups, application.deployer + unexaminedText(application), application);
   return [...groups.values()].flatMap((group) => {
     const [first] = group;
     if (!first || group.length <= ALIKE_MAX) return group;
@@ -177,7 +178,7 @@ export function shownFindings(report: LintReport, view: ReportViewOptions): Writ
     fix: steps.map(stepText).join('\n'),
     steps,
   };
-  return [...shown.filter((one) => !isOfUninstall(one)), summary];
+  return [...shown.filter((finding) => !isOfUninstall(finding)), summary];
 }
 
 /** The placeholder for the reason in a printed `accept` entry. The user has to replace it. */
@@ -192,7 +193,7 @@ export function acceptanceAdvice(report: LintReport, view: ReportViewOptions): S
   // Without --all, findings that the report merges get only one entry here as well.
   const findings = view.folds ? shownFindings(report, view) : report.findings;
   const entries = [...findings, ...unexaminedOf(report)].flatMap(({ accept }) => accept ?? []);
-  const items = (list: readonly string[]) => [...new Set(list)].map((one) => `  - ${one}`);
+  const items = (list: readonly string[]) => [...new Set(list)].map((item) => `  - ${item}`);
   const adding: Snippet = [
     `To accept what is intended, add its entry to the list accept in ${file}, and replace ${REASON_PLACEHOLDER} with your reason:`,
     ['accept:', ...items(entries)],

@@ -21,9 +21,9 @@ export function lintSarif(report: LintReport, places: readonly SourceLocation[] 
     findings: all.map((finding, index) => ({ ...finding, ...places[index] })),
     gaps:
       applications &&
-      unexaminedOf(report).map((one) => ({
-        text: `${one.name} was not examined: ${unexaminedText(one)}`,
-        isAccepted: one.accepted !== undefined,
+      unexaminedOf(report).map((application) => ({
+        text: `${application.name} was not examined: ${unexaminedText(application)}`,
+        isAccepted: application.accepted !== undefined,
       })),
     properties: { summary: summaryOf(report, { listsEach: true }), examined, applications },
   });

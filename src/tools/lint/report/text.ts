@@ -38,7 +38,10 @@ function findingLines(finding: WrittenFinding): string[] {
  */
 const rollbackLines = (steps: readonly WrittenStep[]) => [
   ROLLBACK_TEXT,
-  ...steps.flatMap(({ how, commands }) => [`  ← ${how}`, ...commands.map((one) => `    ${one}`)]),
+  ...steps.flatMap(({ how, commands }) => [
+    `  ← ${how}`,
+    ...commands.map((command) => `    ${command}`),
+  ]),
 ];
 
 export function lintText(report: LintReport, view: ReportViewOptions = {}): string {
@@ -46,9 +49,9 @@ export function lintText(report: LintReport, view: ReportViewOptions = {}): stri
   const paragraphs = [
     ...shownFindings(report, view).map(findingLines),
     ...accepted.map(({ object, rule, reason }) => [`accepted: ${object} [${rule}]`, `  ${reason}`]),
-    ...groupedUnexamined(report).map((one) => [
-      `not examined: ${one.name} [${one.deployer}]`,
-      ...unexaminedText(one)
+    ...groupedUnexamined(report).map((application) => [
+      `not examined: ${application.name} [${application.deployer}]`,
+      ...unexaminedText(application)
         .split('\n')
         .map((line) => `  ${line}`),
     ]),

@@ -24,7 +24,7 @@ import type { RenderedApplication } from '../plan/repository/rendered-applicatio
 
 const data = claim('data');
 const DELETED = ['error pvc-deleted persistentvolumeclaim/data'];
-const context = (one: RenderedApplication) => ({ ...one, isContext: true });
+const context = (application: RenderedApplication) => ({ ...application, isContext: true });
 const plain = (id: string, objects: RenderedApplication['objects']): RenderedApplication => ({
   id,
   name: id,
@@ -89,7 +89,7 @@ test("pointing a chart's existingClaim at a new PVC outside the chart gives data
     parentWithChildren(
       kustomization(
         'app',
-        claims.map((one) => claim(one)),
+        claims.map((other) => claim(other)),
       ),
       helmRelease('web', [mounting(name)]),
     );

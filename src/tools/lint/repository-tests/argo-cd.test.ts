@@ -103,8 +103,8 @@ test('moving an Application out of its ApplicationSet is reported as deleting it
 
 test('an Application is deleted only if its parent prunes it', () => {
   const child = withFinalizer(argo('db', [data]));
-  const removing = (root: ReturnType<typeof argo>, one = child) =>
-    verdicts(parentWithChildren(root, one), [root]);
+  const removing = (root: ReturnType<typeof argo>, application = child) =>
+    verdicts(parentWithChildren(root, application), [root]);
   expect(removing(argo('root', [settings]))).toEqual(DELETED);
   expect(removing(argo('root', [settings], { syncPolicy: {} }))).toEqual(MAYBE);
   const declaration = annotated(child.declaration!, { [OPTIONS]: 'Prune=false' });

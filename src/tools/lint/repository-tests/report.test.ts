@@ -16,7 +16,11 @@ import { lintSarif } from '../report/sarif.ts';
 import { lintText } from '../report/text.ts';
 
 const data = claim('data');
-const failed = (one: RenderedApplication) => ({ ...one, objects: [], failure: 'No chart.' });
+const failed = (application: RenderedApplication) => ({
+  ...application,
+  objects: [],
+  failure: 'No chart.',
+});
 const manifest = (name: string, size: string) =>
   `kind: PersistentVolumeClaim\nmetadata:\n  name: ${name}\nspec:\n  storage: ${size}\n`;
 const sized = (name: string, storage: string) =>

@@ -47,8 +47,8 @@ export async function sourcesOfApplication(
     return node && deployment && { parts: partsOf(node, deployment), deployment };
   });
   if (!current) throw inputError(`the change removes the application ${name}`);
-  const isChanged = [current, previous].some((one) =>
-    one?.parts.some((node) => changedNodes.has(node)),
+  const isChanged = [current, previous].some((render) =>
+    render?.parts.some((node) => changedNodes.has(node)),
   );
   const leftOut = new Set<string>();
   const old = previous && isChanged ? await sourceOf(previous, leftOut) : undefined;
@@ -56,7 +56,7 @@ export async function sourcesOfApplication(
   if (!old || old.kind === next.kind)
     return { current: next, ...(old && { previous: old }), leftOut: [...leftOut] };
   const [before, after] = await Promise.all(
-    [previous ?? current, current].map((one) => manifestsOf(one, leftOut)),
+    [previous ?? current, current].map((render) => manifestsOf(render, leftOut)),
   );
   return { current: after ?? next, ...(before && { previous: before }), leftOut: [...leftOut] };
 }
@@ -94,7 +94,7 @@ function chosenPair(name: string, pairs: readonly ApplicationNodePair[]): Applic
     (pair) =>
       !sidesOf(pair)
         .flatMap(ancestorsOf)
-        .some((one) => nodes.includes(one)),
+        .some((node) => nodes.includes(node)),
   );
   const existing = outer.filter(({ current }) => current);
   const [only, ...others] = existing.length > 0 ? existing : outer;
@@ -112,7 +112,7 @@ const childrenOf = (parent: ApplicationNode, deployment: ApplicationTree) =>
 function partsOf(node: ApplicationNode, deployment: ApplicationTree): ApplicationNode[] {
   const { parent, application } = node;
   if (!application.isRelease) {
-    return [node, ...childrenOf(node, deployment).filter((one) => one.application.isRelease)];
+    return [node, ...childrenOf(node, deployment).filter((child) => child.application.isRelease)];
   }
   return parent && childrenOf(parent, deployment).length === 1 ? [parent, node] : [node];
 }
@@ -149,7 +149,7 @@ async function sourceOf(version: Version, leftOut: Set<string>): Promise<Applica
   const [release, ...others] = results.filter(isRelease);
   const beside = version.parts
     .flatMap(objectsOf)
-    .filter((one) => !isOfDeployer(one) && one.kind !== 'Namespace');
+    .filter((object) => !isOfDeployer(object) && object.kind !== 'Namespace');
   const isAlone = others.length === 0 && beside.length === 0 && !release?.postRender;
   return release && isAlone ? release.source : await manifestsOf(version, leftOut);
 }
@@ -166,11 +166,11 @@ async function manifestsOf(
       return (await result.postRender?.(objects)) ?? objects;
     }),
   );
-  const all = [...new Map(lists.flat().map((one) => [identityOf(one), one])).values()]
-    .filter((one) => !isOfDeployer(one) && one.metadata.name !== undefined)
-    .filter((one) => hookEventsOf(one).every((on) => /install$|upgrade$/.test(on)));
-  const objects = all.filter((one) => isBuiltIn(one) || !ACCESSORY.test(groupOf(one)));
-  for (const one of all) if (!objects.includes(one)) leftOut.add(one.kind);
+  const all = [...new Map(lists.flat().map((object) => [identityOf(object), object])).values()]
+    .filter((object) => !isOfDeployer(object) && object.metadata.name !== undefined)
+    .filter((object) => hookEventsOf(object).every((on) => /install$|upgrade$/.test(on)));
+  const objects = all.filter((object) => isBuiltIn(object) || !ACCESSORY.test(groupOf(object)));
+  for (const object of all) if (!objects.includes(object)) leftOut.add(object.kind);
   return {
     kind: 'manifests',
     objects,

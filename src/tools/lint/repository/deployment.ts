@@ -62,9 +62,9 @@ export function addNode(application: Application, position: Position, deployment
   const { root, parent } = position;
   const plain = `${parent?.destination ?? ''} ${application.key}`;
   const twin = root.nodes.get(plain);
-  const isSame = (one: ApplicationNode) =>
-    ancestorsOf(position).includes(one) ||
-    jsonText(one.application.declaration) === jsonText(application.declaration);
+  const isSame = (applicationNode: ApplicationNode) =>
+    ancestorsOf(position).includes(applicationNode) ||
+    jsonText(applicationNode.application.declaration) === jsonText(application.declaration);
   if (twin && isSame(twin)) return undefined;
   const key = twin ? `${plain} in ${parent?.key} ${application.inputs[0]}` : plain;
   if (root.nodes.has(key)) return undefined;
@@ -115,15 +115,17 @@ export async function applicationsOf(
 export const declarationsIn = (file: string, revision: Revision) =>
   (sourcesIn(file, revision).length === 0 ? [] : revision.index.objectsIn(file))
     .filter(isDeclaration)
-    .map((one) => {
-      const namespace = namespaceOf(one) || (sourceOf(one)?.namespace ?? '');
-      return { ...one, metadata: { ...one.metadata, namespace } };
+    .map((object) => {
+      const namespace = namespaceOf(object) || (sourceOf(object)?.namespace ?? '');
+      return { ...object, metadata: { ...object.metadata, namespace } };
     });
 
 export const mayDeclareApplications = (application: Application, revision: Revision) =>
   !application.isRelease &&
   (application.mayDeclare === true ||
-    application.inputs.some((file) => sourcesIn(file, revision).some((one) => one.isBranch)) ||
+    application.inputs.some((file) =>
+      sourcesIn(file, revision).some((source) => source.isBranch),
+    ) ||
     declaresByTemplates(application.inputs, revision));
 
 /**
@@ -175,7 +177,9 @@ function stopGrowth({ nodes }: ApplicationRoot): void {
     const [path] = top.application.inputs;
     const isCopy = ({ application }: ApplicationNode) =>
       path !== undefined && application.inputs[0] === path;
-    const further = all.filter((one) => isCopy(one) && ancestorsOf(one).filter(isCopy).length > 1);
+    const further = all.filter(
+      (node) => isCopy(node) && ancestorsOf(node).filter(isCopy).length > 1,
+    );
     if (further.length <= SELF_DECLARED_MAX || !nodes.has(top.key)) continue;
     top.result = inputError(
       `it declares copies of itself, which declare more than ${SELF_DECLARED_MAX} further copies`,

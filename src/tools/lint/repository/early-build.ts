@@ -34,7 +34,8 @@ export async function startEarlyBuild(tree: FileTree, clone: Clone, workspace: W
   };
   for (const declaration of topDeclarations(revision)) {
     const parent = (await guessApplications(declaration, scope)).find(
-      (one) => one.inputs.length >= FILES_MIN && mayDeclareApplications(one, revision),
+      (application) =>
+        application.inputs.length >= FILES_MIN && mayDeclareApplications(application, revision),
     );
     if (parent?.kustomization) return await startBuild(parent.kustomization, revision);
   }

@@ -43,7 +43,7 @@ export const textsAt = (value: unknown, ...path: readonly string[]) =>
 /** As Helm merges values files: mappings are merged, and everything else is replaced. */
 export function mergeHelmValues(...mappings: readonly JsonObject[]): JsonObject {
   const members = new Map<string, Json>();
-  for (const [name, value] of mappings.flatMap((one) => Object.entries(one))) {
+  for (const [name, value] of mappings.flatMap((object) => Object.entries(object))) {
     const old = members.get(name);
     members.set(
       name,
@@ -73,7 +73,7 @@ export function mapTexts(value: Json, replace: (text: string, isName: boolean) =
 export const jsonText = (value: unknown) =>
   stringified(value ?? null).replaceAll(
     /[\u007f-\u009f\u2028\u2029\ufeff]/g,
-    (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`,
+    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
   );
 
 /**
@@ -84,8 +84,8 @@ function stringified(value: unknown): string {
   try {
     return JSON.stringify(value);
   } catch {
-    return JSON.stringify(value, (_, one: unknown) =>
-      typeof one === 'bigint' ? Number(one) : one,
+    return JSON.stringify(value, (_, member: unknown) =>
+      typeof member === 'bigint' ? Number(member) : member,
     );
   }
 }

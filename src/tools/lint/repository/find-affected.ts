@@ -96,9 +96,9 @@ export async function findAffected(
 function belowAbandonedRoots(pairs: readonly ApplicationNodePair[]): ApplicationNodePair[] {
   const declaresItself = (node: ApplicationNode) =>
     objectsOf(node).some(
-      (one) =>
-        one.kind === node.application.declaration?.kind &&
-        nameOf(one) === nameOf(node.application.declaration),
+      (object) =>
+        object.kind === node.application.declaration?.kind &&
+        nameOf(object) === nameOf(node.application.declaration),
     );
   const roots = pairs.flatMap(({ previous, current }) =>
     previous &&
@@ -111,7 +111,7 @@ function belowAbandonedRoots(pairs: readonly ApplicationNodePair[]): Application
       : [],
   );
   return pairs.filter(
-    ({ previous }) => previous && ancestorsOf(previous).some((one) => roots.includes(one)),
+    ({ previous }) => previous && ancestorsOf(previous).some((node) => roots.includes(node)),
   );
 }
 
@@ -126,7 +126,10 @@ async function fingerprintOf(node: ApplicationNode, { revision }: ApplicationTre
   const { application } = node;
   // The ancestors are part of the fingerprint, because deleting any of them deletes the
   // application.
-  const above = ancestorsOf(node).map((one) => [one.key, one.application.generator?.metadata.name]);
+  const above = ancestorsOf(node).map((ancestor) => [
+    ancestor.key,
+    ancestor.application.generator?.metadata.name,
+  ]);
   const { declaration, generator, destination, inputs } = application;
   const settings = await application.settings?.().catch(errorMessage);
   const ofGenerator = generator && [
@@ -193,7 +196,10 @@ function changedObjects(pair: ApplicationNodePair): string[] {
       new Map(
         objectsOf(node)
           .filter(({ kind }) => REFERRED_KINDS.test(kind))
-          .map((one) => [`${one.kind}/${namespaceOf(one)}/${nameOf(one)}`, jsonText(one)]),
+          .map((object) => [
+            `${object.kind}/${namespaceOf(object)}/${nameOf(object)}`,
+            jsonText(object),
+          ]),
       ),
   );
   return [...before.keys(), ...after.keys()]
@@ -233,7 +239,7 @@ function changedNames(deployments: ApplicationTrees, changed: readonly string[])
         .map((file) => posix.basename(file)),
       ...unread
         .flatMap((file) => (index.kindsIn(file).length > 0 ? index.objectsIn(file) : []))
-        .flatMap((one) => (REFERRED_KINDS.test(one.kind) ? nameOf(one) : [])),
+        .flatMap((object) => (REFERRED_KINDS.test(object.kind) ? nameOf(object) : [])),
     ].map((name) => (name === '.' ? 'GitRepository' : name));
   });
 }

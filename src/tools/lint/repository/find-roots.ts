@@ -55,7 +55,7 @@ async function searchRoots(
   const files = [...revision.tree.entries.keys()].filter((file) => !file.startsWith('.github/'));
   const candidates = new Map<string, Candidate>();
   for (const file of files) {
-    const source = FILE_SOURCES.find((one) => one.matches(file, revision));
+    const source = FILE_SOURCES.find((fileSource) => fileSource.matches(file, revision));
     if (source) candidates.set(file, fileCandidate(file, source, revision));
     else if (sourcesIn(file, revision).length > 0) {
       candidates.set(file, await declaredCandidate(file, deployment));
@@ -68,7 +68,9 @@ async function searchRoots(
       if (isWanted(candidate.file))
         await coverage.open(candidate, { isWeak: candidate.isDeclared });
     }
-    for (const file of files.filter((one) => isWanted(one) && !coverage.has(one, true))) {
+    for (const file of files.filter(
+      (candidate) => isWanted(candidate) && !coverage.has(candidate, true),
+    )) {
       if (!plainFolder.matches(file, revision) || coverage.has(file, true)) continue;
       await coverage.open(fileCandidate(file, plainFolder, revision), { isWeak: true });
     }
@@ -135,14 +137,14 @@ function unparsed(file: string, revision: Revision): Application[] {
  */
 function byReach(candidates: ReadonlyMap<string, Candidate>, revision: Revision): Candidate[] {
   const edges = new Map(
-    [...candidates.values()].map((one) => [
-      one,
-      one.inputs.flatMap((file) => candidates.get(file) ?? []),
+    [...candidates.values()].map((candidate) => [
+      candidate,
+      candidate.inputs.flatMap((file) => candidates.get(file) ?? []),
     ]),
   );
   const generating = new Set(
     [...edges.keys()].filter(
-      (one) => one.leadsAnywhere ?? declaresByTemplates(one.inputs, revision),
+      (candidate) => candidate.leadsAnywhere ?? declaresByTemplates(candidate.inputs, revision),
     ),
   );
   const ranked = [...edges.keys()].map((candidate) => {
@@ -190,7 +192,7 @@ function coverageOf(candidates: ReadonlyMap<string, Candidate>, deployment: Appl
     const nodes = opened.flatMap(([root, applications]) => {
       deployment.roots.push(root);
       return applications.flatMap(
-        (one) => addNode(one, { root, parent: undefined }, deployment) ?? [],
+        (application) => addNode(application, { root, parent: undefined }, deployment) ?? [],
       );
     });
     await renderDescendants(
@@ -213,9 +215,9 @@ function coverageOf(candidates: ReadonlyMap<string, Candidate>, deployment: Appl
       // A commented-out file is disabled under Flux. Under Argo CD, users often apply such files by
       // hand.
       const commented = application.deployer === 'flux' ? application.inputs : [];
-      for (const file of commented.flatMap((one) => commentedOutIn(one, deployment.revision))) {
+      for (const file of commented.flatMap((path) => commentedOutIn(path, deployment.revision))) {
         const off = candidates.get(file);
-        if (off?.isDeclared) for (const one of [file, ...off.inputs]) reached.add(one);
+        if (off?.isDeclared) for (const input of [file, ...off.inputs]) reached.add(input);
       }
     }
   };

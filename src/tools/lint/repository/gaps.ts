@@ -40,8 +40,8 @@ export function submoduleChangeText(
  */
 function sourceGap({ previous, current }: ApplicationNodePair): string | undefined {
   const { missingSource, declaration } = current?.application ?? {};
-  const [before, after] = [previous?.application.declaration, declaration].map((one) =>
-    jsonText(jsonValueAt(one, 'spec', 'sourceRef')),
+  const [before, after] = [previous?.application.declaration, declaration].map((object) =>
+    jsonText(jsonValueAt(object, 'spec', 'sourceRef')),
   );
   if (!previous || missingSource === undefined || before === after) return undefined;
   return `it now follows ${missingSource}, which is not in the repository`;
@@ -92,8 +92,12 @@ function lockGap({ current }: ApplicationNodePair, { tree }: Revision): string |
     const folder = posix.dirname(file);
     if (tree.isFolder(pathFrom(folder, 'charts'))) return false;
     return dependenciesIn(pathFrom(folder, 'Chart.yaml')).some(
-      (one) =>
-        !lockedVersion(dependenciesIn(file), textAt(one, 'name') ?? '', textAt(one, 'version')),
+      (object) =>
+        !lockedVersion(
+          dependenciesIn(file),
+          textAt(object, 'name') ?? '',
+          textAt(object, 'version'),
+        ),
     );
   };
   const isRendered = declaration !== undefined && !(current?.result instanceof OrdinalError);

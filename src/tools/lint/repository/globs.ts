@@ -53,8 +53,8 @@ export function isIgnored(path: string, rules: string): boolean | undefined {
     .findLast((line) => {
       const pattern = line.replace(/^!/, '').replace(/\/$/, '');
       const placed = pattern.includes('/') ? pattern.replace(/^\//, '') : `**/${pattern}`;
-      return [placed, `${placed}/**`].some((one) =>
-        matchesGlob(path, one, { hasAlternatives: false }),
+      return [placed, `${placed}/**`].some((glob) =>
+        matchesGlob(path, glob, { hasAlternatives: false }),
       );
     });
   return decisive === undefined ? undefined : !decisive.startsWith('!');

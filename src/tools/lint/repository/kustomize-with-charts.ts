@@ -49,8 +49,8 @@ function diskTree(root: string): FileTree {
   const filesUnder = (folder: string, parents: (string | undefined)[] = []): string[] =>
     parents.includes(realPath(folder))
       ? []
-      : list(folder).flatMap((one) =>
-          isFolder(one) ? filesUnder(one, [...parents, realPath(folder)]) : [one],
+      : list(folder).flatMap((entry) =>
+          isFolder(entry) ? filesUnder(entry, [...parents, realPath(folder)]) : [entry],
         );
   const missing = (path: string) => inputError(`${join(root, path)} does not exist in ${root}`);
   const read = (path: string) => {

@@ -71,13 +71,13 @@ export async function withLastBuilds(
     if (commit === undefined) break;
     const earlier = await compareWith(commit, repairs, { ...past, first });
     const stillBroken = repairsIn(earlier);
-    const open = repairs.filter(({ id }) => stillBroken.some((one) => one.id === id));
-    const built = new Set(repairs.filter((one) => !open.includes(one)).map(({ id }) => id));
+    const open = repairs.filter(({ id }) => stillBroken.some((repair) => repair.id === id));
+    const built = new Set(repairs.filter((repair) => !open.includes(repair)).map(({ id }) => id));
     revisions = replaced(revisions, earlier.revisions, { ids: built, commit });
     // Once a parent can be built, it may reveal a child that is broken too.
     const left = new Set(repairedApplicationIds(revisions));
     const children = stillBroken.filter(
-      ({ id }) => left.has(id) && !repairs.some((one) => one.id === id),
+      ({ id }) => left.has(id) && !repairs.some((repair) => repair.id === id),
     );
     repairs = [...open, ...children];
     history = history.slice(children.length > 0 ? index : index + 1);
@@ -106,7 +106,7 @@ function repairsIn({ revisions, pairs, deployments }: Comparison): Repair[] {
 }
 
 const isBelow = (node: ApplicationNode, pairs: readonly ApplicationNodePair[]) =>
-  ancestorsOf(node).some((one) => pairs.some((pair) => sidesOf(pair).includes(one)));
+  ancestorsOf(node).some((ancestor) => pairs.some((pair) => sidesOf(pair).includes(ancestor)));
 
 async function compareWith(
   commit: string,
@@ -116,7 +116,7 @@ async function compareWith(
   const { tree, workspace } = first.deployments.current.revision;
   const below = [...new Set(repairs.flatMap(({ pathsBelow }) => pathsBelow))];
   const isOfBase = (path: string) =>
-    !repairs.some(({ paths }) => paths.has(path)) && below.some((one) => isWithin(path, one));
+    !repairs.some(({ paths }) => paths.has(path)) && below.some((folder) => isWithin(path, folder));
   const [old, recent] = await Promise.all([commitEntries(commit, git), commitEntries(base, git)]);
   const entries = new Map([
     ...[...old].filter(([path]) => !isOfBase(path)),
@@ -148,15 +148,19 @@ function replaced(
   const all = [...listed(revisions), ...listed(earlier)];
   // An application that is missing in the earlier commit had another name there or was never
   // deployed, so it is not replaced.
-  const isLost = (id: string) => !known.has(id) && revisions.current.some((one) => one.id === id);
+  const isLost = (id: string) =>
+    !known.has(id) && revisions.current.some((application) => application.id === id);
   const family = new Set([...ids].filter((id) => !isLost(id)));
-  for (const id of family) for (const one of all) if (one.parent === id) family.add(one.id);
+  for (const id of family)
+    for (const application of all) if (application.parent === id) family.add(application.id);
   const present = new Set(listed(revisions).map(({ id }) => id));
   const merge = (own: readonly RenderedApplication[], other: readonly RenderedApplication[]) => [
     ...own.filter(({ id }) => !family.has(id)),
     ...other
       .filter(({ id, isContext }) => family.has(id) || (isContext && !present.has(id)))
-      .map((one) => (ids.has(one.id) ? { ...one, comparedWith: commit } : one)),
+      .map((application) =>
+        ids.has(application.id) ? { ...application, comparedWith: commit } : application,
+      ),
   ];
   return {
     previous: merge(revisions.previous ?? [], earlier.previous ?? []),

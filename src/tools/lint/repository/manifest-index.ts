@@ -97,7 +97,9 @@ export function manifestIndex(tree: FileTree, workspace: Workspace): ManifestInd
     objectsOfKind: (kind) =>
       cached(objects, kind, () =>
         (files().get(kind) ?? []).flatMap((file) =>
-          objectsOfFile(file).flatMap((one) => (one.kind === kind ? [[file, one] as const] : [])),
+          objectsOfFile(file).flatMap((object) =>
+            object.kind === kind ? [[file, object] as const] : [],
+          ),
         ),
       ),
   };

@@ -40,7 +40,9 @@ export function missingApplicationCause(
   );
   if (found?.result instanceof OrdinalError) return { error: found.result, node: found };
   const written = generator ?? declaration;
-  const file = written && changedFiles.find((one) => hasGarbled(one, written, deployment.revision));
+  const file =
+    written &&
+    changedFiles.find((changedFile) => hasGarbled(changedFile, written, deployment.revision));
   if (!written || file === undefined) return undefined;
   const message = `${file} still seems to declare it, but not with a readable kind ${written.kind} and apiVersion ${written.apiVersion}; look for a typo or an invisible character`;
   return { error: buildError(message) };

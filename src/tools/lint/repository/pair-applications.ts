@@ -63,7 +63,7 @@ function clustersOf({ previous, current }: ApplicationTrees): Map<ApplicationRoo
     }
     const isAlone = lists
       .flat()
-      .every((one) => one.variant !== root.variant || one.file === root.file);
+      .every((other) => other.variant !== root.variant || other.file === root.file);
     return isAlone ? root.variant : `${folderOf(root)} ${root.variant}`;
   };
   return withMoves(new Map(lists.flat().map((root) => [root, nameOf(root)])), lists);

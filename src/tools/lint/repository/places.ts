@@ -37,7 +37,7 @@ export function sourceLocationOf(node: ApplicationNode, revision: Revision): Sou
       return { file, line: before.split('\n').length, isNamed: isNamed(document) };
     });
   });
-  const { file, line } = found.find((one) => one.isNamed) ??
+  const { file, line } = found.find((place) => place.isNamed) ??
     found[0] ?? { file: files[0] ?? root.file, line: 1 };
   return { file: revision.tree.realPath(file) ?? file, line };
 }
@@ -48,10 +48,10 @@ export function pathsOf(node: ApplicationNode, revision: Revision): string[] {
   const ofParent = node.parent?.application.inputs ?? [];
   const isDedicated = ofParent.length <= OWN_FILES_MAX && node.application.isRelease === true;
   const beside = ofParent.filter(
-    (one) => isDedicated || (node.application.isRelease && isWithin(one, posix.dirname(file))),
+    (path) => isDedicated || (node.application.isRelease && isWithin(path, posix.dirname(file))),
   );
   const all = [file, ...(node.application.reads ?? []), ...node.application.inputs, ...beside];
-  return [...new Set(all.map((one) => revision.tree.realPath(one) ?? one))];
+  return [...new Set(all.map((path) => revision.tree.realPath(path) ?? path))];
 }
 
 /** The files of the objects from which a declaration takes its values, variables or chart. */
@@ -63,7 +63,10 @@ export function referredPaths(
   const references = [
     ...mappingsAt(spec, 'valuesFrom'),
     ...mappingsAt(spec, 'postBuild', 'substituteFrom'),
-    ...mappingsAt(spec, 'inputsFrom').map((one) => ({ kind: 'ResourceSetInputProvider', ...one })),
+    ...mappingsAt(spec, 'inputsFrom').map((object) => ({
+      kind: 'ResourceSetInputProvider',
+      ...object,
+    })),
     mappingAt(spec, 'chartRef'),
   ];
   return references.flatMap((reference) =>

@@ -124,7 +124,9 @@ export async function renderRepository(
       const node = pair[side];
       const deployment = deployments[side];
       return (
-        node && deployment && pathsOf(node, deployment.revision).some((one) => isWithin(one, place))
+        node &&
+        deployment &&
+        pathsOf(node, deployment.revision).some((path) => isWithin(path, place))
       );
     });
   for (const [index, place] of places.entries()) {

@@ -63,10 +63,14 @@ export function providersOfStorage(
 
 function classesOfResizedClaims({ previous, current }: ObjectsByRevision): string[] {
   const isClaim = ({ kind }: KubernetesObject) => kind === 'PersistentVolumeClaim';
-  const sizes = new Map(previous.filter(isClaim).map((one) => [identityOf(one), sizeOf(one)]));
+  const sizes = new Map(
+    previous.filter(isClaim).map((object) => [identityOf(object), sizeOf(object)]),
+  );
   return current
-    .filter((one) => sizes.has(identityOf(one)) && sizes.get(identityOf(one)) !== sizeOf(one))
-    .flatMap((one) => textAt(one, 'spec', 'storageClassName') ?? []);
+    .filter(
+      (object) => sizes.has(identityOf(object)) && sizes.get(identityOf(object)) !== sizeOf(object),
+    )
+    .flatMap((object) => textAt(object, 'spec', 'storageClassName') ?? []);
 }
 
 function changedSecrets({ previous, current }: ObjectsByRevision): string[] {
@@ -74,7 +78,7 @@ function changedSecrets({ previous, current }: ObjectsByRevision): string[] {
   const contentOf = (secret: KubernetesObject | undefined) => ({ ...secret, metadata: {} });
   return previous
     .filter(({ kind }) => kind === 'Secret')
-    .filter((one) => !jsonEqual(contentOf(one), contentOf(manifests.get(identityOf(one)))))
+    .filter((object) => !jsonEqual(contentOf(object), contentOf(manifests.get(identityOf(object)))))
     .map(nameOf);
 }
 
@@ -85,7 +89,7 @@ function exchangedClaims(versions: ObjectsByRevision): string[] {
   const own = new Set(
     [...versions.previous, ...versions.current]
       .filter(({ kind }) => kind === 'PersistentVolumeClaim')
-      .map((one) => `${namespaceOf(one)}/${nameOf(one)}`),
+      .map((object) => `${namespaceOf(object)}/${nameOf(object)}`),
   );
   if (before.users.size === 0 || after.users.size === 0) return [];
   return [...before.users.keys(), ...after.users.keys()]

@@ -41,7 +41,7 @@ export async function renderPair(
   { isJudged = true },
 ) {
   const [previous, current] = await Promise.all([pair.previous?.render(), pair.current?.render()]);
-  const error = [current, previous].find((one) => one instanceof OrdinalError);
+  const error = [current, previous].find((result) => result instanceof OrdinalError);
   const parts = isJudged && error ? await partsOf(pair, error, revision) : undefined;
   if (parts && isEnough(parts, pair)) return parts;
   const old = releaseIn(previous);

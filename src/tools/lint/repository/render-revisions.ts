@@ -64,7 +64,7 @@ async function renderNeeded(
   const nodes = choice.chosen.flatMap(sidesOf);
   const twins = nodes.flatMap(({ twin }) => twin ?? []);
   const around = [...nodes.flatMap(ancestorsOf), ...twins];
-  await render([...choice.chosen, ...choice.context, ...around.map((one) => pairOf.get(one))]);
+  await render([...choice.chosen, ...choice.context, ...around.map((node) => pairOf.get(node))]);
   if (deployments.previous) {
     const changed = choice.chosen.map((pair) => ({
       previous: results.get(pair)?.previous?.objects ?? [],
@@ -73,12 +73,12 @@ async function renderNeeded(
     const others = choice.pairs.flatMap((pair) => (results.has(pair) ? [] : (pair.current ?? [])));
     const users = await usersOfSecrets(changed, others, deployments.current);
     const providers = providersOfStorage(changed, deployments.current);
-    await render([...users, ...providers].map((one) => pairOf.get(one)));
+    await render([...users, ...providers].map((node) => pairOf.get(node)));
     around.push(...users);
   }
   // A related application that fails to render is judged too: a parent may patch the chosen
   // applications, and the change may harm the others.
-  for (const pair of around.flatMap((one) => pairOf.get(one) ?? [])) {
+  for (const pair of around.flatMap((node) => pairOf.get(node) ?? [])) {
     if (results.get(pair)?.current?.failure !== undefined) chosen.add(pair);
   }
   return { chosen, results };
@@ -96,9 +96,11 @@ export async function renderRevisions(
     .map(([pair]) => pair);
   for (const [pair, result] of results) {
     const isGuess = sidesOf(pair).every(({ root }) => root.isGuess);
-    const hasNoRender = Object.values(result).every((one) => !one || one.failure);
+    const hasNoRender = Object.values(result).every(
+      (renderResult) => !renderResult || renderResult.failure,
+    );
     const isLeftOver = sidesOf(pair).every((node) =>
-      unused.some((one) => sidesOf(one).some(({ root }) => root === node.root)),
+      unused.some((nodePair) => sidesOf(nodePair).some(({ root }) => root === node.root)),
     );
     if ((isGuess && hasNoRender) || isLeftOver || isRetiredChart(pair, deployments))
       results.delete(pair);
@@ -189,8 +191,8 @@ function leftBehind(
   // Of a directory, Argo CD reads only the top level by default.
   return [
     ...folders.flatMap((folder) => tree.filesUnder(folder)),
-    ...inputs.flatMap((one) => tree.list(one)),
-  ].find((file) => index.kindsIn(file).length > 0 && !to.some((one) => isWithin(file, one)));
+    ...inputs.flatMap((input) => tree.list(input)),
+  ].find((file) => index.kindsIn(file).length > 0 && !to.some((folder) => isWithin(file, folder)));
 }
 
 interface ChangedDeployments {
@@ -216,13 +218,15 @@ function isUnused(
 ): boolean {
   const nodes = sidesOf(pair);
   // A kustomization that declares applications is the entry point of a cluster.
-  const isPlain = nodes.every((one) => one.application.deployer === 'kubectl' && !one.isBranch);
-  const [first, ...rest] = [renders.previous, renders.current].filter((one) => one !== undefined);
+  const isPlain = nodes.every((node) => node.application.deployer === 'kubectl' && !node.isBranch);
+  const [first, ...rest] = [renders.previous, renders.current].filter(
+    (result) => result !== undefined,
+  );
   if (!isPlain || !(rest[0] ?? first)?.cannotBeBuilt) return false;
   const all = [deployments.previous ?? [], deployments.current].flat();
   const readersOfChanges = changedFiles
     .map((file) => all.flatMap(({ readers }) => readers.get(file) ?? []))
-    .filter((readers) => readers.some((one) => nodes.includes(one)));
+    .filter((readers) => readers.some((node) => nodes.includes(node)));
   /**
    * Whether each changed file that this folder reads is also read by another application, so that
    * the change reaches the folder only through shared files.
@@ -231,8 +235,8 @@ function isUnused(
     readersOfChanges.length > 0 && readersOfChanges.every((readers) => readers.some(isOther));
   const wasBroken = deployments.previous === undefined || renders.previous?.cannotBeBuilt === true;
   if (!wasBroken) return isFor(isDeclared);
-  const hasDeployer = nodesOf(deployments.current).some((one) => one.application.folders?.length);
-  return hasDeployer || isFor((one) => !nodes.includes(one));
+  const hasDeployer = nodesOf(deployments.current).some((node) => node.application.folders?.length);
+  return hasDeployer || isFor((node) => !nodes.includes(node));
 }
 
 /** What an application installs and where, as far as that is known without rendering it. */

@@ -70,7 +70,7 @@ export function createRepositoryFixture(
       errors: found('error'),
       warnings: found('warning'),
       examined: applications
-        .filter((one) => one.examined)
+        .filter((application) => application.examined)
         .map(({ name }) => name)
         .sort(),
       reasons: applications.flatMap(({ reason }) => reason ?? []),

@@ -109,7 +109,7 @@ function valuePlaces(sources: readonly unknown[]) {
   const files = sources.flatMap((source) => listAt(source, 'helm', 'valueFiles'));
   return files.flatMap((file) => {
     const [, ref, path] = /^\$([^/]+)\/(.+)$/.exec(textAt(file) ?? '') ?? [];
-    const source = ref && sources.find((one) => textAt(one, 'ref') === ref);
+    const source = ref && sources.find((candidate) => textAt(candidate, 'ref') === ref);
     return source ? [{ url: textAt(source, 'repoURL'), path }] : [];
   });
 }

@@ -20,7 +20,9 @@ const GENERATING = new WeakMap<Revision['tree'], string[]>();
 function findIn(objects: Objects, { kind, namespace, name }: Reference) {
   const index =
     INDEXES.get(objects) ??
-    new Map(objects.map((one) => [`${one.kind}/${namespaceOf(one)}/${nameOf(one)}`, one]));
+    new Map(
+      objects.map((object) => [`${object.kind}/${namespaceOf(object)}/${nameOf(object)}`, object]),
+    );
   INDEXES.set(objects, index);
   return index.get(`${kind}/${namespace}/${name}`);
 }

@@ -37,7 +37,9 @@ export function valuesSourceOf(name: string, values: Json): ValuesSource {
 
 export function unknownValuesIn(objects: readonly KubernetesObject[], workspace: Workspace) {
   if (namesOf(workspace).size === 0) return [];
-  const secrets = objects.filter(({ kind }) => kind === 'Secret').map((one) => [...dataOf(one)]);
+  const secrets = objects
+    .filter(({ kind }) => kind === 'Secret')
+    .map((object) => [...dataOf(object)]);
   return [...new Set(jsonText([objects, secrets]).match(PLACEHOLDER))].flatMap(
     (placeholder): UnknownValue[] => {
       const name = namesOf(workspace).get(placeholder);

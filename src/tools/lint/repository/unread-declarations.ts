@@ -16,17 +16,17 @@ const DECLARATIONS = {
 export type DeclaringKind = keyof typeof DECLARATIONS;
 
 const declaresApplication = (
-  one: KubernetesObject,
-): one is KubernetesObject & { kind: DeclaringKind } =>
-  Object.hasOwn(DECLARATIONS, one.kind) &&
-  DECLARATIONS[one.kind as DeclaringKind].api.test(one.apiVersion);
+  object: KubernetesObject,
+): object is KubernetesObject & { kind: DeclaringKind } =>
+  Object.hasOwn(DECLARATIONS, object.kind) &&
+  DECLARATIONS[object.kind as DeclaringKind].api.test(object.apiVersion);
 
 export function unreadDeclarations(
   objects: readonly KubernetesObject[],
   accepted: readonly UnexaminedAcceptance[] = [],
 ): WrittenApplication[] {
   const distinct = new Map(
-    objects.filter(declaresApplication).map((one) => [one.kind + keyOf(one), one]),
+    objects.filter(declaresApplication).map((object) => [object.kind + keyOf(object), object]),
   );
   return [...distinct.values()].map((object) => {
     const name = keyOf(object);

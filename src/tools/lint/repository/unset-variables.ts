@@ -28,7 +28,7 @@ export function withoutVariables(
   const settled = (source: ManifestSource, other: ManifestSource | undefined) => {
     const { malformed } = applicationOf(source.objects);
     if (malformed.size === 0) return source;
-    const others = new Map(other?.objects.map((one) => [identityOf(one), one]));
+    const others = new Map(other?.objects.map((object) => [identityOf(object), object]));
     const objects = source.objects.map((object) => {
       if (!malformed.has(object)) return object;
       const own = object as unknown as Json;

@@ -35,7 +35,7 @@ test('lint follows no reference or symbolic link out of the repository', async (
   const dependencies = [{ name: 'outside', version: '1.0.0', repository: 'file://../../outside' }];
   edit({
     ...Object.fromEntries(
-      kustomizations.map((one, index) => [`k${index}/kustomization.yaml`, one]),
+      kustomizations.map((kustomization, index) => [`k${index}/kustomization.yaml`, kustomization]),
     ),
     ...chartAt('dependent', { dependencies }),
     ...chartAt('linked'),
@@ -101,7 +101,7 @@ test('a helmfile runs no hook and no command, and reads nothing outside', async 
   });
   const { examined, reasons } = await lint();
   expect(examined).toEqual(['default/vals']);
-  expect(reasons.map((one) => /--allow-exec|outside the repository/.test(one))).toEqual(
+  expect(reasons.map((reason) => /--allow-exec|outside the repository/.test(reason))).toEqual(
     Array(5).fill(true),
   );
   expect(existsSync(ran)).toBe(false);

@@ -203,7 +203,7 @@ test('adding the mount of a claim template loses the files of any program, while
       previous: [unmounted],
       current: [set('db')],
       ...(live && { live: [{ ...unmounted, ...live }] }),
-    }).findings.some((one) => one.rule === 'data-not-on-pvc' && one.losesData);
+    }).findings.some((finding) => finding.rule === 'data-not-on-pvc' && finding.losesData);
   expect(losesData()).toBe(true);
   expect(losesData({ status: { replicas: 1 } })).toBe(true);
   expect(losesData({ status: { replicas: 0 } })).toBe(false);

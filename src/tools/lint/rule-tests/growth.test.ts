@@ -39,8 +39,8 @@ test('expanding a PVC of an unknown class gives a warning only if the volume is 
 });
 
 test("a PVC without a class is checked against the manifests' default class, which gives at most a warning", () => {
-  const asDefault = (one: KubernetesObject) =>
-    annotated(one, { 'storageclass.kubernetes.io/is-default-class': 'true' });
+  const asDefault = (object: KubernetesObject) =>
+    annotated(object, { 'storageclass.kubernetes.io/is-default-class': 'true' });
   expect(growing({}, [asDefault(disk(true))])).toBe('');
   expect(growing({}, [asDefault(disk(false))])).toMatch(/^warning: .*class disk does not/);
 });

@@ -58,7 +58,9 @@ export function budgetCountsFor(
 ): AvailabilityCount[] {
   const members = membersOf(record);
   const names = new Set(
-    members.filter((one) => !isOfflineMember(record, one)).map((one) => podNameOf(set, one)),
+    members
+      .filter((member) => !isOfflineMember(record, member))
+      .map((member) => podNameOf(set, member)),
   );
   const isMember = (pod: Pod) => names.has(nameOf(pod));
   const counts = budgetsFor(set, budgets, labels).map((budget): AvailabilityCount => {

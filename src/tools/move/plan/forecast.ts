@@ -57,7 +57,7 @@ export function forecastOf(facts: ForecastFacts): MemberForecast[] {
         usedBytes.get(nameOf(claim)) ?? quantityToNumber(parseQuantity(effectiveSizeOf(claim))),
     );
     const bytes = sizes.reduce((sum, size) => sum + size, 0);
-    const pod = side.pods.find((one) => nameOf(one) === podNameOf(set, ordinal));
+    const pod = side.pods.find((candidate) => nameOf(candidate) === podNameOf(set, ordinal));
     const seconds = claims.length > 0 ? Math.ceil(bytes / bytesPerSecond) + COPY_START_SECONDS : 0;
     const isLate = claims.some(isReadWriteOncePod);
     const rests = isOfflineMember(record, ordinal);

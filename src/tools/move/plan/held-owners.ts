@@ -36,11 +36,13 @@ export function ownersAfterMove(
   source: AnySet,
   heldOwners: readonly ManagedFieldsEntry[],
 ): ManagedFieldsEntry[] {
-  const moved = (source.metadata.managedFields ?? []).filter((one) => one.subresource !== 'status');
+  const moved = (source.metadata.managedFields ?? []).filter(
+    (entry) => entry.subresource !== 'status',
+  );
   const emptied = heldOwners.map((entry) => ({ ...entry, fieldsV1: {} }));
   const all = [...emptied, ...(set.metadata.managedFields ?? []), ...moved];
   return [...new Map(all.map((entry) => [keyOf(entry), entry]))].flatMap(([key, entry]) => {
-    const before = heldOwners.find((one) => keyOf(one) === key);
+    const before = heldOwners.find((owner) => keyOf(owner) === key);
     const spec = [...specFields(entry, { isHeld: false }), ...specFields(before, { isHeld: true })];
     const { 'f:spec': _spec, ...rest } = fieldsOf(entry);
     const fieldsV1 = spec.length > 0 ? { ...rest, 'f:spec': Object.fromEntries(spec) } : rest;

@@ -16,14 +16,14 @@ const isKept = ({ metadata }: PersistentVolumeClaim) =>
 function claimsAtRisk({ set, claims }: SideView, record: MoveRecord, ordinals: readonly number[]) {
   const { whenScaled } = record.own.persistentVolumeClaimRetentionPolicy ?? {};
   if (set.kind !== 'StatefulSet' || whenScaled !== 'Delete') return [];
-  const names = new Set(ordinals.flatMap((one) => claimNamesOf(set, one, { shared: [] })));
+  const names = new Set(ordinals.flatMap((ordinal) => claimNamesOf(set, ordinal, { shared: [] })));
   return claims.filter((claim) => names.has(nameOf(claim)));
 }
 
 /** The PVCs that have the data of members on this side, and are not protected yet. */
 export const claimsToKeep = (view: MoveView, side: MoveSide) =>
   claimsAtRisk(view[side], view.record, membersOnSide(view.record, side)).filter(
-    (one) => !isKept(one),
+    (claim) => !isKept(claim),
   );
 
 export const keptClaims = (side: SideView, record: MoveRecord) =>

@@ -58,7 +58,10 @@ export function emptyTargetSet(
     ...Object.fromEntries(rest),
     ...inClasses(volumeClaimTemplates),
     ...(overrides && {
-      overrides: overrides.map((one) => ({ ...one, ...inClasses(one.volumeClaimTemplates) })),
+      overrides: overrides.map((override) => ({
+        ...override,
+        ...inClasses(override.volumeClaimTemplates),
+      })),
     }),
     ...specForRunning(set.kind, overriddenFieldsOf(set), []),
   };
@@ -115,7 +118,7 @@ export function claimFor(
   const { set, ordinal, room, original, classes } = to;
   const { name = '', namespace = '', labels = {}, annotations } = portable.metadata;
   const template = memberClaims(set, ordinal).findLast(
-    (one) => `${nameOf(one)}-${podNameOf(set, ordinal)}` === name,
+    (claim) => `${nameOf(claim)}-${podNameOf(set, ordinal)}` === name,
   );
   const { selector: _here, volumeAttributesClassName: _too, ...own } = portable.spec ?? {};
   const spec = template?.spec ?? withClass({ spec: own }, classes).spec;

@@ -117,7 +117,7 @@ test("PVCs that the set's original retention policy would delete are protected b
   expect(stepOf(view, 'home')).toMatchObject({ side: 'away', claims: [view.away.claims[2]] });
 
   const ownerReferences = [{ apiVersion: 'v1', kind: 'Namespace', name: 'default', uid: 'n' }];
-  const kept = claims.map((one) => ({ ...one, metadata: { ...one.metadata, ownerReferences } }));
+  const kept = claims.map((pvc) => ({ ...pvc, metadata: { ...pvc.metadata, ownerReferences } }));
   expect(stepOf(viewOf({ own, atHome: 2 }, { home: { claims: kept } })).type).toBe('stop');
   const refused = { copy: 'close', copiedClaims, cannotKeepClaims: true } as const;
   expect(nextMoveStep(view, 'away', refused).type).toBe('stop');

@@ -148,8 +148,8 @@ function followRecord(view: MoveView): MoveStep | undefined {
   if (isContested) {
     // Both sets were changed externally. The other set first drops the members that are not
     // assigned to it.
-    const own = runningOnSide(record, otherSide(side)).filter((one) =>
-      runningOrdinalsOf(other.set).includes(one),
+    const own = runningOnSide(record, otherSide(side)).filter((candidate) =>
+      runningOrdinalsOf(other.set).includes(candidate),
     );
     return {
       type: 'shape',
@@ -193,10 +193,10 @@ function holdNames(
   progress: CopyProgress,
 ): MoveStep | undefined {
   const ordinal = ordinals.find(
-    (one) =>
-      !isOfflineMember(view.record, one) &&
-      !placeholderOf(view[from], one) &&
-      !progress.refusedPlaceholders?.includes(one),
+    (candidate) =>
+      !isOfflineMember(view.record, candidate) &&
+      !placeholderOf(view[from], candidate) &&
+      !progress.refusedPlaceholders?.includes(candidate),
   );
   return ordinal === undefined ? undefined : { type: 'create-placeholder', side: from, ordinal };
 }
@@ -251,8 +251,8 @@ function holdDrains(view: MoveView): MoveStep | undefined {
   const hasBudget = budgetsFor(set, budgets, set.spec?.template.metadata?.labels).length > 0;
   if (!hasBudget && view.record.own.minAvailable === undefined) return undefined;
   const isHeld = (side: MoveSide) =>
-    view[side].budgets.some((one) => nameOf(one) === drainBudgetNameOf(set));
-  const side = SIDES.find((one) => !isHeld(one));
+    view[side].budgets.some((budget) => nameOf(budget) === drainBudgetNameOf(set));
+  const side = SIDES.find((candidate) => !isHeld(candidate));
   return side && { type: 'hold-drains', side };
 }
 
@@ -360,7 +360,7 @@ function transferStep(view: MoveView, transfer: Transfer, progress: CopyProgress
   const { record } = view;
   const { from, ordinals } = transfer;
   const pods = ordinals.flatMap((ordinal) => podOf(view[from], ordinal) ?? []);
-  const pod = pods.find((one) => !isTerminating(one)) ?? pods[0];
+  const pod = pods.find((candidate) => !isTerminating(candidate)) ?? pods[0];
   if (pod) return podDeletionStep(view, from, pod);
   const silent = view[from].nodes.find(mayStillRunPods);
   const waiting =

@@ -51,7 +51,9 @@ export function obstaclesOf(survey: PreMoveState, settings: MoveSettings): Obsta
     ...ofSharing(survey),
     ...ofPace(survey, settings),
   ];
-  return found.flatMap((one) => (one ? [{ message: one[0], action: one[1] }] : []));
+  return found.flatMap((obstacle) =>
+    obstacle ? [{ message: obstacle[0], action: obstacle[1] }] : [],
+  );
 }
 
 type Found = readonly [message: string, action: string] | false | undefined;
@@ -107,9 +109,15 @@ function ofTarget(survey: PreMoveState, { storageClass }: MoveSettings): Found[]
   const name = nameOf(set);
   const members = membersOf({ own: overriddenFieldsOf(set) });
   const podNames = new Set(members.map((ordinal) => podNameOf(set, ordinal)));
-  const claimNames = new Set(members.flatMap((one) => claimNamesOf(set, one, { shared: [] })));
-  const pod = target.pods.find((one) => podNames.has(nameOf(one)) && !hasMovedGate(one.spec));
-  const foreign = target.claims.filter((one) => claimNames.has(nameOf(one)) && !isCopyOf(one, set));
+  const claimNames = new Set(
+    members.flatMap((member) => claimNamesOf(set, member, { shared: [] })),
+  );
+  const pod = target.pods.find(
+    (candidate) => podNames.has(nameOf(candidate)) && !hasMovedGate(candidate.spec),
+  );
+  const foreign = target.claims.filter(
+    (claim) => claimNames.has(nameOf(claim)) && !isCopyOf(claim, set),
+  );
   const there = target.set;
   const isEmpty =
     there?.spec?.replicas === 0 ||

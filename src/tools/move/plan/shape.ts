@@ -60,7 +60,7 @@ export function patchOfFields(set: AnySet, wanted: object, fields: readonly stri
   const before = { ...set.spec } as Record<string, unknown>;
   const after = wanted as Record<string, unknown>;
   const given = fields.filter((field) => (before?.[field] ?? after?.[field]) !== undefined);
-  return Object.fromEntries(given.map((one) => [one, replacing(before?.[one], after?.[one])]));
+  return Object.fromEntries(given.map((key) => [key, replacing(before?.[key], after?.[key])]));
 }
 
 function replacing(old: unknown, wanted: unknown): unknown {

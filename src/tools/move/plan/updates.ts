@@ -58,7 +58,7 @@ function changesOf({ home, away, record }: MoveView): Changes {
   const fields = Object.keys({ ...now.home, ...now.away });
   const differing = fields.filter((field) => now.home[field] !== now.away[field]);
   const changed = (side: MoveSide) =>
-    differing.filter((one) => now[side][one] !== noted[side][one]);
+    differing.filter((field) => now[side][field] !== noted[side][field]);
   const atHome = changed('home');
   const atTarget = changed('away');
   const onBoth = atHome.filter((field) => atTarget.includes(field));
@@ -90,7 +90,7 @@ function noteChanges({ record }: MoveView, { now, ahead, onBoth }: Changes): Mov
   const kept = (side: MoveSide, fields: readonly string[]): SpecHashes => {
     const all = {
       ...now[side],
-      ...Object.fromEntries(fields.map((one) => [one, record.specs?.[side][one]])),
+      ...Object.fromEntries(fields.map((field) => [field, record.specs?.[side][field]])),
     };
     return Object.fromEntries(
       Object.entries(all).filter(([, hash]) => hash !== undefined),

@@ -14,7 +14,7 @@ export function warnOfDeletedClaims(
   { from, ordinals }: Transfer,
 ): string | undefined {
   const has = (side: MoveSide, name: string) =>
-    view[side].claims.some((one) => nameOf(one) === name);
+    view[side].claims.some((claim) => nameOf(claim) === name);
   // A missing PVC is a loss only if the member has run, because a member that never ran may never
   // have had a PVC.
   const hasRun = ordinals.length === 1 && !!view.record.stopped?.nodes.length;
@@ -29,7 +29,9 @@ export function warnOfDeletedClaims(
 /** A sentence for each member that was started on this side although its data is on the other. */
 export function duplicateMemberWarnings(view: MoveView, side: MoveSide): string[] {
   const { set, pods } = view[side];
-  const others = membersOnSide(view.record, otherSide(side)).map((one) => podNameOf(set, one));
+  const others = membersOnSide(view.record, otherSide(side)).map((member) =>
+    podNameOf(set, member),
+  );
   const where = side === 'home' ? 'the cluster where the move began' : view.record.to;
   return pods
     .filter((pod) => pod.spec?.nodeName && others.includes(nameOf(pod)))

@@ -58,15 +58,15 @@ export function fatesAfterDeletion(
   { claims, find }: KnownClaims,
   { orphans }: { orphans: boolean },
 ): ClaimFate[] {
-  const byUid = new Map(targets.map((one) => [uidOf(one), one]));
-  const clusterScoped = targets.filter((one) => namespaceOf(one) === '');
+  const byUid = new Map(targets.map((object) => [uidOf(object), object]));
+  const clusterScoped = targets.filter((object) => namespaceOf(object) === '');
   /** The target that deletes one of the objects. Of `direct`, that is so even with orphaning. */
   const deleterOf = (objects: readonly KubernetesObject[], direct = objects) =>
     objects
       .map(
-        (one) =>
-          (orphans && !direct.includes(one) ? undefined : byUid.get(uidOf(one))) ??
-          clusterScoped.find((target) => contains(target, one)),
+        (object) =>
+          (orphans && !direct.includes(object) ? undefined : byUid.get(uidOf(object))) ??
+          clusterScoped.find((target) => contains(target, object)),
       )
       .find(Boolean);
   return claims.flatMap((known): ClaimFate[] => {
@@ -103,8 +103,8 @@ export function fatesAfterScaling(
   { object, from, to }: ScaleChange,
   { claims, find }: KnownClaims,
 ): ClaimFate[] {
-  const isBelow = (one: KubernetesObject) =>
-    withOwners(one, find).some((owner) => uidOf(owner) === uidOf(object));
+  const isBelow = (other: KubernetesObject) =>
+    withOwners(other, find).some((owner) => uidOf(owner) === uidOf(object));
   return claims.flatMap((known): ClaimFate[] => {
     const { claim, pods } = known;
     const set: AnySet | undefined = known.set;

@@ -122,9 +122,13 @@ export function holdersOf(
   }
   // A PVC that a controller created does not count as deployed, because it only inherited the
   // deployer's labels and annotations.
-  const isCreated = (one: KubernetesObject) =>
-    one === claim && (set !== undefined || databases.length > 0);
-  return { holders: [...holders], deployed: [...holders].filter((one) => !isCreated(one)), labels };
+  const isCreated = (object: KubernetesObject) =>
+    object === claim && (set !== undefined || databases.length > 0);
+  return {
+    holders: [...holders],
+    deployed: [...holders].filter((object) => !isCreated(object)),
+    labels,
+  };
 }
 
 function deployerActions(object: KubernetesObject): string[] {

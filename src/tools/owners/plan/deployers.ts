@@ -72,19 +72,19 @@ export const SYNC_OPTIONS = 'argocd.argoproj.io/sync-options';
 /** The items of an annotation that is a list with commas. */
 export function annotationItemsOf({ metadata }: KubernetesObject, annotation: string): string[] {
   const text: unknown = metadata.annotations?.[annotation];
-  return typeof text === 'string' ? text.split(',').map((one) => one.trim()) : [];
+  return typeof text === 'string' ? text.split(',').map((part) => part.trim()) : [];
 }
 
 export function syncOptionsOf(application: KubernetesObject | undefined): string[] {
   const { spec } = (application ?? {}) as { spec?: { syncPolicy?: { syncOptions?: unknown } } };
   const options = spec?.syncPolicy?.syncOptions;
-  return Array.isArray(options) ? options.filter((one) => typeof one === 'string') : [];
+  return Array.isArray(options) ? options.filter((option) => typeof option === 'string') : [];
 }
 
 /** An object's own option takes precedence over that of its Application. */
 function optionOf(name: string, object: KubernetesObject, application?: KubernetesObject) {
   const options = [...annotationItemsOf(object, SYNC_OPTIONS), ...syncOptionsOf(application)];
-  return options.find((one) => one.startsWith(`${name}=`))?.slice(name.length + 1);
+  return options.find((option) => option.startsWith(`${name}=`))?.slice(name.length + 1);
 }
 
 /** Argo CD cannot tell an installation from an upgrade, so it runs the hooks of both each time. */

@@ -13,9 +13,9 @@ function setWith(volumes: { claims?: string[]; emptyDirs?: string[] }): AnySet {
   }));
   const pod = {
     containers: [{ name: 'c', image: 'store:1', volumeMounts }],
-    volumes: emptyDirs.map((one) => ({ name: nameIn(one), emptyDir: {} })),
+    volumes: emptyDirs.map((dir) => ({ name: nameIn(dir), emptyDir: {} })),
   };
-  const volumeClaimTemplates = claims.map((one) => ({ metadata: { name: nameIn(one) } }));
+  const volumeClaimTemplates = claims.map((claim) => ({ metadata: { name: nameIn(claim) } }));
   const spec = { selector: {}, template: { spec: pod }, volumeClaimTemplates };
   const metadata = { name: 'db', namespace: 'shop' };
   return { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata, spec } as AnySet;

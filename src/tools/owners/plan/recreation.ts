@@ -108,7 +108,7 @@ const sizeOf = (claim: Template | undefined) => claim?.spec?.resources?.requests
 function resizeSteps(template: Template, recreation: Recreation): Step[] {
   const { old, wanted, claimsOf } = recreation;
   const name = nameOf(template);
-  const to = sizeOf(templatesOf(wanted).find((one) => nameOf(one) === name));
+  const to = sizeOf(templatesOf(wanted).find((candidate) => nameOf(candidate) === name));
   const from = sizeOf(template);
   const claims = claimsOf(name);
   if (!from || !to || claims.length === 0) return [];

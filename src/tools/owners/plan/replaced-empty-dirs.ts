@@ -16,7 +16,9 @@ export function emptyDirWarning(old: KubernetesObject, next: KubernetesObject): 
       if (before.claims.has(name)) return path === mount.path;
       return isWithin(path, mount.path) || (isWithin(mount.path, path) && !isKept(mount));
     });
-  const lost = before.mounts.filter((one) => before.emptyDirs.has(one.name) && isReplaced(one));
+  const lost = before.mounts.filter(
+    (mount) => before.emptyDirs.has(mount.name) && isReplaced(mount),
+  );
   const paths = [...new Set(lost.map(({ path }) => path))];
   if (paths.length === 0) return undefined;
   return `A PVC replaces the emptyDir at ${paths.join(' and ')}, whose files are lost with the old pods. Copy them out before you go on, for example with \`kubectl cp\`, and copy them back afterwards.`;
@@ -35,11 +37,13 @@ function volumesOf(object: KubernetesObject) {
   const { containers = [], volumes = [] }: Partial<PodSpec> = spec?.template?.spec ?? {};
   const claims = new Set([
     ...(spec?.volumeClaimTemplates ?? []).map(nameOf),
-    ...volumes.filter((one) => one.persistentVolumeClaim).map(({ name }) => name),
+    ...volumes.filter((volume) => volume.persistentVolumeClaim).map(({ name }) => name),
   ]);
   // A volume without a source is an emptyDir, and a claim template overrides a volume of its name.
   const emptyDirs = volumes
-    .filter((one) => (one.emptyDir ?? Object.keys(one).length === 1) && !claims.has(one.name))
+    .filter(
+      (volume) => (volume.emptyDir ?? Object.keys(volume).length === 1) && !claims.has(volume.name),
+    )
     .map(({ name }) => name);
   return { claims, emptyDirs: new Set(emptyDirs), mounts: containers.flatMap(mountsOf) };
 }

@@ -48,7 +48,7 @@ export function expansionObstacle(
   const known = classes.filter(({ metadata }) =>
     name === undefined ? metadata.annotations?.[DEFAULT_CLASS] === 'true' : metadata.name === name,
   );
-  if (known.some((one) => one.allowVolumeExpansion === true)) return undefined;
+  if (known.some((storageClass) => storageClass.allowVolumeExpansion === true)) return undefined;
   if (known[0]) {
     // Without a class name the result is uncertain, because the default class may have changed
     // since the PVC was created.

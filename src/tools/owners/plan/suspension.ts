@@ -191,7 +191,7 @@ export function resumePatch(owner: Owner, purpose: SuspensionPurpose): Patch {
 }
 
 function argumentsOf({ resource, group, namespace, name }: Owner, patch: object): string[] {
-  const manager = Object.values(FLUX_KINDS).some((one) => one.group === group)
+  const manager = Object.values(FLUX_KINDS).some((kind) => kind.group === group)
     ? ['--field-manager', FIELD_MANAGER]
     : [];
   const object = [`${resource}.${group}`, name, '-n', namespace];

@@ -45,7 +45,7 @@ function hasFiles(pod: Pod, { server, directory }: DataOutside): boolean {
 /** A Terminating PVC is deleted with its data as soon as its pod stops. */
 export const claimsBeingDeleted: StopCheck = ({ pod, claims = [] }) => {
   const terminating = claims.find(
-    (one) => isTerminating(one) && claimNames(pod).includes(nameOf(one)),
+    (claim) => isTerminating(claim) && claimNames(pod).includes(nameOf(claim)),
   );
   return (
     terminating && {

@@ -32,9 +32,9 @@ export const unprovenTemplate: StopCheck = (facts) => {
   const { pod, set, next, pods = [], nowMs = 0 } = facts;
   if (!set || !next || revisionOf(next) === revisionOf(pod) || !works(pod, nowMs)) return undefined;
   const tried = pods.filter(
-    (one) => isControlledBy(one, set) && revisionOf(one) === revisionOf(next),
+    (candidate) => isControlledBy(candidate, set) && revisionOf(candidate) === revisionOf(next),
   );
-  const failing = tried.filter((one) => !works(one, nowMs));
+  const failing = tried.filter((candidate) => !works(candidate, nowMs));
   // A rolling update has no updated pod if the cluster refuses to create one.
   const isUnproven =
     tried.length > 0 ? failing.length > 0 : set.spec?.updateStrategy?.type !== 'OnDelete';
@@ -42,7 +42,7 @@ export const unprovenTemplate: StopCheck = (facts) => {
   return {
     message: `the rollout of ${set.kind} ${keyOf(set)} has not finished, and the healthy ${nameOf(pod)} would return with a template that does not work so far`,
     action: isRollback(facts) ? 'let the rollback finish first' : rollbackAdvice(set, facts),
-    isTransient: !failing.some((one) => staysUnready(one, nowMs)),
+    isTransient: !failing.some((candidate) => staysUnready(candidate, nowMs)),
   };
 };
 
@@ -57,7 +57,7 @@ const works = (pod: Pod, nowMs: number) =>
     : isUp(pod);
 
 function rollbackAdvice(set: AnySet, { pod, revisions }: StopFacts): string {
-  const working = revisions?.find((one) => nameOf(one) === revisionOf(pod));
+  const working = revisions?.find((revision) => nameOf(revision) === revisionOf(pod));
   const undo = quotedCommand(
     set.kind === 'StatefulSet' ? 'kubectl' : 'ordinal',
     'rollout',
@@ -83,7 +83,9 @@ export const missingConfig: StopCheck = ({ pod, next, configs }) => {
       const message = `it needs ${kind} ${name}, which does not exist`;
       return cannotStart(pod, { message, action: `create that ${kind} first` });
     }
-    const key = keys.find((one) => !Object.hasOwn({ ...found.data, ...found.binaryData }, one));
+    const key = keys.find(
+      (candidate) => !Object.hasOwn({ ...found.data, ...found.binaryData }, candidate),
+    );
     if (key === undefined) continue;
     const message = `${kind} ${name} lacks the key ${key}`;
     return cannotStart(pod, { message, action: 'add that key first' });
@@ -95,7 +97,9 @@ export const noNode: StopCheck = ({ pod, nodes = [], volumes }) => {
   const own = nodes.find((node) => nameOf(node) === pod.spec?.nodeName);
   const obstacle = own && nodeObstacle(pod, own);
   if (!obstacle) return undefined;
-  let open = nodes.filter((one) => !nodeObstacle(pod, one) && matchesPodAffinityToNode(pod, one));
+  let open = nodes.filter(
+    (node) => !nodeObstacle(pod, node) && matchesPodAffinityToNode(pod, node),
+  );
   for (const [claim, volume] of volumes ?? []) {
     if (!volume.spec?.nodeAffinity?.required) continue;
     open = open.filter((node) => canReach(node, volume));
@@ -115,7 +119,9 @@ export function nodeObstacle({ spec }: Pod, node: Node): StopObjection | undefin
   if (node.spec?.unschedulable) taints.unshift(CORDON);
   const taint = taints
     .filter(({ effect }) => effect !== 'PreferNoSchedule')
-    .find((one) => !spec?.tolerations?.some((toleration) => tolerates(toleration, one)));
+    .find(
+      (candidate) => !spec?.tolerations?.some((toleration) => tolerates(toleration, candidate)),
+    );
   if (!taint) return undefined;
   const name = nameOf(node);
   return taint.key === CORDON.key

@@ -112,10 +112,14 @@ function runningPods(question: Question): object {
   const items = podsOf(question).flatMap(({ metadata, spec, status }) => {
     const running = (status?.containerStatuses ?? []).filter(({ state }) => state?.running);
     const containers = (spec?.containers ?? []).filter(({ name }) =>
-      running.some((one) => one.name === name),
+      running.some((containerStatus) => containerStatus.name === name),
     );
     const { name, namespace, uid } = metadata;
-    const shown = containers.map((one) => ({ name: one.name, image: one.image, resources: {} }));
+    const shown = containers.map((container) => ({
+      name: container.name,
+      image: container.image,
+      resources: {},
+    }));
     return running.length === 0
       ? []
       : [{ metadata: { name, namespace, uid }, spec: { containers: shown }, status: {} }];
@@ -137,8 +141,8 @@ async function logs(question: Question, parts: readonly string[]): Promise<ApiRe
 
 async function containerMetrics(question: Question): Promise<string> {
   const { cpu = '0', memory = '0' } = question.node.status?.capacity ?? {};
-  const [cores = 0, memoryBytes = 0] = [cpu, memory].map((one) =>
-    quantityToNumber(parseQuantity(one)),
+  const [cores = 0, memoryBytes = 0] = [cpu, memory].map((quantity) =>
+    quantityToNumber(parseQuantity(quantity)),
   );
   const usage = await question.agent.usage();
   return cadvisorMetrics(usage, { known: podsOf(question), cores, memoryBytes });

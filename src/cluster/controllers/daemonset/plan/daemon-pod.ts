@@ -31,11 +31,13 @@ const TOLERATED_ON_HOST_NETWORK = ['node.kubernetes.io/network-unavailable', 'No
 function withTolerations(spec: PodSpec): PodSpec {
   const wanted = spec.hostNetwork ? [...TOLERATED, TOLERATED_ON_HOST_NETWORK] : TOLERATED;
   const added = wanted.map(([key, effect]): Toleration => ({ key, operator: 'Exists', effect }));
-  const isAdded = (one: Toleration) =>
+  const isAdded = (toleration: Toleration) =>
     added.some(({ key, effect }) => {
-      return one.key === key && one.effect === effect && one.operator === 'Exists';
+      return (
+        toleration.key === key && toleration.effect === effect && toleration.operator === 'Exists'
+      );
     });
-  const own = (spec.tolerations ?? []).filter((one) => !isAdded(one));
+  const own = (spec.tolerations ?? []).filter((toleration) => !isAdded(toleration));
   return { ...spec, tolerations: [...own, ...added] };
 }
 

@@ -77,7 +77,9 @@ export function isComplete(deployment: Deployment, status: DeploymentStatus = {}
   const { updatedReplicas = 0, replicas = 0, availableReplicas = 0 } = status;
   const wanted = replicasOf(deployment);
   const isSeen = (status.observedGeneration ?? 0) >= (deployment.metadata.generation ?? 0);
-  return isSeen && [updatedReplicas, replicas, availableReplicas].every((one) => one === wanted);
+  return (
+    isSeen && [updatedReplicas, replicas, availableReplicas].every((count) => count === wanted)
+  );
 }
 
 function progressOf(question: DeploymentStatusInput, status: DeploymentStatus): Conditions {

@@ -114,7 +114,7 @@ function spareAvailable(deployment: Deployment, sizes: Map<ReplicaSet, number>):
     serving: certainlyAvailableReplicasOf(set),
   }));
   const sum = (count: (one: (typeof all)[number]) => number) =>
-    all.reduce((sumOverReplicaSets, one) => sumOverReplicaSets + Math.max(count(one), 0), 0);
+    all.reduce((sumOverReplicaSets, entry) => sumOverReplicaSets + Math.max(count(entry), 0), 0);
   const needed = replicasOf(deployment) - maxUnavailable(deployment);
   const missing = needed - sum(({ size, serving }) => Math.min(size, serving));
   const spared = Math.min(

@@ -61,7 +61,7 @@ export function asNewestRevision(
 function historyOf({ metadata }: ReplicaSet): Annotations {
   const last = metadata.annotations?.[REVISION];
   if (last === undefined) return {};
-  const earlier = (metadata.annotations?.[HISTORY] ?? '').split(',').filter((one) => one !== '');
+  const earlier = (metadata.annotations?.[HISTORY] ?? '').split(',').filter((part) => part !== '');
   const numbers = [...earlier, last];
   while (numbers.length > 1 && numbers.join(',').length > HISTORY_LENGTH_MAX) numbers.shift();
   return { [HISTORY]: numbers.join(',') };

@@ -62,8 +62,8 @@ export function replicasForUsage(question: UsageInput): UsageProposal {
   }
   const measure = measureOf(question);
   const { ratio, current } = measure(groups.measured);
-  const isWithin = (one: number) =>
-    1 - question.tolerances.down <= one && one <= 1 + question.tolerances.up;
+  const isWithin = (amount: number) =>
+    1 - question.tolerances.down <= amount && amount <= 1 + question.tolerances.up;
   const growsUnready = groups.unready.length > 0 && ratio > 1;
   if (!growsUnready && groups.missing.length === 0) {
     const wanted = isWithin(ratio) ? replicas : Math.ceil(ratio * groups.measured.size);
@@ -133,7 +133,7 @@ function measureOf(question: UsageInput): Measure {
 }
 
 const sumOf = (usage: ReadonlyMap<Pod, number>) =>
-  [...usage.values()].reduce((sum, one) => sum + one, 0);
+  [...usage.values()].reduce((sum, amount) => sum + amount, 0);
 
 function byValue({ resource }: UsageInput, wanted: number): Measure {
   const measure = (usage: ReadonlyMap<Pod, number>) => {
@@ -160,7 +160,9 @@ function requestOf(pod: Pod, { resource, container }: UsageInput): number {
   const { spec } = pod;
   const whole = spec?.resources?.requests?.[resource];
   if (whole !== undefined && container === undefined) return quantityInMilliUnits(whole);
-  const sidecars = (spec?.initContainers ?? []).filter((one) => one.restartPolicy === 'Always');
+  const sidecars = (spec?.initContainers ?? []).filter(
+    (initContainer) => initContainer.restartPolicy === 'Always',
+  );
   const all = [...(spec?.containers ?? []), ...sidecars];
   const wanted = container === undefined ? all : all.filter(({ name }) => name === container);
   if (wanted.length === 0)

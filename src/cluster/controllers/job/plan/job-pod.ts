@@ -68,7 +68,9 @@ export function endedMs(pod: Pod): number {
 /** Undefined while a container has not ended. */
 function lastExitMs({ spec, status }: Pod): number | undefined {
   const isSidecar = ({ name }: ContainerStatus) =>
-    spec?.initContainers?.some((one) => one.name === name && one.restartPolicy === 'Always');
+    spec?.initContainers?.some(
+      (container) => container.name === name && container.restartPolicy === 'Always',
+    );
   const sidecars = (status?.initContainerStatuses ?? []).filter(isSidecar);
   const times = [...(status?.containerStatuses ?? []), ...sidecars].map(({ state }) =>
     parseTime(state?.terminated?.finishedAt),

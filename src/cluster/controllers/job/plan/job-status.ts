@@ -222,7 +222,9 @@ function state(conditions: JobCondition[], wanted: Statement, nowMs: number): Jo
   if (isSame || (!known && status === 'False')) return conditions;
   const now = formatTime(nowMs);
   const next = { type, status, reason, message, lastProbeTime: now, lastTransitionTime: now };
-  return known ? conditions.map((one) => (one === known ? next : one)) : [...conditions, next];
+  return known
+    ? conditions.map((condition) => (condition === known ? next : condition))
+    : [...conditions, next];
 }
 
 /** Reports whether a status write has suspended or resumed the Job; undefined if it did neither. */

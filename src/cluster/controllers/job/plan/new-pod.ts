@@ -23,7 +23,9 @@ export interface JobPodIndex {
 
 export function newPod(job: Job, indexed?: JobPodIndex): Pod {
   const pod = podFromTemplate(job.spec?.template, job);
-  const others = (pod.metadata.finalizers ?? []).filter((one) => one !== TRACKING_FINALIZER);
+  const others = (pod.metadata.finalizers ?? []).filter(
+    (finalizer) => finalizer !== TRACKING_FINALIZER,
+  );
   const metadata = { ...pod.metadata, finalizers: [...others, TRACKING_FINALIZER] };
   if (!indexed) return { ...pod, metadata };
   const { index } = indexed;

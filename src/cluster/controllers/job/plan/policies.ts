@@ -51,9 +51,9 @@ function matchOf(rule: PodFailurePolicyRule, pod: Pod): string | undefined {
     }
     return undefined;
   }
-  const condition = status.conditions?.find((one) =>
+  const condition = status.conditions?.find((podCondition) =>
     onPodConditions.some(({ type, status: wanted = 'True' }) => {
-      return one.type === type && one.status === wanted;
+      return podCondition.type === type && podCondition.status === wanted;
     }),
   );
   return condition && `Pod ${keyOf(pod)} has condition ${condition.type}`;

@@ -49,8 +49,10 @@ export function classOf(
   name: string | undefined,
   classes: readonly VolumeSnapshotClass[],
 ): VolumeSnapshotClass | undefined {
-  if (name !== undefined) return classes.find((one) => nameOf(one) === name);
-  return classes.find((one) => one.driver === LOCAL_PROVISIONER && isDefaultClass(one));
+  if (name !== undefined) return classes.find((snapshotClass) => nameOf(snapshotClass) === name);
+  return classes.find(
+    (snapshotClass) => snapshotClass.driver === LOCAL_PROVISIONER && isDefaultClass(snapshotClass),
+  );
 }
 
 /**
@@ -145,7 +147,7 @@ export function withFinalizers<T extends KubernetesObject>(
   finalizers: readonly string[],
 ): T | undefined {
   const present = object.metadata.finalizers ?? [];
-  const missing = finalizers.filter((one) => !present.includes(one));
+  const missing = finalizers.filter((finalizer) => !present.includes(finalizer));
   if (missing.length === 0) return undefined;
   return { ...object, metadata: { ...object.metadata, finalizers: [...present, ...missing] } };
 }
@@ -155,7 +157,7 @@ export function withoutFinalizers<T extends KubernetesObject>(
   finalizers: readonly string[],
 ): T | undefined {
   const present = object.metadata.finalizers ?? [];
-  const left = present.filter((one) => !finalizers.includes(one));
+  const left = present.filter((finalizer) => !finalizers.includes(finalizer));
   if (left.length === present.length) return undefined;
   return { ...object, metadata: { ...object.metadata, finalizers: left } };
 }

@@ -36,7 +36,9 @@ export function admitFlow(
   const { source, address, port, protocol } = flow;
   const pod = endpoints.find((endpoint) => leadsTo(endpoint, flow))?.pod;
   if (!pod) return 'unknown';
-  const enforced = policies.filter((one) => !one.metadata.annotations?.[NOT_ENFORCED_ANNOTATION]);
+  const enforced = policies.filter(
+    (policy) => !policy.metadata.annotations?.[NOT_ENFORCED_ANNOTATION],
+  );
   const connection = { from: { address: source }, to: { address, pod }, protocol, port };
   return judgeConnection(enforced, 'Ingress', connection).isAllowed ? 'admitted' : 'stopped';
 }

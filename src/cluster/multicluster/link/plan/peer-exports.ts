@@ -37,7 +37,7 @@ export function translatePeerExports(
     slices: service.slices.map((slice) => ({
       ...slice,
       endpoints: slice.endpoints
-        .map((one) => ({ ...one, addresses: one.addresses.flatMap(here) }))
+        .map((endpoint) => ({ ...endpoint, addresses: endpoint.addresses.flatMap(here) }))
         .filter(({ addresses }) => addresses.length > 0),
     })),
   }));

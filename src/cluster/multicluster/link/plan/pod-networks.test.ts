@@ -6,10 +6,10 @@ import { podRanges, sharedRange } from './pod-networks.ts';
 function rangesOf(cluster: string): string[] {
   const words = cluster.split(' ');
   const nodes = words
-    .filter((one) => one.includes('/'))
-    .map((one) => ({ spec: { podCIDRs: [one] } }));
+    .filter((word) => word.includes('/'))
+    .map((word) => ({ spec: { podCIDRs: [word] } }));
   const pods = words
-    .filter((one) => !one.includes('/'))
+    .filter((word) => !word.includes('/'))
     .map((ip) => ({ status: { phase: 'Running', podIPs: [{ ip }] } }));
   return podRanges(nodes as Node[], pods as Pod[]);
 }

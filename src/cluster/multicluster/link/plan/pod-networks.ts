@@ -32,5 +32,5 @@ export function podRanges(nodes: readonly Node[], pods: readonly Pod[]): string[
 
 /** A range or an address of `own` that `other` uses too. */
 export function sharedRange(own: readonly string[], other: readonly string[]): string | undefined {
-  return own.find((range) => other.some((one) => intersect(range, one)));
+  return own.find((range) => other.some((otherRange) => intersect(range, otherRange)));
 }

@@ -27,7 +27,7 @@ const PROPERTIES: readonly [reason: string, what: string, (one: ExportedService)
   [
     'SessionAffinityConfigConflict',
     'sessionAffinityConfig',
-    (one) => one.spec.sessionAffinityConfig,
+    (service) => service.spec.sessionAffinityConfig,
   ],
   ['LabelsConflict', 'exportedLabels', ({ labels }) => labels],
   ['AnnotationsConflict', 'exportedAnnotations', ({ annotations }) => annotations],

@@ -37,7 +37,7 @@ export function exportsOfPeers(
   return peers.flatMap(({ id: cluster, exports }): ClusterExport[] => {
     const service = exports?.get(key);
     if (service) return [{ cluster, service, isLinked: true }];
-    const wasThere = current?.status?.clusters?.some((one) => one.cluster === cluster);
+    const wasThere = current?.status?.clusters?.some((other) => other.cluster === cluster);
     if (exports || !wasThere || !current?.spec) return [];
     const { ips: _, ...spec } = current.spec;
     const { [MANAGED_LABEL]: _mark, ...labels } = current.metadata.labels ?? {};

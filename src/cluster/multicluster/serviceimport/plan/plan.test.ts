@@ -38,7 +38,9 @@ const sourceOf = (cluster: string, day: number, spec: Service['spec'] = {}): Clu
 });
 const merged = (...sources: ClusterExport[]) => mergeExports(sources) as MergedExport;
 const said = (outcome: Parameters<typeof exportConditions>[1]) =>
-  exportConditions(wishOf(1), outcome, NOW).map((one) => `${one.type} ${one.status} ${one.reason}`);
+  exportConditions(wishOf(1), outcome, NOW).map(
+    (condition) => `${condition.type} ${condition.status} ${condition.reason}`,
+  );
 
 test("an exported endpoint has the pod's address and hostname, but no node", () => {
   expect(sourceOf('a', 1).service.slices[0]?.endpoints).toEqual([
@@ -79,7 +81,7 @@ test.each<[ServicePort, number[]]>([
   [{ port: 81 }, [80]],
 ])('the ports of two ServiceExports are merged unless they collide: %j', (port, numbers) => {
   const { spec, conflicts } = merged(sourceOf('a', 1), sourceOf('b', 2, { ports: [port] }));
-  expect(spec.ports.map((one) => one.port)).toEqual(numbers);
+  expect(spec.ports.map((importedPort) => importedPort.port)).toEqual(numbers);
   expect(conflicts.map(({ reason }) => reason)).toEqual(['PortConflict']);
 });
 

@@ -28,8 +28,8 @@ const sliceOf = (cluster: string, ...endpoints: Endpoint[]): EndpointSlice => ({
   endpoints,
 });
 const lines = (records: DnsRecord[]) =>
-  records.map((one) => {
-    const { serves, ...plain } = { serves: undefined, ...one };
+  records.map((record) => {
+    const { serves, ...plain } = { serves: undefined, ...record };
     const words = [
       ...Object.values(plain),
       ...(serves ? ['SRV', serves.target, ...serves.ports] : []),

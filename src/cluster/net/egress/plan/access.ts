@@ -62,7 +62,8 @@ export function decideEgressAccess(
   snapshot: EgressAccessSnapshot,
 ): AccessDecision {
   const { policy, hostAddress, clusterNetworks, ownAddresses } = snapshot;
-  const isIn = (networks: readonly string[]) => networks.some((one) => inNetwork(address, one));
+  const isIn = (networks: readonly string[]) =>
+    networks.some((network) => inNetwork(address, network));
   if (address === hostAddress) {
     if (policy.host === 'none' || port === policy.closedPort)
       return { kind: 'refuse', because: 'closed' };

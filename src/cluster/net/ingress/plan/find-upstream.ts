@@ -30,7 +30,9 @@ export function findUpstream(
   if (!service) return missing(`the Service ${key} does not exist`);
   const { ports = [], type, externalName = '' } = service.spec ?? {};
   const port = ports.find(
-    (one) => (one.protocol ?? 'TCP') === 'TCP' && [one.port, one.name].includes(wanted.port),
+    (servicePort) =>
+      (servicePort.protocol ?? 'TCP') === 'TCP' &&
+      [servicePort.port, servicePort.name].includes(wanted.port),
   );
   const protocol = PROTOCOLS.get((wanted.protocol ?? port?.appProtocol ?? '').toLowerCase());
   const common = { name: `${key}:${wanted.port}`, protocol: protocol ?? 'http' };

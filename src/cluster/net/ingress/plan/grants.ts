@@ -19,11 +19,16 @@ export function whyNotPermitted(
     .some(
       ({ spec }) =>
         spec.from.some(
-          (one) =>
-            one.group === GATEWAY_GROUP && one.kind === from.kind && one.namespace === namespace,
+          (reference) =>
+            reference.group === GATEWAY_GROUP &&
+            reference.kind === from.kind &&
+            reference.namespace === namespace,
         ) &&
         spec.to.some(
-          (one) => one.group === '' && one.kind === to.kind && (one.name ?? to.name) === to.name,
+          (reference) =>
+            reference.group === '' &&
+            reference.kind === to.kind &&
+            (reference.name ?? to.name) === to.name,
         ),
     );
   const message =

@@ -24,11 +24,11 @@ export function testObject<T extends KubernetesObject>(
 export const gatewayWith = (...listeners: Partial<Listener>[]): Gateway =>
   testObject('Gateway', 'front', {
     spec: {
-      listeners: listeners.map((one, index) => ({
+      listeners: listeners.map((listener, index) => ({
         name: `l${index}`,
         port: 80,
         protocol: 'HTTP',
-        ...one,
+        ...listener,
       })),
     },
   });

@@ -110,7 +110,7 @@ function attach(
       (reference.sectionName ?? name) === name && (reference.port ?? port) === port,
   );
   if (named.length === 0) return refusal('NoMatchingParent', 'has this name and port');
-  const allowing = named.filter((one) => allowsRoute(one, { gateway, route }, facts));
+  const allowing = named.filter((listener) => allowsRoute(listener, { gateway, route }, facts));
   if (allowing.length === 0) {
     return refusal('NotAllowedByListeners', `allows a ${route.kind} of ${namespaceOf(route)}`);
   }

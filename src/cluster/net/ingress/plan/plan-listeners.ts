@@ -41,12 +41,12 @@ export function planListener(
   const { kinds, wrongKind } = kindsOf(listener, scheme ? ROUTE_KINDS : []);
   const references = scheme === 'https' ? (listener.tls?.certificateRefs ?? []) : [];
   const found = references.map((reference) => keyPairOf(gateway, reference, facts));
-  const unfit = found.find((one) => 'reason' in one);
+  const unfit = found.find((result) => 'reason' in result);
   return {
     listener,
     scheme: unaccepted || unfit ? undefined : scheme,
     kinds,
-    keyPairs: found.filter((one) => 'key' in one),
+    keyPairs: found.filter((result) => 'key' in result),
     unaccepted,
     conflict,
     unresolved: unfit ?? wrongKind,

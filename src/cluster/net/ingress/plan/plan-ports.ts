@@ -22,7 +22,9 @@ export function sharedPortRoutes(
   scheme: Scheme,
   { ingresses, gateways }: { ingresses: readonly IngressPlan[]; gateways: readonly GatewayPlan[] },
 ): PortRoutes {
-  const listeners = gateways.flatMap((one) => one.listeners).filter((one) => one.scheme === scheme);
+  const listeners = gateways
+    .flatMap((plan) => plan.listeners)
+    .filter((listener) => listener.scheme === scheme);
   return mergePortRoutes([...ingresses, ...listeners].map(({ site }) => site));
 }
 
@@ -58,7 +60,7 @@ export function gatewayPorts(
     add(
       shared[scheme],
       scheme,
-      listeners.filter((one) => one.scheme === scheme),
+      listeners.filter((listener) => listener.scheme === scheme),
     );
   }
   const isShared = ({ port }: PortPlan) =>

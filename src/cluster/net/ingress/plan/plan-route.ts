@@ -137,7 +137,7 @@ function whyBroken({ pathType, path, headers = [], query = [] }: ProxyMatch): st
 }
 
 function whyUnsupported(rule: RouteRule, matches: readonly ProxyMatch[]): string | undefined {
-  const filters = [rule, ...(rule.backendRefs ?? [])].flatMap((one) => one.filters ?? []);
+  const filters = [rule, ...(rule.backendRefs ?? [])].flatMap((holder) => holder.filters ?? []);
   const unknown = filters.find(({ type }) => !FILTERS.includes(type));
   if (unknown) return `the filter ${unknown.type} is not supported`;
   const { request, response } = changesOf(filters);
@@ -147,7 +147,8 @@ function whyUnsupported(rule: RouteRule, matches: readonly ProxyMatch[]): string
   if (unfit)
     return `the value of the header ${unfit.name} contains characters that HTTP does not allow`;
   const replacesPrefix = filters.some(
-    (one) => (one.urlRewrite ?? one.requestRedirect)?.path?.replacePrefixMatch !== undefined,
+    (filter) =>
+      (filter.urlRewrite ?? filter.requestRedirect)?.path?.replacePrefixMatch !== undefined,
   );
   const hasOthers = matches.some(({ pathType }) => pathType !== 'prefix');
   return replacesPrefix && hasOthers ? 'ReplacePrefixMatch needs a PathPrefix' : undefined;

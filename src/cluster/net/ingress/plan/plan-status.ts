@@ -98,7 +98,7 @@ export function gatewayStatus(
   const refusal = plan.refusal ?? (isAccepted ? undefined : notValid);
   const partly = !refusal && invalid.length > 0 ? notValid : {};
   const idle = served.length > 0 ? undefined : { ...(refusal ?? notValid), reason: 'Invalid' };
-  const ways = [...new Set(served.map((one) => waysTo(plan, one, opened)))].join('; ');
+  const ways = [...new Set(served.map((listener) => waysTo(plan, listener, opened)))].join('; ');
   const verdicts = [
     { ...verdict('Accepted', refusal), ...partly },
     verdict('Programmed', idle, ways),
@@ -164,14 +164,17 @@ export function parentStatuses(
       verdict('ResolvedRefs', plan.unresolved),
       ...trouble('PartiallyInvalid', dropped),
     ];
-    const before = old.find((one) => isSame(one, reference))?.conditions;
+    const before = old.find((status) => isSame(status, reference))?.conditions;
     const conditions = conditionsOf(verdicts, before, { object, now });
     return { parentRef: reference, controllerName: GATEWAY_CONTROLLER, conditions };
   });
-  const kept = old.flatMap((one) =>
-    one.controllerName === GATEWAY_CONTROLLER
-      ? (ours.find(({ parentRef }) => isSame(one, parentRef)) ?? [])
-      : one,
+  const kept = old.flatMap((status) =>
+    status.controllerName === GATEWAY_CONTROLLER
+      ? (ours.find(({ parentRef }) => isSame(status, parentRef)) ?? [])
+      : status,
   );
-  return [...kept, ...ours.filter(({ parentRef }) => !old.some((one) => isSame(one, parentRef)))];
+  return [
+    ...kept,
+    ...ours.filter(({ parentRef }) => !old.some((status) => isSame(status, parentRef))),
+  ];
 }

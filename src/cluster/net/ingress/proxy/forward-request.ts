@@ -77,7 +77,7 @@ async function route(
   );
   const changes = [rule.changes, ...(backend ? [backend.changes] : [])];
   const routed = { exchange, entrance, request, rule, changes };
-  const redirect = changes.find((one) => one.redirect)?.redirect;
+  const redirect = changes.find((filters) => filters.redirect)?.redirect;
   if (redirect) {
     const headers: Headers = new Map([
       ['location', redirectLocation(redirect, routed)],
@@ -163,9 +163,9 @@ function questionOf(
   const headers = forwardedHeaders(exchange, entrance).set('host', exchange.authority);
   modifyHeaders(
     headers,
-    changes.flatMap((one) => one.request),
+    changes.flatMap((filters) => filters.request),
   );
-  const rewrite = changes.findLast((one) => one.rewrite)?.rewrite;
+  const rewrite = changes.findLast((filters) => filters.rewrite)?.rewrite;
   const authority = rewrite?.hostname ?? headers.get('host')?.toString() ?? exchange.authority;
   headers.delete('host');
   return {
@@ -183,7 +183,7 @@ function questionOf(
 function answerHeaders(headers: Headers, { changes }: Routed): Headers {
   modifyHeaders(
     headers,
-    changes.flatMap((one) => one.response),
+    changes.flatMap((filters) => filters.response),
   );
   return headers;
 }
@@ -222,7 +222,7 @@ function openTunnel(
   }
   headers.set('connection', 'Upgrade').set('upgrade', answer.headers.upgrade ?? '');
   const lines = [...headers].flatMap(([name, all]) =>
-    [all].flat().map((one) => `${name}: ${one}\r\n`),
+    [all].flat().map((value) => `${name}: ${value}\r\n`),
   );
   near.socket.write(`HTTP/1.1 101 Switching Protocols\r\n${lines.join('')}\r\n`, 'latin1');
   for (const [from, to] of [

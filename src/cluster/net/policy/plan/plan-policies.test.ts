@@ -32,7 +32,7 @@ function oracle(policies: NetworkPolicy[], members = POLICY_PODS) {
   return (connection: Connection) => {
     const directions = ['Egress', 'Ingress'] as const;
     const isAllowed = directions.every(
-      (one) => judgeConnection(policies, one, connection).isAllowed,
+      (direction) => judgeConnection(policies, direction, connection).isAllowed,
     );
     return isAllowed === passes(plan, connection) ? isAllowed : 'disputed';
   };

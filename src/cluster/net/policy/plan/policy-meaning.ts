@@ -105,8 +105,8 @@ export function coversPort(
   { protocol, port }: Pick<Connection, 'protocol' | 'port'>,
   server: Pod | undefined,
 ): boolean {
-  const covers = (one: NetworkPolicyPort) =>
-    (one.protocol ?? 'TCP') === protocol && isInRanges(portRanges(one, server), port);
+  const covers = (other: NetworkPolicyPort) =>
+    (other.protocol ?? 'TCP') === protocol && isInRanges(portRanges(other, server), port);
   return ports.length === 0 || ports.some(covers);
 }
 

@@ -29,7 +29,7 @@ export async function serveGrpc(path: string, handlers: readonly Handler[]): Pro
     session.on('close', () => sessions.delete(session));
   });
   server.on('stream', (stream, headers) => {
-    const called = handlers.find((one) => one.path === headers[':path']);
+    const called = handlers.find((candidate) => candidate.path === headers[':path']);
     void answer(stream, called);
   });
   await new Promise<void>((resolve, reject) => {

@@ -65,7 +65,9 @@ beforeEach(async () => {
     return true;
   });
 });
-afterEach(() => Promise.all([registry, tokens, storage].map((one) => one.close())));
+afterEach(() =>
+  Promise.all([registry, tokens, storage].map((mockRegistry) => mockRegistry.close())),
+);
 
 async function push(name: string, password = 'secret') {
   const keyring = keyringOf({ [registry.host]: [{ username: 'me', password, source: 'a file' }] });

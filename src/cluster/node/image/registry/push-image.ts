@@ -47,7 +47,9 @@ const PIECE_BYTES = 256 * 1024;
 export async function pushImage(content: ImageContent, tag: string, push: Push): Promise<void> {
   const { blobs, manifests, tagged } = content;
   await assertTagIsFree(tag, tagged.digest, push);
-  for (const blob of new Map(blobs.map((one) => [one.digest, one])).values())
+  for (const blob of new Map(
+    blobs.map((verifiedContent) => [verifiedContent.digest, verifiedContent]),
+  ).values())
     await withRetries(() => pushBlob(blob, push), push);
   for (const manifest of manifests) await putManifest(manifest.digest, manifest, push);
   // Somebody may have taken the tag during the upload. Some registries refuse any second write.

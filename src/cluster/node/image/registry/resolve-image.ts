@@ -138,7 +138,10 @@ async function withInnerIndexes(
       const inner = parseManifest(bytes, contentType);
       if (inner.kind !== 'index')
         throw invalidContentFailure('the image has a manifest that is listed as an index');
-      const listed = inner.manifests.map((one) => ({ ...one, platform: one.platform ?? platform }));
+      const listed = inner.manifests.map((manifest) => ({
+        ...manifest,
+        platform: manifest.platform ?? platform,
+      }));
       indexes.push({ ...inner, manifests: listed });
     }
   }

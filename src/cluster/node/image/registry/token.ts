@@ -88,7 +88,7 @@ function requestOf({
     return { url, method: 'POST', headers, body: form.toString() };
   }
   if (service !== '') url.searchParams.append('service', service);
-  for (const one of scope.split(' ')) if (one !== '') url.searchParams.append('scope', one);
+  for (const part of scope.split(' ')) if (part !== '') url.searchParams.append('scope', part);
   url.searchParams.append('client_id', CLIENT_ID);
   return { url, authorization: login };
 }

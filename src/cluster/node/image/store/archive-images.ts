@@ -61,7 +61,9 @@ async function digestsByConfig(
     const outer = await readManifest(files, digest);
     const inner = isJsonObject(outer) ? descriptorsOf(outer['manifests']) : [];
     // Some of these reads find nothing, because the archive lacks the manifests of other platforms.
-    const others = await Promise.all(inner.map((one) => readManifest(files, one.digest)));
+    const others = await Promise.all(
+      inner.map((descriptor) => readManifest(files, descriptor.digest)),
+    );
     for (const manifest of [outer, ...others]) {
       const [config] = isJsonObject(manifest) ? descriptorsOf([manifest['config']]) : [];
       if (config) digests.set(config.digest, digest);

@@ -62,7 +62,7 @@ describe.skipIf(refusal !== undefined && process.env['NOTHING_MISSING'] !== 'tru
       return { id, config: { ...config, hostNetwork: false }, ip, createdAtMs: 0, phase: 'ready' };
     });
     const within = (ip: string, argv: readonly string[]) => {
-      const record = records.find((one) => one.ip === ip);
+      const record = records.find((podRecord) => podRecord.ip === ip);
       return record ? ['nsenter', `--net=${podNamespaces(record).net}`, ...argv] : argv;
     };
 

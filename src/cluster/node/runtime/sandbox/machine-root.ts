@@ -93,7 +93,7 @@ export function programMounts(mounts: readonly HostMount[], hidden: readonly str
   return mounts
     .map(({ path }) => path)
     .filter((path) => PROGRAM_DIRECTORIES.some((top) => isWithin(path, top)))
-    .filter((path) => !hidden.some((one) => path !== one && isWithin(path, one)));
+    .filter((path) => !hidden.some((folder) => path !== folder && isWithin(path, folder)));
 }
 
 /**
@@ -174,7 +174,7 @@ function addPrivateDirectories(draft: RootFsBuilder): void {
 function unseenMount({ options }: RootFsBuilder, path: string): string | undefined {
   if (!isOneRoot(options.level)) return undefined;
   const mounts = options.machineMounts().map((mount) => mount.path);
-  const [outermost] = mounts.filter((one) => one !== '/' && isWithin(path, one)).toSorted();
+  const [outermost] = mounts.filter((mount) => mount !== '/' && isWithin(path, mount)).toSorted();
   const isShown = outermost && PROGRAM_DIRECTORIES.some((top) => isWithin(outermost, top));
   return isShown ? undefined : outermost;
 }
@@ -187,7 +187,7 @@ function closedAbove({ options }: RootFsBuilder, path: string): string | undefin
   if (options.rootless || options.level !== 'overlay') return undefined;
   const names = path.split('/').slice(1, -1);
   const above = names.map((_, index) => `/${names.slice(0, index + 1).join('/')}`);
-  return above.find((one) => (statSync(one).mode & 0o001) === 0);
+  return above.find((folder) => (statSync(folder).mode & 0o001) === 0);
 }
 
 function addEmptyDirectory(draft: RootFsBuilder, path: string, mode: number): void {

@@ -171,7 +171,7 @@ class Estimator {
 
   #unionOf(nodes: readonly CelNode[]): Range {
     const sizes = nodes.map((node) => this.#sizeOf(node) ?? UNBOUNDED_RANGE);
-    return sizes.reduce((all, one) => union(all, one), sizes[0] ?? ZERO);
+    return sizes.reduce((all, range) => union(all, range), sizes[0] ?? ZERO);
   }
 
   #fold(node: FoldNode): Range {

@@ -213,7 +213,9 @@ function isConstant(node: CelNode): boolean {
     return node.items.every((item) => !item.isOptional && isConstant(item.value));
   if (node.kind !== 'map') return false;
   const { entries } = node;
-  return entries.every((one) => !one.isOptional && isConstant(one.key) && isConstant(one.value));
+  return entries.every(
+    (entry) => !entry.isOptional && isConstant(entry.key) && isConstant(entry.value),
+  );
 }
 
 function dispatch(overloads: readonly Overload[], values: readonly unknown[]): unknown {
@@ -365,8 +367,8 @@ function planStruct(node: StructNode, functions: FunctionTable): Step {
 }
 
 function planFold(node: FoldNode, functions: FunctionTable): Step {
-  const [range, init, condition, step, result] = childrenOf(node).map((one) =>
-    plan(one, functions),
+  const [range, init, condition, step, result] = childrenOf(node).map((child) =>
+    plan(child, functions),
   );
   if (!range || !init || !condition || !step || !result) return nothing;
   const { variable, second, accumulator } = node;

@@ -28,7 +28,7 @@ function showFault(text: string, { message, offset }: CelFault): string {
   const head = `ERROR: <input>:${before.length}:${characters.length + 1}: ${message}`;
   const line = (text.split('\n')[before.length - 1] ?? '').replaceAll('\t', ' ');
   if (Buffer.byteLength(line) > LINE_MAX) return head;
-  const dots = characters.map((one) => (isWide(one) ? '\uff0e' : '.')).join('');
+  const dots = characters.map((character) => (isWide(character) ? '\uff0e' : '.')).join('');
   const mark = isWide(Array.from(line)[characters.length] ?? '') ? '\uff3e' : '^';
   return `${head}\n | ${line}\n | ${dots}${mark}`;
 }

@@ -256,7 +256,7 @@ export function isOfType(value: unknown, type: CelType): boolean {
   if (type.kind === 'map' && value instanceof CelMap) return true;
   if (own.kind !== type.kind) return false;
   const [item] = type.parameters;
-  if (Array.isArray(value) && item) return value.every((one) => isOfType(one, item));
+  if (Array.isArray(value) && item) return value.every((element) => isOfType(element, item));
   return type.kind === 'opaque' || type.kind === 'struct' ? own.name === type.name : true;
 }
 

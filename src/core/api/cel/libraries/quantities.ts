@@ -83,7 +83,7 @@ export const quantities: readonly Declaration[] = [
   ['compareTo', 'quantity_compare_to', `${Q}.(${Q}) -> int`, (...two: Two) => BigInt(compare(...two))],
   ['asApproximateFloat', 'quantity_get_float', `${Q}.() -> double`, ({ value }: CelQuantity) => quantityToNumber(value)],
   ['asInteger', 'quantity_get_int', `${Q}.() -> int`, asInteger],
-  ['isInteger', 'quantity_is_integer', `${Q}.() -> bool`, (one: CelQuantity) => wholeOf(one) !== undefined],
+  ['isInteger', 'quantity_is_integer', `${Q}.() -> bool`, (quantity: CelQuantity) => wholeOf(quantity) !== undefined],
   ['add', 'quantity_add', `${Q}.(${Q}) -> ${Q}`, (a: CelQuantity, b: CelQuantity) => add(a, b.value)],
   ['add', 'quantity_add_int', `${Q}.(int) -> ${Q}`, (a: CelQuantity, b: bigint) => add(a, wholeQuantity(b))],
   ['sub', 'quantity_sub', `${Q}.(${Q}) -> ${Q}`, (a: CelQuantity, b: CelQuantity) => subtract(a, b.value)],

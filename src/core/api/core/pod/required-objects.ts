@@ -26,8 +26,8 @@ export function requiredObjects(spec: PodSpec | undefined): RequiredObject[] {
   const values = all.flatMap(({ env = [] }) => env).flatMap(({ valueFrom }) => valueFrom ?? []);
   const sources = all.flatMap(({ envFrom = [] }) => envFrom);
   const required = (kind: RequiredObject['kind'], references: (Reference | undefined)[]) =>
-    references.flatMap((one) => {
-      const { secretName, name = secretName, key, items = [], optional } = one ?? {};
+    references.flatMap((reference) => {
+      const { secretName, name = secretName, key, items = [], optional } = reference ?? {};
       const keys = key === undefined ? items.map((item) => item.key) : [key];
       return name && !optional ? { kind, name, keys } : [];
     });

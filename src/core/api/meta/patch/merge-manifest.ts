@@ -131,7 +131,7 @@ function identityIn({ applied, wanted, live }: Versions<Json[]>, field: Field, k
   const allKeys = associativeLists.get(field.name ?? '') ?? [key];
   return (item) =>
     (repeated.has(keyText(item, key)) ? allKeys : [key])
-      .map((one) => keyText(item, one, keyDefaults.get(`${field.name}.${one}`)))
+      .map((keyField) => keyText(item, keyField, keyDefaults.get(`${field.name}.${keyField}`)))
       .join();
 }
 

@@ -91,6 +91,9 @@ export function replacementsToCheck(
 /** The fields that can make the set replace its pods. */
 function podInputs({ spec }: AnySet): unknown {
   const { template, overrides, fencing, volumeMigration, volumeClaimTemplates = [] } = spec ?? {};
-  const claims = volumeClaimTemplates.map((one) => [nameOf(one), one.spec?.storageClassName]);
+  const claims = volumeClaimTemplates.map((claimTemplate) => [
+    nameOf(claimTemplate),
+    claimTemplate.spec?.storageClassName,
+  ]);
   return JSON.parse(JSON.stringify({ template, overrides, fencing, volumeMigration, claims }));
 }

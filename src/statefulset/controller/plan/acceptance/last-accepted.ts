@@ -43,7 +43,7 @@ export function lastAcceptedSpec(
 ): AcceptedSpec | undefined {
   const { revisions, read } = facts;
   const record = set.status?.accepted;
-  const recorded = revisions.find((one) => nameOf(one) === record?.revision);
+  const recorded = revisions.find((candidate) => nameOf(candidate) === record?.revision);
   if (record && recorded)
     return { record, set: read({ ...set, spec: recordedSpec(record, recorded) }) };
   // Only accepted templates become revisions, and the last one has the highest number.
@@ -105,11 +105,13 @@ function fallback(
     case 'overrides':
       if (index === undefined) return { overrides: [] };
       return {
-        overrides: overrides.map((one, at) => (at === Number(index) ? { ordinals: [] } : one)),
+        overrides: overrides.map((override, at) =>
+          at === Number(index) ? { ordinals: [] } : override,
+        ),
       };
     case 'ordinals': {
       const valid = (list: readonly (string | number)[] = []) =>
-        list.filter((one) => parseRange(one));
+        list.filter((range) => parseRange(range));
       return {
         ordinals: {
           ...ordinals,
@@ -146,7 +148,7 @@ function recoveredClaims(
   const ordinals = [...pods.map(ordinalOf), ordinalStart(set)];
   return [...new Set([...present.map(nameOf), ...mounted])].flatMap((name) => {
     const found = ordinals.map((ordinal) => claim(claimName(name, set, ordinal)));
-    const specs = found.flatMap((one) => one?.spec ?? []);
+    const specs = found.flatMap((pvc) => pvc?.spec ?? []);
     const [first] = specs;
     if (!first) return mounted.includes(name) ? present.filter((one) => nameOf(one) === name) : [];
     const { accessModes, storageClassName, volumeMode } = first;

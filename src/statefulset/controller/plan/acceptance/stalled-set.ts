@@ -55,7 +55,7 @@ export function stalledSet(
   const fenced = { ...retained, ...fencesOf(present, set.spec) };
   const scaling = laterScaling(edited, { spec: set.spec, record }, faultsOf(edited));
   const spec = [{ ...fenced, ...scaling.fields }, fenced, retained].find(
-    (one) => faultsOf({ ...set, spec: one }).length === 0,
+    (candidate) => faultsOf({ ...set, spec: candidate }).length === 0,
   );
   if (!spec) return undefined;
   const stalled: StalledSpec = {

@@ -39,7 +39,7 @@ export function awaitedMembersInCluster(
   if (!division) return undefined;
   const holders = clusterByOrdinal(division);
   const ordinals = awaitedOrdinals(observation, division).filter(
-    (one) => holders.get(one) === context,
+    (ordinal) => holders.get(ordinal) === context,
   );
   if (ordinals.length === 0) return undefined;
   const names = ordinals.map((ordinal) => `${nameOf(observation.set)}-${ordinal}`).join(', ');

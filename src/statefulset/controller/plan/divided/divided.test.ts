@@ -110,9 +110,9 @@ test.each<[string[], string, Record<string, UnreachableCluster>, string[]]>([
 test("OS-706: a cluster takes over as the set's home cluster only when every other one is reachable or fenced", () => {
   const division = divisionOf('0-1', '2-3', '4');
   const roleWith = (fenced: string, silent: Record<string, UnreachableCluster>) => {
-    const clusters = division.clusters.map((one) => ({
-      ...one,
-      fenced: fenced.includes(one.context),
+    const clusters = division.clusters.map((cluster) => ({
+      ...cluster,
+      fenced: fenced.includes(cluster.context),
     }));
     return roleOf(observationOf('b', setOf({ clusters }, division), silent));
   };

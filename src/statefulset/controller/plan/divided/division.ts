@@ -126,7 +126,9 @@ function withFencesLifted(
 
 function placed(observation: ClusterObservation, division: ClusterAssignment): ClusterShare[] {
   const { set, seen } = observation;
-  const living = division.clusters.filter(({ fencedBy }) => !fencedBy).map((one) => one.context);
+  const living = division.clusters
+    .filter(({ fencedBy }) => !fencedBy)
+    .map((cluster) => cluster.context);
   const next = new Map<number, string>();
   for (const ordinal of ordinalsOf(set)) next.set(ordinal, destinationOf(set, division, ordinal));
   for (const context of living) {

@@ -60,7 +60,7 @@ export function slicesFor(observation: ClusterObservation, source: Source): Endp
   );
   return ipFamilies.flatMap((addressType) => {
     const name = `${nameOf(set)}.${clusterIdOf(context)}.${addressType.toLowerCase()}`;
-    const last = existing.find((one) => nameOf(one) === name);
+    const last = existing.find((slice) => nameOf(slice) === name);
     // The members of a cluster whose API server is unreachable probably keep running.
     const { endpoints = [], ports } = seen.has(context)
       ? {
@@ -87,7 +87,8 @@ export function slicesFor(observation: ClusterObservation, source: Source): Endp
 
 /** The address is the one that the kubelet reports, which the users of a namespace cannot write. */
 function endpointOf(pod: Pod, { spec }: Service, family: string) {
-  const { ip } = pod.status?.podIPs?.find((one) => isIpv6(one.ip) === (family === 'IPv6')) ?? {};
+  const { ip } =
+    pod.status?.podIPs?.find((address) => isIpv6(address.ip) === (family === 'IPv6')) ?? {};
   const serving = isReady(pod);
   const terminating = isTerminating(pod);
   const ready = spec?.publishNotReadyAddresses === true || (serving && !terminating);
@@ -105,7 +106,7 @@ function portsOf({ spec }: Service, pods: readonly Pod[]) {
       const number =
         typeof targetPort === 'number'
           ? targetPort
-          : named.find((one) => one.name === targetPort)?.containerPort;
+          : named.find((containerPort) => containerPort.name === targetPort)?.containerPort;
       return number === undefined ? [] : { name, protocol, port: number };
     },
   );

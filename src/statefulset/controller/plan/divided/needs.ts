@@ -74,7 +74,7 @@ export function dependencyCopyToWrite(
   // Several sets may own the copy, which is deleted with the last of them.
   const { apiVersion, kind, name, uid } = controllerReference(owner);
   const owners = there?.metadata.ownerReferences ?? [];
-  const isOwned = owners.some((one) => one.uid === uidOf(owner));
+  const isOwned = owners.some((reference) => reference.uid === uidOf(owner));
   if (isOwned && jsonEqual(contentOf(there as Fields), content)) return undefined;
   const metadata = {
     ...there?.metadata,

@@ -92,10 +92,10 @@ export function withOutsideChange(
     !isMarkedFenced(copy, home) &&
     !(source && agree(copy, { ...source, spec: specOfCopies(source, division) }));
   if (!copy || (!isPending && copy.metadata.annotations?.[CHANGE_DISCARDED] === undefined)) {
-    const conditions = status.conditions?.map((one) =>
-      one.reason === CHANGED_OUTSIDE_HOME && one.type === 'Progressing'
+    const conditions = status.conditions?.map((condition) =>
+      condition.reason === CHANGED_OUTSIDE_HOME && condition.type === 'Progressing'
         ? pendingCondition('Progressing', 'Unknown')
-        : one,
+        : condition,
     );
     return { ...status, conditions };
   }

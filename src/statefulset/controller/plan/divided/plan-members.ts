@@ -169,7 +169,9 @@ export function claimsAsOwnedBySet(placement: MemberPlacementInput): PersistentV
   const { set, seen } = placement.observation;
   return [...seen].flatMap(([context, { set: copy, claims }]) =>
     claims
-      .filter((one) => answeringHolder(placement, parsePodName(nameOf(one)).ordinal) === context)
+      .filter(
+        (claim) => answeringHolder(placement, parsePodName(nameOf(claim)).ordinal) === context,
+      )
       .map((claim) => withOwner(claim, uidOf(copy ?? set), uidOf(set))),
   );
 }
@@ -177,7 +179,9 @@ export function claimsAsOwnedBySet(placement: MemberPlacementInput): PersistentV
 export function withOwner<T extends Pick<Pod, 'metadata'>>(object: T, from: string, to: string): T {
   const references = object.metadata.ownerReferences;
   if (!references?.some(({ uid }) => uid === from)) return object;
-  const ownerReferences = references.map((one) => (one.uid === from ? { ...one, uid: to } : one));
+  const ownerReferences = references.map((reference) =>
+    reference.uid === from ? { ...reference, uid: to } : reference,
+  );
   return { ...object, metadata: { ...object.metadata, ownerReferences } };
 }
 
@@ -197,7 +201,7 @@ function asSent(placement: MemberPlacementInput, action: Action): Action {
     return { ...action, pod: withOverrideMark(action.pod, mark) };
   }
   if (action.type === 'delete-pod' && action.evicts) {
-    const pod = heldPods(placement).find((one) => nameOf(one) === action.name);
+    const pod = heldPods(placement).find((heldPod) => nameOf(heldPod) === action.name);
     const holder = pod && answeringHolder(placement, ordinalOf(pod));
     const others = holder === undefined ? [] : otherBudgetsIn(placement.observation, holder);
     return pod && others.length > 0 ? { ...action, evicts: allowsEviction(pod, others) } : action;
@@ -243,7 +247,9 @@ function budgetsOf(
   }
   const holderOf = (ordinal: number) => clusterByOrdinal(division).get(ordinal);
   const well = snapshot.pods.filter(isHealthy).map((pod) => holderOf(ordinalOf(pod)));
-  const ready = new Map(contexts.map((one) => [one, well.filter((at) => at === one).length]));
+  const ready = new Map(
+    contexts.map((context) => [context, well.filter((at) => at === context).length]),
+  );
   const taken = stages.flatMap(({ tasks }) => tasks).find(({ actions }) => actions.some(evicts));
   const first = taken && holderOf(taken.ordinal);
   const floors = minAvailableByCluster({ minAvailable, ready, first, nowMs: observation.nowMs });

@@ -57,7 +57,7 @@ export function linkFaults({ self, set, seen, silent }: ClusterObservation): str
 
 /** How many members are seen to be ready. */
 export function readyMembers(observation: ClusterObservation): number {
-  return [...observation.seen.keys()].flatMap((one) => membersIn(observation, one)).filter(isUp)
+  return [...observation.seen.keys()].flatMap((key) => membersIn(observation, key)).filter(isUp)
     .length;
 }
 
@@ -124,7 +124,7 @@ function oldVolumesIn(
     .get(context)
     ?.claims.filter((claim) => !isTerminating(claim))
     .map(nameOf);
-  const last = set.status?.clusters?.find((one) => one.context === context);
+  const last = set.status?.clusters?.find((cluster) => cluster.context === context);
   const before = set.status?.division && clusterByOrdinal(set.status.division);
   const hasVolume = (ordinal: number) =>
     names
@@ -147,9 +147,11 @@ function foreignPodMessage(observation: ClusterObservation, context: string): st
 function startFailureOf(pod: Pod): string | undefined {
   const { conditions, initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
   const placed = findCondition(conditions, 'PodScheduled');
-  const waiting = [...initContainerStatuses, ...containerStatuses].map((one) => one.state?.waiting);
+  const waiting = [...initContainerStatuses, ...containerStatuses].map(
+    (status) => status.state?.waiting,
+  );
   const causes = [placed?.reason === 'Unschedulable' ? placed : undefined, ...waiting];
-  const cause = causes.find((one) => one?.message);
+  const cause = causes.find((candidate) => candidate?.message);
   return cause && `${nameOf(pod)}: ${cause.message}`;
 }
 

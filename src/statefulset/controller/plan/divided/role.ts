@@ -97,7 +97,9 @@ export function clustersToFence(
   const { self, set, seen, silent, fencedByHook } = observation;
   const hook = set.spec?.hooks?.fence;
   if (!hook || isFenced(division, self)) return [];
-  const living = division.clusters.filter(({ fencedBy }) => !fencedBy).map((one) => one.context);
+  const living = division.clusters
+    .filter(({ fencedBy }) => !fencedBy)
+    .map((cluster) => cluster.context);
   const near = living.filter((context) => seen.has(context));
   const caller = near.includes(division.home) ? division.home : near[0];
   const held = [...clusterByOrdinal(division).values()].filter((context) =>

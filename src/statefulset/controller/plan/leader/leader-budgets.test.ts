@@ -127,7 +127,7 @@ function explore(first: State, planner: Planner = budgetWrites) {
       labelled,
       gone,
       wanted,
-      writes.map((one) => ('pod' in one ? [one.type, one.pod.metadata.name] : one)),
+      writes.map((write) => ('pod' in write ? [write.type, write.pod.metadata.name] : write)),
     ]);
   const seen = new Map([[keyOf(first), first]]);
   let isLowered = false;

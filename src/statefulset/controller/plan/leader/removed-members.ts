@@ -61,7 +61,7 @@ export function ordinalsNeededForLeader(snapshot: Snapshot): number[] {
   if (!lostLeader || set.spec?.replicas === 0) return [];
   const running = pods.filter((pod) => !isTerminating(pod));
   const isRecalled = (member: RemovedMember) => {
-    const pod = running.find((one) => nameOf(one) === member.name);
+    const pod = running.find((candidate) => nameOf(candidate) === member.name);
     if (pod) return isSurgeMember(pod) && needsTakeOver(set, pod);
     return !member.dismissed && electionLeftMs(snapshot) <= 0 && hasItsData(snapshot, member);
   };

@@ -48,7 +48,7 @@ export function takeOverWait(
   // An unready follower may be removed, unless it was the leader a moment ago.
   if (isLeader === isRunningReady(pod) && lost !== nameOf(pod)) return undefined;
   if (hasWorkingLeader(snapshot)) return undefined;
-  const broken = pods.find((one) => isLeaderPod(set, one))?.metadata.name ?? lost;
+  const broken = pods.find((candidate) => isLeaderPod(set, candidate))?.metadata.name ?? lost;
   return broken === undefined ? undefined : wait('LeaderBroken', broken);
 }
 

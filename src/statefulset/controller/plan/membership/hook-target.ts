@@ -17,7 +17,7 @@ type Source = Pick<Snapshot, 'set'> & Partial<Pick<Snapshot, 'revisions'>>;
  */
 export function isBuiltBySet({ set, revisions }: Source, pod: Pod): boolean {
   const revision = revisionOf(pod);
-  const isKnown = revisions?.known?.some((one) => nameOf(one) === revision);
+  const isKnown = revisions?.known?.some((other) => nameOf(other) === revision);
   const isNamed = pod.metadata.generateName === podNamePrefix(nameOf(set));
   return isNamed && (isKnown ?? revision !== '');
 }

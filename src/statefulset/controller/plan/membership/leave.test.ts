@@ -72,10 +72,10 @@ describe('OS-307: whenScaled: Delete', () => {
   );
 
   it('makes the pod the owner of its PVC after the leave hook, even if the spec includes the member again', () => {
-    for (const one of [set, setOf()]) {
+    for (const other of [set, setOf()]) {
       const decided = planOf(
-        one,
-        marked(one, { [LEAVING_ANNOTATION]: 'true', [HOOK_DONE]: 'leave' }),
+        other,
+        marked(other, { [LEAVING_ANNOTATION]: 'true', [HOOK_DONE]: 'leave' }),
       );
       expect(actionTexts(decided)).toEqual(['update-claims web-2', 'delete web-2 (condemned)']);
       expect(claimOwners(decided)).toEqual({ 'data-web-2': ['Pod web-2'] });

@@ -96,7 +96,9 @@ export function leaveObstacle(set: AnySet, pod: Pod): string {
  */
 export function stillLeavingMessage(snapshot: Snapshot): string | undefined {
   const { set } = snapshot;
-  const pod = leavingPods(snapshot).find((one) => desiredOrdinals(set).isMember(ordinalOf(one)));
+  const pod = leavingPods(snapshot).find((leavingPod) =>
+    desiredOrdinals(set).isMember(ordinalOf(leavingPod)),
+  );
   if (!pod) return undefined;
   const name = nameOf(pod);
   if (hasLeft(pod)) return `pod ${name} has left (hooks.leave), and returns as a new member`;

@@ -45,7 +45,9 @@ export function otherBudgets({ set, pods, budgets = [] }: Members): PodDisruptio
     budgetSelectsLabels(budget, set.spec?.template.metadata?.labels) ||
     pods.some(({ metadata }) => budgetSelectsLabels(budget, metadata.labels));
   return budgets
-    .filter((one) => !isBudgetOf(set, one) && !isSuperseded(set, one) && selectsMember(one))
+    .filter(
+      (budget) => !isBudgetOf(set, budget) && !isSuperseded(set, budget) && selectsMember(budget),
+    )
     .toSorted((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
 }
 

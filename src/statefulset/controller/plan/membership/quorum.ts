@@ -60,7 +60,9 @@ interface Quorum {
  */
 function quorumOf(snapshot: Snapshot, outgoing: readonly Pod[]): Quorum {
   const { set, pods } = snapshot;
-  const ready = podSummariesOf(pods).filter((one) => one.isReady && !one.isTerminating);
+  const ready = podSummariesOf(pods).filter(
+    (podSummary) => podSummary.isReady && !podSummary.isTerminating,
+  );
   const staying = ready.filter(({ pod }) => !isLeaving(set, pod));
   // A leaving member may still be ready, but does not count towards the quorum.
   const leaving = ready.length - staying.length;

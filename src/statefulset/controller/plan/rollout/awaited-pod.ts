@@ -107,8 +107,8 @@ function ofAction(action: Action): string | undefined {
 function ofUnavailablePod(snapshot: Snapshot, waits: readonly Wait[]): string | undefined {
   const target = waits.find(({ waitsFor }) => waitsFor.object.startsWith('Pod/'))?.waitsFor.object;
   const name = target?.slice('Pod/'.length);
-  const pod = snapshot.pods.find((one) =>
-    name === undefined ? podWait(snapshot, one) : nameOf(one) === name,
+  const pod = snapshot.pods.find((candidate) =>
+    name === undefined ? podWait(snapshot, candidate) : nameOf(candidate) === name,
   );
   if (!pod) return name === undefined ? undefined : `pod ${name} to be created`;
   const subject = `pod ${nameOf(pod)}`;

@@ -15,7 +15,7 @@ export function isStarting({ spec, status }: Pod): boolean {
   const statuses = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
   if (statuses.some(({ restartCount }) => restartCount > 0)) return false;
   return statuses.some(({ name, state, started }) => {
-    const container = containers.find((one) => one.name === name);
+    const container = containers.find((candidate) => candidate.name === name);
     if (!container || !state?.running) return false;
     const runsToItsEnd = spec?.initContainers?.includes(container) && !container.restartPolicy;
     return runsToItsEnd || (container.startupProbe !== undefined && started !== true);
@@ -26,7 +26,9 @@ export function isStarting({ spec, status }: Pod): boolean {
 export function hasPassedStartup({ spec, status }: Pod): boolean {
   const probed = (spec?.containers ?? []).filter(({ startupProbe }) => startupProbe);
   const hasStarted = ({ name }: Container) =>
-    status?.containerStatuses?.some((one) => one.name === name && one.started === true);
+    status?.containerStatuses?.some(
+      (containerStatus) => containerStatus.name === name && containerStatus.started === true,
+    );
   return probed.length > 0 && probed.every(hasStarted);
 }
 
@@ -57,7 +59,7 @@ export function hasFailedMember(snapshot: Snapshot, members: readonly Member[]):
 export function isOnLostNode(pod: Pod): boolean {
   const { conditions } = pod.status ?? {};
   const has = (type: string) =>
-    conditions?.some((one) => one.type === type && one.status === 'True');
+    conditions?.some((condition) => condition.type === type && condition.status === 'True');
   return (
     !isRunningReady(pod) && has('ContainersReady') === true && !pod.spec?.readinessGates?.length
   );

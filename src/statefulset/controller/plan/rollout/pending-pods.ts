@@ -29,7 +29,7 @@ export const isOnlyPending = (pod: Pod) => waitsForNode(pod) || (isPending(pod) 
 export const hasLostVolume = ({ set, claim, lostForMs }: Snapshot, pod: Pod) =>
   claimNames(set, ordinalOf(pod))
     .flatMap((name) => claim(name) ?? [])
-    .some((one) => lostForMs?.has(uidOf(one)));
+    .some((pvc) => lostForMs?.has(uidOf(pvc)));
 
 /** True if the update revision may remove what has kept the pod Pending for too long. */
 export function editMayHelp(snapshot: Snapshot, pod: Pod): boolean {
@@ -44,12 +44,13 @@ export function editMayHelp(snapshot: Snapshot, pod: Pod): boolean {
  */
 export function isLeftBehind(snapshot: Snapshot, pod: Pod, updated: readonly Pod[]): boolean {
   const { set, nowMs } = snapshot;
-  if (updated.length === 0 || updated.some((one) => pastPendingFromMs(one) > nowMs)) return false;
+  if (updated.length === 0 || updated.some((candidate) => pastPendingFromMs(candidate) > nowMs))
+    return false;
   if (brokenFromMs(pod, nowMs) > nowMs) return false;
   if (waitsForDroppedVolume(set, pod)) return true;
   // A pod that ran before this one was created has not met the same obstacle.
   const createdMs = parseTime(pod.metadata.creationTimestamp) ?? 0;
-  if (updated.every((one) => runningSteadilyFromMs(one) < createdMs)) return false;
+  if (updated.every((candidate) => runningSteadilyFromMs(candidate) < createdMs)) return false;
   if (waitsForNode(pod)) return mayFitOtherNodes(snapshot, pod);
   return !mayBePulling(pod) || pullDeadlineMs(snapshot, pod) <= nowMs;
 }

@@ -65,7 +65,14 @@ function constraintsOf({ metadata, spec }: PodTemplateSpec): object {
       .flatMap(({ ports = [] }) => ports)
       .filter(({ hostPort }) => hostPort || spec?.hostNetwork),
     volumes: spec?.volumes?.filter(
-      (one) => !(one.configMap ?? one.secret ?? one.projected ?? one.downwardAPI ?? one.emptyDir),
+      (volume) =>
+        !(
+          volume.configMap ??
+          volume.secret ??
+          volume.projected ??
+          volume.downwardAPI ??
+          volume.emptyDir
+        ),
     ),
     imagePullSecrets: undefined,
     securityContext: undefined,

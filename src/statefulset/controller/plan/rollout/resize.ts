@@ -64,7 +64,7 @@ function resizedPod(snapshot: Snapshot, pod: Pod, ordinal: number): Pod | undefi
   if (status?.observedGeneration === undefined || needsMigration(snapshot, ordinal))
     return undefined;
   if (awaitsRestart(snapshot, pod, ordinal)) return undefined;
-  const built = revisions.known?.find((one) => nameOf(one) === revisionOf(pod));
+  const built = revisions.known?.find((revision) => nameOf(revision) === revisionOf(pod));
   if (!built) return undefined;
   const before = memberTemplate(set, ordinal, templateAtRevision(set, built));
   const wanted = memberTemplate(set, ordinal, templateAtRevision(set, revisions.update));

@@ -44,7 +44,9 @@ function withoutAmounts(template: PodTemplateSpec): object {
     ...template,
     spec,
     containers: containers.map(plain),
-    initContainers: initContainers.map((one) => (isSidecar(one) ? plain(one) : one)),
+    initContainers: initContainers.map((container) =>
+      isSidecar(container) ? plain(container) : container,
+    ),
   };
 }
 

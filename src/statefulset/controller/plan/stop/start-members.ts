@@ -150,6 +150,6 @@ function mayBecomeReady(
 function releasesOfLeft(snapshot: Snapshot, { left = [] }: StopRecord): MemberTask[] {
   if (snapshot.leader && !hasWorkingLeader(snapshot)) return [];
   return left.flatMap(
-    (one) => claimReleaseTaskOf(snapshot, { ...one, deleteClaims: true, left: true }) ?? [],
+    (member) => claimReleaseTaskOf(snapshot, { ...member, deleteClaims: true, left: true }) ?? [],
   );
 }

@@ -55,7 +55,9 @@ export function earlierMembers(snapshot: Snapshot): EarlierMembers {
   const members = isNew ? membersIn(earlier) : ran;
   const usual = (ordinal: number) =>
     isNew ? revisionForNewPod(set, ordinal, snapshot.revisions) : snapshot.revisions.current;
-  const revisions = new Map(members.map((one) => [one, knownRevision(earlier, one) ?? usual(one)]));
+  const revisions = new Map(
+    members.map((member) => [member, knownRevision(earlier, member) ?? usual(member)]),
+  );
   const ready = pods.filter((pod) => isRunningReady(pod) && !isTerminating(pod));
   const wereReady = stop ? stop.wereReady : ready.length > 0 && ready.length === members.length;
   return {
@@ -102,7 +104,7 @@ function membersThatRan(snapshot: Snapshot): number[] {
 function leftMembers({ set, pods }: Snapshot): NonNullable<StopRecord['left']> {
   const recorded = set.status?.stop?.left ?? [];
   const seen = pods.filter(hasLeft).map((pod) => ({ name: nameOf(pod), uid: uidOf(pod) }));
-  return [...recorded, ...seen.filter(({ uid }) => !recorded.some((one) => one.uid === uid))];
+  return [...recorded, ...seen.filter(({ uid }) => !recorded.some((pod) => pod.uid === uid))];
 }
 
 function knownRevision(snapshot: Snapshot, ordinal: number): ControllerRevision | undefined {

@@ -50,7 +50,7 @@ export function claimEditsOf({ set, claim, namedClaims = [] }: ClaimEditInput): 
   }));
   const ordinals = new Set(records.flatMap((record) => [...record.ordinals]));
   if (before) {
-    const retained = namedClaims.flatMap((one) => memberClaimParts(nameOf(one), set) ?? []);
+    const retained = namedClaims.flatMap((pvc) => memberClaimParts(nameOf(pvc), set) ?? []);
     for (const ordinal of [...ordinalsOf(set), ...retained.map((one) => Number(one.ordinal))])
       ordinals.add(ordinal);
   }
@@ -84,8 +84,8 @@ function setBeforeEdit(set: AnySet): AnySet | undefined {
 function claimInputs({ spec }: AnySet): unknown {
   const { volumeClaimTemplates = [], selector, overrides = [] } = spec ?? {};
   const patches = overrides
-    .filter((one) => one.volumeClaimTemplates)
-    .map((one) => [one.ordinals, one.volumeClaimTemplates]);
+    .filter((override) => override.volumeClaimTemplates)
+    .map((override) => [override.ordinals, override.volumeClaimTemplates]);
   return [
     volumeClaimTemplates,
     volumeClaimTemplates.length && (selector?.matchLabels ?? {}),
@@ -100,7 +100,9 @@ function fieldsOfTemplate({ spec }: AnySet, template: Template): ClaimFields {
 }
 
 function editedFields(before: AnySet, { ordinal, template, claim, values }: ClaimEdit): string[] {
-  const old = memberClaims(before, ordinal).find((one) => nameOf(one) === nameOf(template));
+  const old = memberClaims(before, ordinal).find(
+    (memberClaim) => nameOf(memberClaim) === nameOf(template),
+  );
   // A template that is new, or was recovered from the PVCs (OS-109), does not show what was edited.
   // Its PVCs get only the fields that they lack.
   if (!old || before.status?.accepted?.generation === 0) {

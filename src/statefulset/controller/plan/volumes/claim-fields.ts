@@ -18,7 +18,9 @@ export function fieldsOfClaim({
   const { resources, volumeAttributesClassName, ...rest } = spec ?? {};
   const under = (prefix: string, values: object = {}) =>
     Object.entries(values).map(([key, value]): [string, unknown] => [`${prefix}${key}`, value]);
-  const finalizers = metadata?.finalizers?.filter((one) => one !== 'kubernetes.io/pvc-protection');
+  const finalizers = metadata?.finalizers?.filter(
+    (finalizer) => finalizer !== 'kubernetes.io/pvc-protection',
+  );
   const fields: [string, unknown][] = [
     ...under(LABEL, metadata?.labels),
     ...under(ANNOTATION, metadata?.annotations),
@@ -34,7 +36,7 @@ export function fieldsOfClaim({
 
 /** The key of a label or an annotation. Undefined for any other field. */
 export function metadataKeyOf(field: string): string | undefined {
-  const prefix = [LABEL, ANNOTATION].find((one) => field.startsWith(one));
+  const prefix = [LABEL, ANNOTATION].find((start) => field.startsWith(start));
   return prefix && field.slice(prefix.length);
 }
 

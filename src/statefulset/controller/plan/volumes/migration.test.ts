@@ -180,8 +180,8 @@ it('OS-407: a finished copy is abandoned if the member has run on the old volume
 it('OS-407: the copy is abandoned if its member is scaled away or taken offline meanwhile', () => {
   const gone = fastSet({ replicas: 2 });
   const left = (copies: ReturnType<typeof next>[], claims = [...slow, ...copies], of = gone) =>
-    plannedActionTexts(of, withoutLast, { claim: claimsIn(claims), copies }).filter((one) =>
-      / .*-2$/.test(one),
+    plannedActionTexts(of, withoutLast, { claim: claimsIn(claims), copies }).filter((text) =>
+      / .*-2$/.test(text),
     );
   expect(left([next()])).toEqual(['abandon data-web-2']);
   expect(left([next(copied)])).toEqual(['abandon data-web-2']);

@@ -198,12 +198,17 @@ export function planReservations(snapshot: Snapshot, updates: MemberTask[]): Vol
     });
     if (migrations.length === 0) planned.updates.push(update);
     else planned.tasks.push({ ordinal, actions: migrations.map(actionOf) });
-    planned.waits.push(...migrations.map((one) => migrationWait(podNameOf(set, ordinal), one)));
+    planned.waits.push(
+      ...migrations.map((claimMigration) => migrationWait(podNameOf(set, ordinal), claimMigration)),
+    );
   }
   return planned;
 }
 
-const actionOf = (one: ClaimMigration) => ({ type: 'migrate-claim' as const, migration: one });
+const actionOf = (claimMigration: ClaimMigration) => ({
+  type: 'migrate-claim' as const,
+  migration: claimMigration,
+});
 
 /**
  * OS-407: finishes or abandons the migration of `-next` PVCs whose member or claim template was
@@ -214,7 +219,7 @@ export function planOrphanedCopies(snapshot: Snapshot): PlanStage {
   const tasks = copies.flatMap((next) => {
     const name = nameOf(next).slice(0, -migrationClaimName('').length);
     const { ordinal } = parsePodName(name);
-    const wanted = buildClaims(set, ordinal).find((one) => nameOf(one) === name);
+    const wanted = buildClaims(set, ordinal).find((pvc) => nameOf(pvc) === name);
     if (!isNextOf(set, next) || (wanted && desiredOrdinals(set).indexOf(ordinal) >= 0)) return [];
     const copied = copiedVolumes(next);
     const step = copied && !isBoundTo(copied.from, claim(name)) ? 'hand-over' : 'abandon';
@@ -240,7 +245,7 @@ function migration(
   ordinal: number,
   decided: Pick<ClaimMigration, 'step' | 'claim'>,
 ): ClaimMigration {
-  const pod = pods.find((one) => nameOf(one) === podNameOf(set, ordinal));
+  const pod = pods.find((candidate) => nameOf(candidate) === podNameOf(set, ordinal));
   const isThere = (found: PersistentVolumeClaim | undefined) => !!found && !isTerminating(found);
   return {
     ...decided,

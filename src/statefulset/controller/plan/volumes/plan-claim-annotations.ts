@@ -42,7 +42,7 @@ function noClaimChanges(podName: string): ClaimChanges {
 
 function markClaim({ set }: Snapshot, claim: PersistentVolumeClaim): MemberTask[] {
   const { ordinal } = parsePodName(nameOf(claim));
-  const wanted = buildClaims(set, ordinal).find((one) => nameOf(one) === nameOf(claim));
+  const wanted = buildClaims(set, ordinal).find((other) => nameOf(other) === nameOf(claim));
   if (!wanted || isTerminating(claim)) return [];
   const builtFrom = mayBeFromTemplate(claim, wanted) && {
     [CLAIM_TEMPLATE_ANNOTATION]: claimTemplateHash(wanted),

@@ -43,7 +43,9 @@ const claimsIn = ({ set, claim }: Snapshot, { ordinal }: Member) =>
 const works = ({ pod, isDeleting }: Member) => !!pod && !isDeleting && isRunningReady(pod);
 
 function lostForMs(snapshot: Snapshot, member: Member): number {
-  const times = claimsIn(snapshot, member).map((one) => snapshot.lostForMs?.get(uidOf(one)) ?? -1);
+  const times = claimsIn(snapshot, member).map(
+    (claim) => snapshot.lostForMs?.get(uidOf(claim)) ?? -1,
+  );
   return Math.max(-1, ...times);
 }
 

@@ -47,7 +47,9 @@ export const cloudNativePg: BackupSource = {
   furtherResources: (inventory) =>
     objectsOf(inventory, KIND.resource).length > 0 ? [SCHEDULES] : [],
   index(inventory) {
-    const clusters = new Map(objectsOf(inventory, KIND.resource).map((one) => [keyOf(one), one]));
+    const clusters = new Map(
+      objectsOf(inventory, KIND.resource).map((object) => [keyOf(object), object]),
+    );
     const bases = new EvidenceByClaim<BaseBackup>();
     const schedules = new EvidenceByClaim<string>();
     for (const backup of objectsOf(inventory, BACKUPS)) {
@@ -60,10 +62,10 @@ export const cloudNativePg: BackupSource = {
       );
       if (atMs !== undefined) bases.add(namespaceOf(cluster), nameOf(cluster), [{ atMs }]);
     }
-    for (const one of objectsOf(inventory, SCHEDULES)) {
-      if (fieldOf(one, 'spec.suspend') === true) continue;
-      const schedule = withoutSeconds(String(fieldOf(one, 'spec.schedule')));
-      schedules.add(namespaceOf(one), fieldOf(one, 'spec.cluster.name'), [schedule]);
+    for (const object of objectsOf(inventory, SCHEDULES)) {
+      if (fieldOf(object, 'spec.suspend') === true) continue;
+      const schedule = withoutSeconds(String(fieldOf(object, 'spec.schedule')));
+      schedules.add(namespaceOf(object), fieldOf(object, 'spec.cluster.name'), [schedule]);
     }
     return (volume) => {
       if (isDetached(volume.claim)) return [{ doubt: DETACHED }];

@@ -61,7 +61,7 @@ export const otherCronJobs: BackupSource = {
       .filter(({ dumps }) => dumps.length === 0)
       .map((task) => ({ task, folders: mountedNfsFolders(task.cronJob, volumes) }));
     return (volume) => {
-      const mounting = volume.workloads.flatMap((one) => byCronJob.get(one) ?? []);
+      const mounting = volume.workloads.flatMap((object) => byCronJob.get(object) ?? []);
       const isOnlyForTasks =
         mounting.length > 0 &&
         mounting.length === volume.workloads.length &&
@@ -76,7 +76,7 @@ export const otherCronJobs: BackupSource = {
       const folder = nfsFolderOf(volume.persistent?.spec);
       const ofShare = shares.filter(
         ({ task, folders }) =>
-          !mounting.includes(task) && folders.some((one) => folder?.startsWith(one)),
+          !mounting.includes(task) && folders.some((other) => folder?.startsWith(other)),
       );
       return [
         ...(dumped.get(volume) ?? []),
@@ -116,9 +116,11 @@ export function dumpFinder(
 
 function tasksIn(inventory: Inventory): Task[] {
   const scripts = new Map(
-    listOf<ConfigMap>(inventory, 'configmaps').map((one) => [keyOf(one), one]),
+    listOf<ConfigMap>(inventory, 'configmaps').map((configMap) => [keyOf(configMap), configMap]),
   );
-  return listOf<CronJob>(inventory, 'cronjobs.batch').flatMap((one) => taskOf(one, scripts) ?? []);
+  return listOf<CronJob>(inventory, 'cronjobs.batch').flatMap(
+    (cronJob) => taskOf(cronJob, scripts) ?? [],
+  );
 }
 
 /**
@@ -130,17 +132,20 @@ function serversIn(inventory: Inventory, volumes: readonly Volume[]): Map<string
   for (const volume of volumes) append(servers, databaseOn(volume)?.name ?? '', serverOn(volume));
   const withClaims = new Set(volumes.flatMap(({ workloads }) => workloads));
   const barePods = listOf(inventory, 'pods').filter((pod) => !controllerOf(pod));
-  for (const one of [...listOf(inventory, ...WORKLOAD_RESOURCES), ...barePods]) {
-    for (const { database } of withClaims.has(one) ? [] : serversOfPod(podSpecOf(one)))
-      append(servers, database.name, namespacedName(one));
+  for (const object of [...listOf(inventory, ...WORKLOAD_RESOURCES), ...barePods]) {
+    for (const { database } of withClaims.has(object) ? [] : serversOfPod(podSpecOf(object)))
+      append(servers, database.name, namespacedName(object));
   }
   return servers;
 }
 
-const serverOn = (one: Volume) => ({ namespace: namespaceOf(one.claim), name: serverNameOf(one) });
+const serverOn = (volume: Volume) => ({
+  namespace: namespaceOf(volume.claim),
+  name: serverNameOf(volume),
+});
 
 const isAmong = ({ namespace, name }: ServerName, servers: readonly ServerName[] = []) =>
-  servers.some((one) => one.namespace === namespace && one.name === name);
+  servers.some((other) => other.namespace === namespace && other.name === name);
 
 function taskOf(cronJob: CronJob, scripts: ReadonlyMap<string, ConfigMap>): Task | undefined {
   const { initContainers = [], containers, volumes = [] } = podSpecOf(cronJob);
@@ -170,8 +175,8 @@ function dumpedBy(
     namespaceOf(cronJob),
     dumps.flatMap((name) => servers.get(name) ?? []),
   );
-  return candidates.filter((one) =>
-    named ? isAmong(serverOn(one), named) : namespaceOf(one.claim) === namespaceOf(cronJob),
+  return candidates.filter((volume) =>
+    named ? isAmong(serverOn(volume), named) : namespaceOf(volume.claim) === namespaceOf(cronJob),
   );
 }
 
@@ -182,7 +187,7 @@ function writesTo({ cronJob }: Task, { claim }: Volume): boolean {
       source?.claimName === nameOf(claim) &&
       !source.readOnly &&
       [...initContainers, ...containers].some(({ volumeMounts }) =>
-        volumeMounts?.some((one) => one.name === name && !one.readOnly),
+        volumeMounts?.some((mount) => mount.name === name && !mount.readOnly),
       ),
   );
 }

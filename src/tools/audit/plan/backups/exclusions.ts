@@ -14,7 +14,7 @@ const OF_K8UP = 'k8up.io/backup';
 /** `by` is the name of the tool. */
 export function exclusionsOf({ claim, persistent, pods }: Volume): { by: string; mark: string }[] {
   const hasLabel = [claim, persistent].some(
-    (one) => one?.metadata.labels?.[VELERO_LABEL] === 'true',
+    (object) => object?.metadata.labels?.[VELERO_LABEL] === 'true',
   );
   const isListed = pods.some((pod) => excludedClaimsOf(pod).includes(nameOf(claim)));
   return [
@@ -22,7 +22,7 @@ export function exclusionsOf({ claim, persistent, pods }: Volume): { by: string;
     hasLabel && { by: velero.name, mark: VELERO_LABEL },
     isListed && { by: velero.name, mark: OF_POD },
     claim.metadata.annotations?.[OF_K8UP] === 'false' && { by: k8up.name, mark: OF_K8UP },
-  ].filter((one) => one !== false);
+  ].filter((exclusion) => exclusion !== false);
 }
 
 function excludedClaimsOf({ metadata, spec }: Pod): string[] {

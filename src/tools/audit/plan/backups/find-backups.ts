@@ -103,9 +103,9 @@ export function backupFinder(
   volumes: readonly Volume[],
   { nowMs, maxAgeMs }: Criteria,
 ): (volume: Volume) => VolumeBackups {
-  const indexes = BACKUP_SOURCES.map((one) => ({
-    by: one.name,
-    find: one.index(inventory, { nowMs, volumes }),
+  const indexes = BACKUP_SOURCES.map((source) => ({
+    by: source.name,
+    find: source.index(inventory, { nowMs, volumes }),
   }));
   const doubtOf = copyChecker(inventory, nowMs);
   return (volume) => {
@@ -146,7 +146,7 @@ const TOO_OLD = 'It is also older than';
 function sentencesOf(doubts: readonly DoubtfulBackup[]): string[] {
   const all = new Set(doubts.map(({ doubt }) => doubt));
   return [...all].filter(
-    (one) => !one.includes(TOO_OLD) || !all.has(one.split(` ${TOO_OLD}`)[0] ?? ''),
+    (text) => !text.includes(TOO_OLD) || !all.has(text.split(` ${TOO_OLD}`)[0] ?? ''),
   );
 }
 

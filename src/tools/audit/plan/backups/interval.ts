@@ -14,10 +14,10 @@ const DAYS = Array.from({ length: 731 }, (_, day) => new Date(day * DAY_MS));
  * Returns the interval of the most frequent schedule. Values that are not schedules are ignored.
  */
 export function intervalOf(...schedules: readonly unknown[]): number | undefined {
-  const known = schedules.flatMap((one) => {
-    if (typeof one !== 'string') return [];
-    if (!INTERVALS.has(one)) INTERVALS.set(one, longestPause(one));
-    return INTERVALS.get(one) ?? [];
+  const known = schedules.flatMap((schedule) => {
+    if (typeof schedule !== 'string') return [];
+    if (!INTERVALS.has(schedule)) INTERVALS.set(schedule, longestPause(schedule));
+    return INTERVALS.get(schedule) ?? [];
   });
   return known.length > 0 ? Math.min(...known) : undefined;
 }

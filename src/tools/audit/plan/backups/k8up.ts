@@ -21,10 +21,10 @@ export const k8up: BackupSource = {
   index(inventory) {
     const traces = new EvidenceByClaim();
     const schedules = new Map<string, string[]>();
-    for (const one of objectsOf(inventory, SCHEDULES)) {
+    for (const object of objectsOf(inventory, SCHEDULES)) {
       // `@daily-random` is daily, at a time that K8up chooses.
-      const schedule = String(fieldOf(one, 'spec.backup.schedule')).replace(/-random$/, '');
-      append(schedules, namespaceOf(one), schedule);
+      const schedule = String(fieldOf(object, 'spec.backup.schedule')).replace(/-random$/, '');
+      append(schedules, namespaceOf(object), schedule);
     }
     for (const snapshot of objectsOf(inventory, SNAPSHOTS)) {
       const repository = String(fieldOf(snapshot, 'spec.repository'));

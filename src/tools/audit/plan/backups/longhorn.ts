@@ -52,11 +52,11 @@ export const longhorn: BackupSource = {
 };
 
 const beside = (volume: KubernetesObject, resource: string, inventory: Inventory) =>
-  objectsOf(inventory, resource).filter((one) => namespaceOf(one) === namespaceOf(volume));
+  objectsOf(inventory, resource).filter((object) => namespaceOf(object) === namespaceOf(volume));
 
 function doubtOfTarget(volume: KubernetesObject, inventory: Inventory): DoubtfulBackup | undefined {
   const name = fieldOf(volume, 'spec.backupTargetName') || 'default';
-  const target = beside(volume, TARGETS, inventory).find((one) => nameOf(one) === name);
+  const target = beside(volume, TARGETS, inventory).find((object) => nameOf(object) === name);
   if (!target || fieldOf(target, 'status.available') !== false) return undefined;
   return {
     doubt: `Longhorn's backup target ${nameOf(target)} is unavailable, so its backups cannot be restored.`,
@@ -72,7 +72,7 @@ function schedulesOf(volume: KubernetesObject, inventory: Inventory): unknown[] 
     .filter(
       (job) =>
         has(`recurring-job.longhorn.io/${nameOf(job)}`) ||
-        textsAt(job, 'spec.groups').some((one) => has(`recurring-job-group.longhorn.io/${one}`)),
+        textsAt(job, 'spec.groups').some((text) => has(`recurring-job-group.longhorn.io/${text}`)),
     )
     .map((job) => fieldOf(job, 'spec.cron'));
 }

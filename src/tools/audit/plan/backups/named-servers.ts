@@ -35,7 +35,8 @@ export function namedServers(
   const mentionsBy = (pattern: RegExp) =>
     [...text.matchAll(pattern)].flatMap(([, word = '', namespace]) => {
       const matches = inReach.filter(
-        (one) => [own, namespace].includes(one.namespace) && `${word}-`.startsWith(`${one.name}-`),
+        (name) =>
+          [own, namespace].includes(name.namespace) && `${word}-`.startsWith(`${name.name}-`),
       );
       const longest = Math.max(...matches.map(({ name }) => name.length));
       return matches

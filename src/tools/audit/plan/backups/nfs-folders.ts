@@ -24,7 +24,7 @@ export function mountedNfsFolders(cronJob: CronJob, all: readonly Volume[]): str
   return [...initContainers, ...containers]
     .flatMap(({ volumeMounts = [] }) => volumeMounts)
     .flatMap(({ name, subPath, subPathExpr }) => {
-      const { nfs, persistentVolumeClaim } = volumes.find((one) => one.name === name) ?? {};
+      const { nfs, persistentVolumeClaim } = volumes.find((volume) => volume.name === name) ?? {};
       const claimed = own.find(({ claim }) => nameOf(claim) === persistentVolumeClaim?.claimName);
       return nfsFolderOf(claimed?.persistent?.spec ?? { nfs }, subPath ?? subPathExpr) ?? [];
     });

@@ -17,7 +17,9 @@ export const hostsIn = (text: string) =>
 
 function servicesByHost(inventory: Inventory): Map<string, Service[]> {
   const byHost = new Map<string, Service[]>();
-  const services = new Map(objectsOf<Service>(inventory, SERVICES).map((one) => [keyOf(one), one]));
+  const services = new Map(
+    objectsOf<Service>(inventory, SERVICES).map((service) => [keyOf(service), service]),
+  );
   for (const service of services.values()) {
     const { spec, status } = service;
     const outer = (status?.loadBalancer?.ingress ?? []).map(({ ip, hostname }) => ip ?? hostname);
@@ -53,7 +55,9 @@ function selects(service: Service, { claim, pods, workloads }: Volume): boolean 
   if (wanted.length === 0 || namespaceOf(service) !== namespaceOf(claim)) return false;
   return [
     ...pods.map(({ metadata }) => metadata.labels),
-    ...workloads.map((one) => fieldOf(one, 'spec.template.metadata.labels') as Labels | undefined),
+    ...workloads.map(
+      (object) => fieldOf(object, 'spec.template.metadata.labels') as Labels | undefined,
+    ),
   ].some((labels) => wanted.every(([key, value]) => labels?.[key] === value));
 }
 

@@ -39,11 +39,15 @@ export function permissionsOf(account: Account, inventory: Inventory) {
     .map((binding) => {
       const { kind, name } = binding.roleRef;
       const place = kind === 'Role' ? namespaceOf(binding) : '';
-      const role = roles.find((one) => nameOf(one) === name && namespaceOf(one) === place);
+      const role = roles.find(
+        (candidate) => nameOf(candidate) === name && namespaceOf(candidate) === place,
+      );
       return { scope: namespaceOf(binding), rules: role?.rules ?? [] };
     });
   return (permissions: readonly Permission[], namespace = '') => {
-    const rules = grants.flatMap((one) => (['', namespace].includes(one.scope) ? one.rules : []));
+    const rules = grants.flatMap((grant) =>
+      ['', namespace].includes(grant.scope) ? grant.rules : [],
+    );
     return permissions.every((permission) => rules.some((rule) => allows(rule, permission)));
   };
 }

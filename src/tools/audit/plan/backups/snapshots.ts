@@ -50,7 +50,7 @@ export const volumeSnapshots: BackupSource = {
   resources: [],
   furtherResources: (inventory) =>
     listOf<PersistentVolume>(inventory, 'persistentvolumes').some(
-      (one) => snapshotLocationOf(one) !== 'beside',
+      (volume) => snapshotLocationOf(volume) !== 'beside',
     )
       ? [SNAPSHOTS]
       : [],
@@ -73,8 +73,10 @@ export const volumeSnapshots: BackupSource = {
     return ({ claim, persistent }) =>
       traces
         .of(namespaceOf(claim), nameOf(claim))
-        .map((one) =>
-          'atMs' in one ? evidenceOfSnapshot(one, 'It has VolumeSnapshots', persistent) : one,
+        .map((evidence) =>
+          'atMs' in evidence
+            ? evidenceOfSnapshot(evidence, 'It has VolumeSnapshots', persistent)
+            : evidence,
         );
   },
 };

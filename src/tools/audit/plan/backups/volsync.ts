@@ -41,7 +41,7 @@ export const volsync: BackupSource = {
  */
 const moverClaimsOf = (source: KubernetesObject) =>
   ARCHIVERS.flatMap((mover) => listAt(source, `spec.${mover}.moverVolumes`)).flatMap(
-    (one) => fieldOf(one, 'volumeSource.persistentVolumeClaim.claimName') ?? [],
+    (moverVolume) => fieldOf(moverVolume, 'volumeSource.persistentVolumeClaim.claimName') ?? [],
   );
 
 const failureOf = (source: KubernetesObject): BackupEvidence[] =>

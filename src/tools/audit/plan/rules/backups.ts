@@ -76,7 +76,7 @@ function findingOf(volume: AuditedVolume, { search, nowMs, maxAgeMs }: AuditInpu
       'The later changes are in its WAL archive, but a restore takes longer.',
     volume.isStopped &&
       'Its database is hibernated or stopped, so the data may not have changed since.',
-  ].filter((one) => one !== false);
+  ].filter((remark) => remark !== false);
   // A backup is only late if a frequent schedule has missed some runs, but the backup is from about
   // the last day.
   const isOnlyLate = maxAgeMs === undefined && ageMs <= DEFAULT_MAX_AGE_MS;
@@ -99,7 +99,8 @@ function findingOf(volume: AuditedVolume, { search, nowMs, maxAgeMs }: AuditInpu
 
 /** One warning for the open findings about caches, metrics and replicated logs. */
 export function mergeExpendableFindings(findings: readonly AuditFinding[]): AuditFinding[] {
-  const isFolded = (one: AuditFinding) => one.isOfExpendable && one.accepted === undefined;
+  const isFolded = (finding: AuditFinding) =>
+    finding.isOfExpendable && finding.accepted === undefined;
   const [first, ...rest] = findings.filter(isFolded);
   if (!first) return [...findings];
   const folded: AuditFinding = {
@@ -112,7 +113,9 @@ export function mergeExpendableFindings(findings: readonly AuditFinding[]): Audi
       },
     ],
   };
-  return findings.flatMap((one) => (one === first ? folded : isFolded(one) ? [] : one));
+  return findings.flatMap((finding) =>
+    finding === first ? folded : isFolded(finding) ? [] : finding,
+  );
 }
 
 /** One finding about backups for each database, however many members and PVCs it has. */
@@ -123,7 +126,7 @@ export function mergeDatabaseFindings(
   const servers = new Map<KubernetesObject, string>(
     volumes
       .filter(({ content }) => content === 'database')
-      .map((one) => [one.claim, serverKeyOf(one)]),
+      .map((volume) => [volume.claim, serverKeyOf(volume)]),
   );
   const groups = new Map<string | AuditFinding, AuditFinding[]>();
   for (const finding of findings) {
@@ -140,7 +143,7 @@ function merged(first: AuditFinding, rest: readonly AuditFinding[]): AuditFindin
   for (const { message, object } of rest) append(namesByMessage, message, nameOf(object));
   namesByMessage.delete(first.message);
   const further = [...namesByMessage].map(([text, names]) => `For ${listText(names)}: ${text}`);
-  const steps = [first, ...rest].flatMap((one) => one.steps);
+  const steps = [first, ...rest].flatMap((finding) => finding.steps);
   return {
     ...first,
     others: rest.map(({ object }) => object),

@@ -29,7 +29,7 @@ const fateText = (volume: Volume) =>
 
 export const terminatingClaimsRule: AuditRule = ({ volumes, inventory }) =>
   volumes
-    .filter((one) => isTerminating(one.claim) && isBound(one) && !isTemporary(one))
+    .filter((volume) => isTerminating(volume.claim) && isBound(volume) && !isTemporary(volume))
     .filter(({ pods }) => pods.length > 0 || isAnyUnread(inventory, ['pods']))
     .map((volume) => {
       const { claim, pods } = volume;

@@ -12,13 +12,13 @@ import type { Volume } from '../volume.ts';
 import { needsBackup } from './backups.ts';
 import { isUnused } from './unused.ts';
 
-const recentCopies = ({ backups }: AuditedVolume) => backups.copies.filter((one) => one.isRecent);
+const recentCopies = ({ backups }: AuditedVolume) => backups.copies.filter((copy) => copy.isRecent);
 
 export const suspendedBackupsRule: AuditRule = (facts) =>
   facts.volumes.flatMap((volume) => {
     const schedules = recentCopies(volume).map(({ cronJob }) => cronJob);
     const [cronJob] = schedules;
-    if (!cronJob || !schedules.every((one) => one?.spec?.suspend)) return [];
+    if (!cronJob || !schedules.every((schedule) => schedule?.spec?.suspend)) return [];
     if (!needsBackup(volume) || isUnused(volume, facts.inventory)) return [];
     const resume = kubectlInNamespaceOf(cronJob, 'patch', kindAndNameOf(cronJob), '-p', RESUME);
     return {

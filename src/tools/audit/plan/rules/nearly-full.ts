@@ -45,7 +45,7 @@ function remedy(volume: Volume, inventory: Inventory): Step {
   const { claim } = volume;
   const classes = 'storageclasses.storage.k8s.io';
   const ofClaim = listOf<StorageClass>(inventory, classes).find(
-    (one) => nameOf(one) === claim.spec?.storageClassName,
+    (storageClass) => nameOf(storageClass) === claim.spec?.storageClassName,
   );
   if (inventory.objects.has(classes) && !ofClaim?.allowVolumeExpansion) {
     return { how: 'It cannot be expanded. Delete files, or restore a backup to a larger volume.' };

@@ -17,7 +17,7 @@ const PINNED =
 
 export const membersOnOneNodeRule: AuditRule = ({ inventory, volumes }) => {
   const workloads = new Map(
-    listOf(inventory, ...WORKLOAD_RESOURCES).map((one) => [uidOf(one), one]),
+    listOf(inventory, ...WORKLOAD_RESOURCES).map((object) => [uidOf(object), object]),
   );
   const pinned = new Set(
     volumes.flatMap(({ persistent, pods }) => (nodeOf(persistent) ? pods : [])),

@@ -93,7 +93,9 @@ export async function createBlocker(
   const name = blockerNameOf(workload);
   const exempted = new Map<string, Pod>();
   const exemptRunning = async (all: readonly Pod[]) => {
-    for (const pod of all.filter((one) => occupiesNode(one) && isPodOf(workload, one))) {
+    for (const pod of all.filter(
+      (candidate) => occupiesNode(candidate) && isPodOf(workload, candidate),
+    )) {
       exempted.set(uidOf(pod), pod);
       if (!pod.metadata.labels?.[BEFORE_BLOCKER_LABEL])
         await patchPod(client, pod, { labels: { [BEFORE_BLOCKER_LABEL]: 'true' } });

@@ -94,14 +94,17 @@ export class Blockers {
     const raised: Pod[] = [];
     const refusals = new Map<ClaimWorkload, string>();
     const raise = async (same: readonly ClaimWorkload[]) => {
-      const workload = { ...same[0]!, claims: same.flatMap((one) => one.claims) };
+      const workload = {
+        ...same[0]!,
+        claims: same.flatMap((claimWorkload) => claimWorkload.claims),
+      };
       try {
         raised.push(
           await createBlocker(this.#client, { workload, holder, backup, annotations }, this.#work),
         );
       } catch (error) {
         if (!(error instanceof OrdinalError) || error.code !== 'ORD_HELPER_POD') throw error;
-        for (const one of same) refusals.set(one, error.message);
+        for (const claimWorkload of same) refusals.set(claimWorkload, error.message);
       }
     };
     await allOrFirstError([...byBlocker.values()].map(raise));
@@ -120,7 +123,8 @@ export class Blockers {
     };
     // Only a PVC with a known workload can be recorded as unused. Without one, no blocker keeps
     // pods from using the PVC once it is created.
-    const isGuarded = (name: string) => workloads.some((one) => one.claims.includes(name));
+    const isGuarded = (name: string) =>
+      workloads.some((workload) => workload.claims.includes(name));
     await this.recordUnused(claims.filter((name) => isGuarded(name) && hasNoData(name)));
   }
 
@@ -163,7 +167,7 @@ export class Blockers {
     const view = await viewNamespace(this.#client, namespace);
     const isOurs = (pod: Pod) =>
       isRestoreBlockerPod(pod) &&
-      claimsOfBlocker(pod).some((one) => [...claims, ...kept].includes(one));
+      claimsOfBlocker(pod).some((claim) => [...claims, ...kept].includes(claim));
     const removed: Pod[] = [];
     for (const blocker of view.pods.filter(isOurs)) {
       if (await isUsedByOtherRestore(this.#client, blocker, holder)) continue;
@@ -174,7 +178,7 @@ export class Blockers {
     if (removed.length > 0) await replacePendingPods(this.#client, removed);
     const isComplete = (name: string) =>
       view.claims.some(
-        (one) => nameOf(one) === name && !isTerminating(one) && !isPartlyRestored(one),
+        (claim) => nameOf(claim) === name && !isTerminating(claim) && !isPartlyRestored(claim),
       );
     await this.#resume(claims.every(isComplete));
   }

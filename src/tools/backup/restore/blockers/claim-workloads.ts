@@ -75,7 +75,9 @@ export function claimWorkloads(
   { live, stored, pods }: LiveAndStoredWorkloads,
 ): ClaimWorkload[] {
   const describe = (objects: readonly KubernetesObject[], isLive: boolean) =>
-    objects.flatMap((object) => workloadOf(object, claims)).map((one) => ({ ...one, isLive }));
+    objects
+      .flatMap((object) => workloadOf(object, claims))
+      .map((workload) => ({ ...workload, isLive }));
   const known = describe(live, true);
   const isOfKnown = (pod: Pod) => known.some((workload) => isPodOf(workload, pod));
   const others = pods.filter(
@@ -94,7 +96,9 @@ function workloadOf(object: KubernetesObject, wanted: readonly string[]) {
   const templates = isSet(object)
     ? overrideVariantsOf(object).map(({ spec }) => spec?.template ?? {})
     : namedPodTemplatesOf(object).map(([, template]) => template);
-  const named = wanted.filter((claim) => templates.some((one) => namedClaims(one).has(claim)));
+  const named = wanted.filter((claim) =>
+    templates.some((candidate) => namedClaims(candidate).has(claim)),
+  );
   const ordinals = new Map(
     wanted.flatMap((claim) => {
       const parts = isSet(object) ? memberClaimParts(claim, object) : undefined;
@@ -107,7 +111,7 @@ function workloadOf(object: KubernetesObject, wanted: readonly string[]) {
   // The other members of a set keep running.
   const values = [...new Set(ordinals.values())]
     .toSorted()
-    .map((one) => `${nameOf(object)}-${one}`);
+    .map((ordinal) => `${nameOf(object)}-${ordinal}`);
   const members = { matchExpressions: [{ key: POD_NAME_LABEL, operator: 'In', values }] };
   const isOfMembers = named.length === 0;
   const selector = isOfMembers ? members : selectorOf(object, template);

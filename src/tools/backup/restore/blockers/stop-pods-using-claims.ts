@@ -40,7 +40,7 @@ export async function stopPodsUsingClaims(
   const look = async () => {
     const all = await listPods(client, namespace);
     users = activePodsUsing(claims, all);
-    for (const pod of users.filter((one) => !isTerminating(one))) {
+    for (const pod of users.filter((user) => !isTerminating(user))) {
       if (!canBeStopped(pod)) {
         const message = `pod ${nameOf(pod)} uses one of the PVCs, and would not come back if it were stopped`;
         throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action: stopAdvice(pod) });

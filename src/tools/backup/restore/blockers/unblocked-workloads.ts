@@ -54,28 +54,28 @@ export async function stopUnblockableWorkloads(
   if (!named) return;
   const owners = await readWorkloadOwners(client, workloads);
   refuseBarePods(unblockable, owners);
-  const active = owners.filter((one) => !isSuspended(one));
+  const active = owners.filter((owner) => !isSuspended(owner));
   for (const parent of fluxParentWarnings(owners)) work.warn(`warning: ${parent}`);
   refuseUnlessSuspendable(unblockable, named, active);
   if (unblockable.isDryRun) return;
 
   const toSuspend = active.filter(canSuspend);
   const namespace = namespaceOf(named.object);
-  const claims = [...new Set(workloads.flatMap((one) => one.claims))];
+  const claims = [...new Set(workloads.flatMap((workload) => workload.claims))];
   const purpose = { command: 'restore', namespace, claims } as const;
   const suspend = (some: readonly Owner[]) =>
     suspendOwners(client, { purpose, report: work.warn, owners: some });
   // Owners that another command has already suspended are included, so that it does not resume them
   // while this restore relies on their suspension.
   const suspended = await suspend(
-    owners.filter((one) => toSuspend.includes(one) || isSuspendedByOrdinal(one)),
+    owners.filter((owner) => toSuspend.includes(owner) || isSuspendedByOrdinal(owner)),
   );
   if (toSuspend.every(({ role }) => role === 'workload')) return;
 
   for (let round = 0; round < SUSPENSIONS_MAX; round++) {
     await sleep(systemClock, LAST_SYNC_MS, work.signal);
-    const present = await Promise.all(suspended.map((one) => readAgain(client, one)));
-    const undone = present.filter((one) => one.live && !isSuspended(one));
+    const present = await Promise.all(suspended.map((owner) => readAgain(client, owner)));
+    const undone = present.filter((owner) => owner.live && !isSuspended(owner));
     if (undone.length === 0) return;
     await suspend(undone);
   }
@@ -98,7 +98,7 @@ function refuseUnlessSuspendable(
   named: ClaimWorkload,
   active: readonly Owner[],
 ): void {
-  const unknown = active.find((one) => !canSuspend(one));
+  const unknown = active.find((owner) => !canSuspend(owner));
   if (unknown?.role === 'workload')
     throw refusal(unblockable, named, `delete ${unknown.title} first`);
   if (unknown && named.isLive) {

@@ -61,13 +61,13 @@ async function problemOf(client: Client, spec: ClaimSpec, restored: readonly Kub
   const storage =
     storageClassName === undefined
       ? defaultAmong(classes)
-      : classes.find((one) => nameOf(one) === storageClassName);
+      : classes.find((storageClass) => nameOf(storageClass) === storageClassName);
   // A hand-written volume is matched by the name of the class, which need not exist.
   if (volumeName || storageClassName === '' || storage?.provisioner === NO_PROVISIONER)
     return undefined;
   let found = restored.find(
-    (one): one is VolumeAttributesClass =>
-      one.kind === 'VolumeAttributesClass' && nameOf(one) === name,
+    (object): object is VolumeAttributesClass =>
+      object.kind === 'VolumeAttributesClass' && nameOf(object) === name,
   );
   try {
     found = await client.resource(volumeAttributesClasses).get({ name });

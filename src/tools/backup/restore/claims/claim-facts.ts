@@ -31,7 +31,7 @@ export const activePodsUsing = (claims: readonly string[], pods: readonly Pod[])
     (pod) =>
       occupiesNode(pod) &&
       !isTemporaryObject(pod) &&
-      claimNames(pod).some((one) => claims.includes(one)),
+      claimNames(pod).some((name) => claims.includes(name)),
   );
 
 export function claimFacts(name: string, { claims, pods }: NamespaceView): ClaimFacts {

@@ -75,7 +75,7 @@ export async function assertClaimsStillExist(
     const { items } = await listAll(client.resource(persistentVolumeClaims), { namespace });
     const [gone] = deletedOrReplacedClaims(same, items);
     if (gone) throw interferenceError(gone, DELETED);
-    for (const live of items.filter((one) => same.some((claim) => uidOf(claim) === uidOf(one)))) {
+    for (const live of items.filter((item) => same.some((claim) => uidOf(claim) === uidOf(item)))) {
       const other =
         live.metadata.annotations?.[INCOMPLETE_RESTORE_ANNOTATION] ?? restoredFromOf(live);
       if (replacedFrom && other && other !== replacedFrom)

@@ -141,10 +141,12 @@ export async function fillClaims(
   // members. A member that an earlier run has restored gets a helper too, unless its own pod is
   // already scheduled.
   const active = fillings.filter(
-    (one) => one.isActive && (isMissing(one) || !one.member.pod?.spec?.nodeName),
+    (filling) => filling.isActive && (isMissing(filling) || !filling.member.pod?.spec?.nodeName),
   );
   if (active.some(isMissing)) await fillTogether(cluster, { ...restore, fillings: active }, work);
-  for (const filling of fillings.filter((one) => !one.isActive && isMissing(one))) {
+  for (const filling of fillings.filter(
+    (candidate) => !candidate.isActive && isMissing(candidate),
+  )) {
     await fillTogether(cluster, { ...restore, fillings: [filling] }, work);
   }
 }
@@ -219,7 +221,7 @@ async function clearNames(
  */
 async function startAll(helpers: readonly [Filling, Started][]): Promise<void> {
   const hasVolume = ([{ missing, claims }]: [Filling, Started]) => missing.length < claims.length;
-  for (const batch of [helpers.filter(hasVolume), helpers.filter((one) => !hasVolume(one))]) {
+  for (const batch of [helpers.filter(hasVolume), helpers.filter((helper) => !hasVolume(helper))]) {
     await Promise.all(batch.map(([, { helper }]) => helper.start()));
   }
 }
@@ -311,7 +313,7 @@ async function createClaim(
 async function liveTemplateOf(client: Client, { set }: Filling, claim: string) {
   const live = set && (await liveSet(client, set));
   const name = live && memberClaimParts(claim, live)?.template;
-  return live?.spec?.volumeClaimTemplates?.find((one) => nameOf(one) === name);
+  return live?.spec?.volumeClaimTemplates?.find((template) => nameOf(template) === name);
 }
 
 async function fill(

@@ -46,11 +46,11 @@ export async function markClaimsOfKilledRestore(
   for (const same of byNamespace(wanted)) {
     const namespace = namespaceOf(same[0]!);
     const { items } = await listAll(client.resource(persistentVolumeClaims), { namespace });
-    for (const claim of items.filter((one) => isUnexamined(one) && !isTerminating(one))) {
+    for (const claim of items.filter((item) => isUnexamined(item) && !isTerminating(item))) {
       const { annotations = {} } = claim.metadata;
       const isFilled =
         annotations[FILLED_UID] === uidOf(claim) && annotations[RESTORED_FROM] === backup;
-      if (isFilled && same.some((one) => nameOf(one) === nameOf(claim)))
+      if (isFilled && same.some((other) => nameOf(other) === nameOf(claim)))
         await markFilled(client, claim, { backup });
     }
   }

@@ -57,7 +57,7 @@ export async function adaptToClusterStorage(
   const mapping = parseClassMapping(storageClass);
   const own = set ? subjectObjects(backup.objects, set) : backup.objects;
   for (const [old, name] of mapping) {
-    if (old && own.every((one) => withMappedClasses(one, new Map([[old, name]])) === one))
+    if (old && own.every((object) => withMappedClasses(object, new Map([[old, name]])) === object))
       warn(
         `--storage-class ${old}=${name} has no effect, because nothing that is restored has the class "${old}"`,
       );
@@ -65,7 +65,7 @@ export async function adaptToClusterStorage(
   const { unusable, fallbacks } = await checkClasses(client, { backup, own, mapping }, warn);
   const demoted = await secondDefaults(
     client,
-    own.filter((one) => !unusable.has(one)),
+    own.filter((object) => !unusable.has(object)),
   );
   const fit = (object: KubernetesObject) => {
     if (demoted.includes(object)) {
@@ -83,9 +83,9 @@ export async function adaptToClusterStorage(
       );
     return fitted;
   };
-  const changed = new Map(own.map((one) => [one, fit(one)]));
-  const objects = backup.objects.filter((one) => !unusable.has(one));
-  return { ...backup, objects: objects.map((one) => changed.get(one) ?? one) };
+  const changed = new Map(own.map((object) => [object, fit(object)]));
+  const objects = backup.objects.filter((object) => !unusable.has(object));
+  return { ...backup, objects: objects.map((object) => changed.get(object) ?? object) };
 }
 
 async function checkClasses(
@@ -102,9 +102,9 @@ async function checkClasses(
   const withData = new Set(backup.volumes.map(({ namespace, claim }) => `${namespace}/${claim}`));
   // The PVCs are not checked if the user cannot list PersistentVolumes, because an administrator
   // may have prepared volumes for them.
-  const claims = storage.seesVolumes ? own.filter((one) => withData.has(keyOf(one))) : [];
+  const claims = storage.seesVolumes ? own.filter((object) => withData.has(keyOf(object))) : [];
   const needs = {
-    claims: claims.map((one) => withMappedClasses(one, mapping)).filter(isClaim),
+    claims: claims.map((object) => withMappedClasses(object, mapping)).filter(isClaim),
     stored: own.filter(isOf(storageClasses)) as StorageClass[],
     chosen: [...mapping.values()],
     trusted: [...mapping.values()].filter((name) => mapping.get(name) === name),
@@ -114,24 +114,27 @@ async function checkClasses(
     const action = `choose from ${quotedCommand('kubectl', 'get', 'storageclasses')} with --storage-class OLD=NEW, or install the driver; if it is installed, OLD=OLD skips that check`;
     throw new OrdinalError('ORD_RESTORE', problems.join('; '), { action });
   }
-  for (const one of driverless) {
-    const other = mapping.get(nameOf(one)) ?? mapping.get(undefined) ?? fallbacks.get(nameOf(one));
+  for (const storageClass of driverless) {
+    const other =
+      mapping.get(nameOf(storageClass)) ??
+      mapping.get(undefined) ??
+      fallbacks.get(nameOf(storageClass));
     warn(
-      `${titleOf(one)} is not created, because its driver ${one.provisioner} is not installed${other ? `; its PVCs get the class "${other}"` : ''}`,
+      `${titleOf(storageClass)} is not created, because its driver ${storageClass.provisioner} is not installed${other ? `; its PVCs get the class "${other}"` : ''}`,
     );
   }
   // The CSIDriver object of a missing driver is not restored, or the next run would consider the
   // driver installed.
   const registrations = own
     .filter(isOf(csiDrivers))
-    .filter((one) => driverless.some(({ provisioner }) => provisioner === nameOf(one)));
-  for (const one of registrations)
-    warn(`${titleOf(one)} is not created; installing the driver creates it`);
+    .filter((object) => driverless.some(({ provisioner }) => provisioner === nameOf(object)));
+  for (const object of registrations)
+    warn(`${titleOf(object)} is not created; installing the driver creates it`);
   const local = own.filter(isVolume).filter(({ spec }) => spec?.nodeAffinity);
   const machines = (local.length > 0 && (await visible(client, nodes))) || [];
-  const stranded = local.filter((one) => isPinnedToMissingNode(one, machines));
-  for (const one of stranded)
-    warn(`${titleOf(one)} is not created, because no node here can reach it`);
+  const stranded = local.filter((volume) => isPinnedToMissingNode(volume, machines));
+  for (const volume of stranded)
+    warn(`${titleOf(volume)} is not created, because no node here can reach it`);
   return { unusable: new Set([...driverless, ...registrations, ...stranded]), fallbacks };
 }
 
@@ -166,12 +169,12 @@ async function secondDefaults(client: Client, objects: readonly KubernetesObject
   ] as ResourceDefinition[]) {
     const stored = objects
       .filter(isOf(kind))
-      .filter((one) => defaultClassAnnotationsOf(one).length > 0);
+      .filter((object) => defaultClassAnnotationsOf(object).length > 0);
     const live = (stored.length > 0 && (await visible(client, kind))) || [];
-    for (const one of stored) {
-      const isRival = (other: KubernetesObject) => driverOf(other) === driverOf(one);
+    for (const object of stored) {
+      const isRival = (other: KubernetesObject) => driverOf(other) === driverOf(object);
       const first = defaultAmong(live.filter(isRival)) ?? defaultAmong(stored.filter(isRival));
-      if (nameOf(first ?? one) !== nameOf(one)) second.push(one);
+      if (nameOf(first ?? object) !== nameOf(object)) second.push(object);
     }
   }
   return second;

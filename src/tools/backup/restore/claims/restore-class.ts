@@ -90,13 +90,13 @@ async function chooseVolume(
   const named = namedVolumeOf(claim);
   const volumes = await listVolumes(client);
   await refuseTwoReservations(client, claim, volumes);
-  const candidates = (volumes ?? []).filter((one) => ownVolumeOf(claim, [one]));
+  const candidates = (volumes ?? []).filter((volume) => ownVolumeOf(claim, [volume]));
   const own = ownVolumeOf(claim, await withoutLostVolumes(client, candidates));
   if (own) {
     return { own, spec: { ...spec, storageClassName: classOf(own), volumeName: nameOf(own) } };
   }
   if (name === undefined && !named) return { spec: grown };
-  const newClass = newClasses.find((one) => nameOf(one) === name);
+  const newClass = newClasses.find((storageClass) => nameOf(storageClass) === name);
   const isDynamic = newClass
     ? newClass.provisioner !== NO_PROVISIONER
     : ((await provisionsVolumes(client, name ?? '')) ?? true);
@@ -104,7 +104,7 @@ async function chooseVolume(
   // volume.
   if (!volumes && named && !isDynamic) return { spec: { ...spec, volumeName: named } };
   const mayBind = volumes
-    ? volumes.some((one) => isOffered(one, claim) && (!named || one.spec?.claimRef))
+    ? volumes.some((volume) => isOffered(volume, claim) && (!named || volume.spec?.claimRef))
     : !name || (await isUsable(client, name));
   if (mayBind) return { spec: !volumes && isDynamic ? grown : spec };
   if (isDynamic) return { spec: { ...rest, storageClassName: name } };
@@ -136,7 +136,8 @@ export async function refuseTwoReservations(
   const reserved = await withoutLostVolumes(
     client,
     volumes.filter(
-      (one) => one.spec?.claimRef && !one.spec.claimRef.uid && ownVolumeOf(claim, [one]),
+      (volume) =>
+        volume.spec?.claimRef && !volume.spec.claimRef.uid && ownVolumeOf(claim, [volume]),
     ),
   );
   if (reserved.length < 2) return;
@@ -175,17 +176,17 @@ export async function withExistingClasses(
   const hasTemplates = (object: KubernetesObject) =>
     isSet(object) || (!isClaim(object) && sets.some((set) => isControlledBy(set, object)));
   const restored = objects
-    .filter((one) => groupKindOf(one) === 'storage.k8s.io/StorageClass')
+    .filter((object) => groupKindOf(object) === 'storage.k8s.io/StorageClass')
     .map(nameOf);
   const result: ObjectToRestore[] = [];
   for (const wanted of all) {
     let { object, earlier } = wanted;
     const names = !wanted.skipped && hasTemplates(object) ? classesIn(object) : [];
-    for (const name of names.filter((one) => !restored.includes(one))) {
+    for (const name of names.filter((candidate) => !restored.includes(candidate))) {
       if (await isUsable(client, name, object)) continue;
       const other = await readDefaultClassName(client);
       object = withClass(object, name, other);
-      earlier = earlier?.map((one) => withClass(one, name, other));
+      earlier = earlier?.map((set) => withClass(set, name, other));
       warn(
         `the claim templates of ${titleOf(object)} get the default storage class${other ? ` "${other}"` : ''}, because "${name}" does not exist; change your manifests too`,
       );
@@ -194,7 +195,7 @@ export async function withExistingClasses(
       object = await withUsableAttributesClasses(client, object, { restored: objects, warn });
       const silently = { restored: objects, warn: () => {} };
       earlier &&= await Promise.all(
-        earlier.map((one) => withUsableAttributesClasses(client, one, silently)),
+        earlier.map((set) => withUsableAttributesClasses(client, set, silently)),
       );
     }
     result.push({ ...wanted, object, earlier });

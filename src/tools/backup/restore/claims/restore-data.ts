@@ -58,7 +58,7 @@ export async function restoreData(
       volume && !obstacle && !skipped && isClaim(object) ? [[object, volume] as const] : [],
     ),
   );
-  const member = all.find((one) => one.member)?.member;
+  const member = all.find((object) => object.member)?.member;
   const outcome: Outcome = { filled: new Set(), failures: new Map(), restored: [] };
   for (const claims of byNamespace([...volumes.keys()])) {
     const scope = {
@@ -82,7 +82,7 @@ export async function restoreData(
   for (const [claim, error] of outcome.failures) queue.giveUp(claim, errorMessage(error));
   const written = new Set([...outcome.filled].map(keyOf));
   const earlier = outcome.restored
-    .filter((one) => !hasKeptData(one))
+    .filter((claim) => !hasKeptData(claim))
     .map(keyOf)
     .filter((key) => !written.has(key));
   const advice = adviceToReplace ?? 'to replace their data, use --in-place';

@@ -18,10 +18,12 @@ const usedClaims = (workload: KubernetesObject, claims: readonly string[]) =>
 function mounts(workload: KubernetesObject, claim: string): boolean {
   const template = isSet(workload) ? memberClaimParts(claim, workload)?.template : undefined;
   return podSpecsOf(workload).some((spec) => {
-    const volumes = spec.volumes?.filter((one) => one.persistentVolumeClaim?.claimName === claim);
+    const volumes = spec.volumes?.filter(
+      (volume) => volume.persistentVolumeClaim?.claimName === claim,
+    );
     return containersOf(spec)
       .flatMap(({ volumeMounts = [], volumeDevices = [] }) => [...volumeMounts, ...volumeDevices])
-      .some(({ name }) => name === template || volumes?.some((one) => one.name === name));
+      .some(({ name }) => name === template || volumes?.some((volume) => volume.name === name));
   });
 }
 
@@ -45,8 +47,8 @@ export function unmountedClaimsProblem(
 }
 
 /** The same for a StatefulSet and the OrdinalSet that it has become. */
-export const workloadKeyOf = (one: KubernetesObject) =>
-  `${isSet(one) ? 'set' : one.kind}/${nameOf(one)}`;
+export const workloadKeyOf = (object: KubernetesObject) =>
+  `${isSet(object) ? 'set' : object.kind}/${nameOf(object)}`;
 
 /** Throws OrdinalError `ORD_RESTORE`, whose message begins with `outcome`. */
 export async function refuseUnmountedClaims(
@@ -56,14 +58,14 @@ export async function refuseUnmountedClaims(
 ): Promise<void> {
   const workloads = wanted
     .map(({ object }) => object)
-    .filter((one) => isSet(one) || groupKindOf(one) === 'apps/Deployment');
+    .filter((object) => isSet(object) || groupKindOf(object) === 'apps/Deployment');
   for (const claims of byNamespace(
     wanted.flatMap(({ object, volume }) => (volume ? object : [])),
   )) {
     const namespace = namespaceOf(claims[0]!);
-    const near = workloads.filter((one) => namespaceOf(one) === namespace);
+    const near = workloads.filter((object) => namespaceOf(object) === namespace);
     for (const live of near.length > 0 ? await listWorkloads(client, namespace) : []) {
-      const stored = near.find((one) => workloadKeyOf(one) === workloadKeyOf(live));
+      const stored = near.find((object) => workloadKeyOf(object) === workloadKeyOf(live));
       const problem =
         stored && unmountedClaimsProblem({ live, stored, isCopy }, claims.map(nameOf));
       if (!problem) continue;

@@ -46,11 +46,11 @@ export const serversUsing = (claims: readonly string[], objects: readonly Kubern
  */
 export function partsOfCopy(stored: readonly KubernetesObject[], copy: PresentCopy) {
   const names = stored.filter(isClaim).map(nameOf);
-  const exists = (claim: string) => copy.claims.some((one) => nameOf(one) === claim);
+  const exists = (claim: string) => copy.claims.some((other) => nameOf(other) === claim);
   const isAbandoned = (claim: string) =>
     exists(claim) && serversUsing([claim], copy.workloads).length === 0;
   const liveOf = (object: KubernetesObject) =>
-    copy.workloads.find((one) => workloadKeyOf(one) === workloadKeyOf(object));
+    copy.workloads.find((other) => workloadKeyOf(other) === workloadKeyOf(object));
   const users = claimWorkloads(names, { live: [], stored, pods: [] });
   const missing = serversUsing(names, stored)
     .filter(({ object, claims }) => !liveOf(object) && claims.some(isAbandoned))
@@ -64,9 +64,9 @@ export function partsOfCopy(stored: readonly KubernetesObject[], copy: PresentCo
     });
   const absent = users
     .map(({ object }) => object)
-    .filter((one) => one.kind !== 'Pod' && !liveOf(one) && !missing.includes(one));
+    .filter((object) => object.kind !== 'Pod' && !liveOf(object) && !missing.includes(object));
   const unused = stored.filter(
-    (one) => isClaim(one) && !exists(nameOf(one)) && !isNeeded(nameOf(one)),
+    (object) => isClaim(object) && !exists(nameOf(object)) && !isNeeded(nameOf(object)),
   );
   return { missing, leftOut: [...absent, ...unused] };
 }
@@ -87,14 +87,16 @@ export function withSetName(backup: ReadBackup, subject: SetName, name: string):
   const stored = subjectObjects(backup.objects, subject);
   const objects = renameSet(stored, { set: stored.find(isSet)!, name });
   const claims = new Map(
-    stored.flatMap((one, index) => (isClaim(one) ? [[keyOf(one), objects[index]!] as const] : [])),
+    stored.flatMap((object, index) =>
+      isClaim(object) ? [[keyOf(object), objects[index]!] as const] : [],
+    ),
   );
   const claimsWithoutData = (backup.info.claimsWithoutData ?? [])
     .flatMap((key) => claims.get(key) ?? [])
     .map(keyOf);
-  const volumes = backup.volumes.flatMap((one) => {
-    const claim = claims.get(`${one.namespace}/${one.claim}`);
-    return claim ? { ...one, claim: nameOf(claim) } : [];
+  const volumes = backup.volumes.flatMap((files) => {
+    const claim = claims.get(`${files.namespace}/${files.claim}`);
+    return claim ? { ...files, claim: nameOf(claim) } : [];
   });
   return { ...backup, info: { ...backup.info, claimsWithoutData }, objects, volumes };
 }
@@ -107,21 +109,23 @@ export function backupForCopy(
   const prefix = `${subject.namespace}/`;
   const moved = (key: string) =>
     key.startsWith(prefix) ? [`${namespace}/${key.slice(prefix.length)}`] : [];
-  const near = backup.objects.filter((one) => namespaceOf(one) === subject.namespace);
+  const near = backup.objects.filter((object) => namespaceOf(object) === subject.namespace);
   const forCopy: ReadBackup = {
     ...backup,
     info: {
       ...backup.info,
       ...(backup.info.set && { set: moved(backup.info.set)[0] ?? backup.info.set }),
       claimsWithoutData: claimsWithoutData.flatMap(moved),
-      volumes: volumes.flatMap((one) => moved(one.claim).map((claim) => ({ ...one, claim }))),
+      volumes: volumes.flatMap((record) =>
+        moved(record.claim).map((claim) => ({ ...record, claim })),
+      ),
     },
-    objects: inNamespace(near, namespace).map((one) =>
-      isClaim(one) ? withClassOfCopy(one, workloads) : one,
+    objects: inNamespace(near, namespace).map((object) =>
+      isClaim(object) ? withClassOfCopy(object, workloads) : object,
     ),
     volumes: backup.volumes
-      .filter((one) => one.namespace === subject.namespace)
-      .map((one) => ({ ...one, namespace })),
+      .filter((files) => files.namespace === subject.namespace)
+      .map((files) => ({ ...files, namespace })),
   };
   return workloads.filter(isSet).reduce(withDataOfLeader, forCopy);
 }
@@ -132,7 +136,7 @@ export function backupForCopy(
  */
 function withDataOfLeader(backup: ReadBackup, set: AnySet): ReadBackup {
   const record = backup.objects.find(
-    (one) => synchronousMembersIn(one).length > 0 && isCoordinationRecord(one, [set]),
+    (object) => synchronousMembersIn(object).length > 0 && isCoordinationRecord(object, [set]),
   );
   const current = (record ? synchronousMembersIn(record) : []).map((pod) =>
     Number(ordinalInName(pod, nameOf(set))),
@@ -141,19 +145,21 @@ function withDataOfLeader(backup: ReadBackup, set: AnySet): ReadBackup {
   const [leader] = current;
   const [first] = running;
   if (!record || leader === undefined || first === undefined) return backup;
-  if (current.some((one) => running.includes(one))) return backup;
+  if (current.some((ordinal) => running.includes(ordinal))) return backup;
   const from = claimNames(set, leader);
   const to = claimNames(set, first);
-  const given = backup.volumes.flatMap((one) => {
-    const claim = to[from.indexOf(one.claim)];
-    return claim ? { ...one, claim } : [];
+  const given = backup.volumes.flatMap((files) => {
+    const claim = to[from.indexOf(files.claim)];
+    return claim ? { ...files, claim } : [];
   });
   const annotations = { leader: podNameOf(set, first) };
   const changed = { ...record, metadata: { ...record.metadata, annotations } };
   return {
     ...backup,
-    objects: backup.objects.map((one) => (one === record ? changed : one)),
-    volumes: backup.volumes.map((one) => given.find(({ claim }) => claim === one.claim) ?? one),
+    objects: backup.objects.map((object) => (object === record ? changed : object)),
+    volumes: backup.volumes.map(
+      (files) => given.find(({ claim }) => claim === files.claim) ?? files,
+    ),
   };
 }
 
@@ -161,7 +167,9 @@ function withDataOfLeader(backup: ReadBackup, set: AnySet): ReadBackup {
 function withClassOfCopy(claim: PersistentVolumeClaim, workloads: readonly KubernetesObject[]) {
   for (const set of workloads.filter(isSet)) {
     const name = memberClaimParts(nameOf(claim), set)?.template;
-    const template = set.spec?.volumeClaimTemplates?.find((one) => nameOf(one) === name);
+    const template = set.spec?.volumeClaimTemplates?.find(
+      (claimTemplate) => nameOf(claimTemplate) === name,
+    );
     const { storageClassName, volumeAttributesClassName, selector } = template?.spec ?? {};
     if (template)
       return {

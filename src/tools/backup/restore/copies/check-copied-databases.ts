@@ -114,7 +114,7 @@ async function checkMongodb(
     const isOutdated = (set.status?.updatedReplicas ?? 0) < runningOrdinalsOf(set).length;
     const hasEarlier = set.status?.currentRevision !== set.status?.updateRevision && isOutdated;
     const specs = [memberOf(set, 0).template.spec, ...pods.map((pod) => pod.spec)];
-    return (!hasEarlier && specs.every((one) => blocksHosts(one, hosts))) || undefined;
+    return (!hasEarlier && specs.every((podSpec) => blocksHosts(podSpec, hosts))) || undefined;
   };
   if (await isRolledOut()) return;
   const what = `all members of ${titleOf(live)} have been updated`;
@@ -134,7 +134,7 @@ async function checkPatroni(client: Client, { live, again }: CopiedSet): Promise
   if ((await coordinationRecords(client, [live])).some(isConfigurationRecord)) return;
   const labels = Object.entries(live.spec?.selector.matchLabels ?? {});
   const namespace = namespaceOf(live);
-  const labelSelector = labels.map((one) => one.join('=')).join();
+  const labelSelector = labels.map((label) => label.join('=')).join();
   const selected = ['-n', namespace, '-l', labelSelector];
   // Without its own configuration, the copy would take the original's from the data. That can make
   // writes wait for replicas that the copy lacks, or send its WAL to the original's archive.

@@ -41,7 +41,7 @@ export async function markClaimsOfStartedCopy(
   for (const same of byNamespace(claims as PersistentVolumeClaim[])) {
     const namespace = namespaceOf(same[0]!);
     const workloads = await listWorkloads(client, namespace);
-    const used = serversUsing(same.map(nameOf), workloads).flatMap((one) => one.claims);
+    const used = serversUsing(same.map(nameOf), workloads).flatMap((workload) => workload.claims);
     for (const claim of (await viewNamespace(client, namespace)).claims) {
       if (used.includes(nameOf(claim)) && restoredFromOf(claim) && !wasStarted(claim))
         await patchClaim(client, claim, { annotations: { [STARTED_UID]: uidOf(claim) } });
@@ -113,7 +113,7 @@ export async function findEarlierCopy(
   const present = (await viewNamespace(client, namespace)).claims.filter(
     (claim) =>
       names.includes(nameOf(claim)) ||
-      objects.some((one) => isSet(one) && isMemberClaim(claim, one)),
+      objects.some((object) => isSet(object) && isMemberClaim(claim, object)),
   );
   const abandoned = present
     .filter((claim) => wasStarted(claim) && names.includes(nameOf(claim)))
@@ -163,7 +163,7 @@ function deletionAdvice(
     return `${kind.toLowerCase()}.${apiGroupOf({ ...object, apiVersion })}/${name}`;
   });
   const commands = [
-    ...[...new Set(owners)].map((one) => ['delete', one, ...namespace, '--cascade=foreground']),
+    ...[...new Set(owners)].map((owner) => ['delete', owner, ...namespace, '--cascade=foreground']),
     ['delete', 'pvc', ...claims.map(nameOf), ...namespace, '--ignore-not-found'],
   ];
   return `for a fresh copy, delete this one with its data, and restore again: ${quoted(...commands.map((args) => commandOf('kubectl', ...args)))}`;

@@ -29,7 +29,7 @@ export const isBlockingAlias = (value: unknown) => isJsonObject(value) && value[
 export function hostsOfMongodb(name: string, objects: readonly KubernetesObject[]): string[] {
   const isOwn = (set: AnySet) => owningDatabaseOf(set)?.kind === 'MongoDB' && nameOf(set) === name;
   const owner = objects.find(
-    (one): one is MongoDB => one.kind === 'MongoDB' && nameOf(one) === name,
+    (object): object is MongoDB => object.kind === 'MongoDB' && nameOf(object) === name,
   );
   const domain = owner?.spec?.clusterDomain ?? 'cluster.local';
   return objects
@@ -54,7 +54,7 @@ export function blocksHosts(spec: Partial<PodSpec> | undefined, hosts: readonly 
 export function blockingPatch({ spec }: MongoDB, hostnames: readonly string[]) {
   const present: unknown = spec?.template?.spec?.hostAliases;
   const others = (Array.isArray(present) ? (present as HostAlias[]) : []).filter(
-    (one) => !isBlockingAlias(one),
+    (alias) => !isBlockingAlias(alias),
   );
   const hostAliases = [...others, { ip: NOWHERE, hostnames }];
   return { spec: { template: { spec: { hostAliases } } } };

@@ -65,17 +65,20 @@ export async function openRefresh(
     workloads,
     claims,
   });
-  const used = { ...named, objects: named.objects.filter((one) => !leftOut.includes(one)) };
+  const used = { ...named, objects: named.objects.filter((object) => !leftOut.includes(object)) };
   if (stored.some(isClaim) && !subjectObjects(used.objects, copied).some(isClaim))
     throw noCopyError(restore);
   // Under another name there is only one set, so no workload is left out.
   const original = isRenamed ? backup : used;
   if (leftOut.length > 0) {
-    const names = abbreviatedList(leftOut.map((one) => `${one.kind} ${nameOf(one)}`));
+    const names = abbreviatedList(leftOut.map((object) => `${object.kind} ${nameOf(object)}`));
     warn(`left out, because the copy does not have them: ${names}`);
   }
   const begun = await listBlockingRestores(client, namespace);
-  const hasBegun = begun.some((one) => one.backup === backup.name && one.data === 'replaced');
+  const hasBegun = begun.some(
+    (unfinishedRestore) =>
+      unfinishedRestore.backup === backup.name && unfinishedRestore.data === 'replaced',
+  );
   const lacksWorkload = missing.length > 0;
   const refresh: Refresh = {
     original,

@@ -48,7 +48,7 @@ export async function coordinationRecords(client: Client, sets: readonly AnySet[
   if (sets.length === 0) return [];
   const namespace = namespaceOf(sets[0]!);
   const { items } = await listAll(client.resource(configMaps), { namespace });
-  return items.filter((one) => isCoordinationRecord(one, sets));
+  return items.filter((configMap) => isCoordinationRecord(configMap, sets));
 }
 
 /**
@@ -64,7 +64,7 @@ export async function resetCoordinationRecords(
     const name = namespacedName(record);
     await client.resource(configMaps).delete(name).catch(ignoring(isNotFound));
   }
-  await objectCreator(client).make(stored.filter((one) => isCoordinationRecord(one, sets)));
+  await objectCreator(client).make(stored.filter((object) => isCoordinationRecord(object, sets)));
   return old.map(nameOf);
 }
 
@@ -85,7 +85,9 @@ export async function resetRecordsOfCopy(
       await api.patch(name, { type: 'merge', body: WITHOUT_DATABASE });
     else await api.delete(name).catch(ignoring(isNotFound));
   }
-  const records = stored.filter((one) => isCoordinationRecord(one, sets));
-  await objectCreator(client).make(records.filter((one) => synchronousMembersIn(one).length > 0));
+  const records = stored.filter((object) => isCoordinationRecord(object, sets));
+  await objectCreator(client).make(
+    records.filter((object) => synchronousMembersIn(object).length > 0),
+  );
   return old.map(nameOf);
 }

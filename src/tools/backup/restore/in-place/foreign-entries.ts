@@ -46,7 +46,7 @@ export function mountsOtherPart(
   const own = subPathsOf(claim, workloads);
   const others = subPathsOf(claim, [pod]);
   const isOwn = (path: readonly string[]) =>
-    own.some((one) => one.every((segment, index) => segment === path[index]));
+    own.some((ownPath) => ownPath.every((segment, index) => segment === path[index]));
   return own.length > 0 && (others.length === 0 || !others.every(isOwn));
 }
 
@@ -73,15 +73,15 @@ interface Mounted {
 /** Throws OrdinalError `ORD_RESTORE_IN_PLACE`. */
 export async function refuseForeignEntries(shell: Shell, { claim, path, workloads }: Mounted) {
   // A member's own PVC may have directories that it no longer mounts, as after an upgrade.
-  if (workloads.some((one) => isSet(one) && memberClaimParts(nameOf(claim), one))) return;
+  if (workloads.some((object) => isSet(object) && memberClaimParts(nameOf(claim), object))) return;
   const subPaths = subPathsOf(nameOf(claim), workloads);
   if (subPaths.length === 0) return;
   const found = (await outputOf(shell, foreignEntriesScript(path, subPaths))).match(
     /(?<=^\.\/).+/gm,
   );
   if (!found) return;
-  const mounted = abbreviatedList([...new Set(subPaths.map((one) => one.join('/')))]);
-  const entries = abbreviatedList(found.toSorted().map((one) => JSON.stringify(one)));
+  const mounted = abbreviatedList([...new Set(subPaths.map((subPath) => subPath.join('/')))]);
+  const entries = abbreviatedList(found.toSorted().map((entry) => JSON.stringify(entry)));
   const message = `the application mounts only the subPath ${mounted} of PVC ${keyOf(claim)}, but the restore would also replace ${entries}, which may belong to another application`;
   throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, {
     action: sharedVolumeAdvice(nameOf(claim)),

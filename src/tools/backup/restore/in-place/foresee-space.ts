@@ -25,7 +25,7 @@ export function oversizeWarningOf(
   claim: PersistentVolumeClaim,
   key = keyOf(claim),
 ): string | undefined {
-  const { measure } = backup.info.volumes?.find((one) => one.claim === key) ?? {};
+  const { measure } = backup.info.volumes?.find((record) => record.claim === key) ?? {};
   const bytes = measure?.fileBytes ?? measure?.storedBytes ?? 0;
   if (bytes <= sizeOf(claim)) return undefined;
   return `PVC ${nameOf(claim)} may be too small: it has ${formatBytes(sizeOf(claim))}, and the files in the backup have ${formatBytes(bytes)}`;

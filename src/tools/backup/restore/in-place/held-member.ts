@@ -116,7 +116,9 @@ export async function releaseMember(client: Client, name: ObjectName, job: strin
       await api.delete(name, { preconditions: { uid: uidOf(pod) } });
       return undefined;
     }
-    const finalizers = (pod.metadata.finalizers ?? []).filter((one) => one !== RESTORE_FINALIZER);
+    const finalizers = (pod.metadata.finalizers ?? []).filter(
+      (finalizer) => finalizer !== RESTORE_FINALIZER,
+    );
     const marks = [
       RESTORED_BY_ANNOTATION,
       RESTORING_ANNOTATION,

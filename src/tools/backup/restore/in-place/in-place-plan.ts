@@ -94,7 +94,7 @@ export async function planInPlace(
   const { workloads, missing } = isOfClaim
     ? { workloads: await usersOfClaims(client, { namespace, claims }), missing: [] }
     : await presentWorkloads(cluster, { stored, claims, refuse, isCopy });
-  if (isOfClaim) for (const one of workloads) refuseMembersElsewhere(one, refuse);
+  if (isOfClaim) for (const object of workloads) refuseMembersElsewhere(object, refuse);
   const isWanted = (claim: string) => claims.includes(claim);
   const members = await restoredMembers(client, backup, { namespace, workloads, isWanted });
   if (members.length === 0) {
@@ -108,11 +108,11 @@ export async function planInPlace(
     throw refuse('neither its workloads nor its PVCs exist', 'omit --in-place');
   }
   const operated = await operatedSets(client, stored);
-  for (const one of operated) await checkDatabase(client, one, work);
-  const added = operated.flatMap((one) => surplusMembers(one, { view, members }));
+  for (const set of operated) await checkDatabase(client, set, work);
+  const added = operated.flatMap((set) => surplusMembers(set, { view, members }));
   const plan = { workloads, missing, members: [...members, ...added], operated };
   if (!isOfClaim) refuseNewerData({ ...plan, view, refuse, subject }, backup, work);
-  else if (workloads.some((one) => isSet(one) && (one.spec?.replicas ?? 1) > 1))
+  else if (workloads.some((object) => isSet(object) && (object.spec?.replicas ?? 1) > 1))
     work.warn(`only PVC ${subject.name} is restored; members that replicate undo this or diverge`);
   refuseOtherPods({ ...plan, view, refuse, subject }, stored);
   await refuseUnsafeStops(client, { members, backup }, work);
@@ -122,7 +122,9 @@ export async function planInPlace(
     );
   // Objects of an operator that keeps data records need no warning, because it makes the restored
   // data accept the present Secrets.
-  const unmanaged = stored.filter((one) => !operated.some(({ objects }) => objects.includes(one)));
+  const unmanaged = stored.filter(
+    (object) => !operated.some(({ objects }) => objects.includes(object)),
+  );
   await warnOfSecrets(cluster, { stored: unmanaged, decision }, work);
   return plan;
 }
@@ -140,10 +142,12 @@ async function presentWorkloads(
   const workloads: KubernetesObject[] = [];
   const missing: KubernetesObject[] = [];
   const users = claimWorkloads(claims, { live: [], stored, pods: [] });
-  for (const { object, claims: own } of users.filter((one) => one.object.kind !== 'Pod')) {
+  for (const { object, claims: own } of users.filter(
+    (workload) => workload.object.kind !== 'Pod',
+  )) {
     const present = isSet(object)
       ? await liveSet(client, object)
-      : live.find((one) => one.kind === object.kind && nameOf(one) === nameOf(object));
+      : live.find((other) => other.kind === object.kind && nameOf(other) === nameOf(object));
     if (present) refuseMembersElsewhere(present, refuse);
     const unmounted =
       present && unmountedClaimsProblem({ live: present, stored: object, isCopy }, own);
@@ -272,7 +276,7 @@ function refuseOtherPods(plan: PlanCheckContext, stored: readonly KubernetesObje
   const isOwn = (pod: Pod) =>
     subject.kind === 'Namespace' ||
     isOfOperator(pod) ||
-    own.some((one) => !!controllerOf(pod) && isPodOf(one, pod));
+    own.some((workload) => !!controllerOf(pod) && isPodOf(workload, pod));
   // Stopping such a pod would not help, because its files are refused next.
   for (const claim of subject.kind === CLAIM_SUBJECT ? [] : claims) {
     const sharer = activePodsUsing([claim], view.pods).find(
@@ -300,7 +304,9 @@ async function warnOfSecrets(
 ) {
   const changed = new Set<string>();
   const absent = new Set<string>();
-  for (const secret of stored.filter((one): one is Secret => groupKindOf(one) === '/Secret')) {
+  for (const secret of stored.filter(
+    (object): object is Secret => groupKindOf(object) === '/Secret',
+  )) {
     const name = namespacedName(secret);
     if (isHelmRecord(secret)) continue;
     const live = await client

@@ -112,7 +112,7 @@ export async function awaitPodsOfDeletedNodes(
     work.warn(`waiting until ${what}`);
     const look = async () =>
       !activePodsUsing(claims, await listPods(client, namespace)).some(
-        (one) => uidOf(one) === uidOf(pod),
+        (other) => uidOf(other) === uidOf(pod),
       ) || undefined;
     await pollUntilDefined(look, { what, timeoutMs: timeoutOf(work), signal: work.signal });
   }

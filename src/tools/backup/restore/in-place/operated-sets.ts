@@ -56,7 +56,7 @@ export async function operatedSets(client: Client, objects: readonly KubernetesO
     const live = await liveSet(client, stored);
     const records = dataRecordsOf(live ?? stored);
     if (!records) continue;
-    const owner = objects.find((one) => isControlledBy(stored, one));
+    const owner = objects.find((object) => isControlledBy(stored, object));
     if (owner) found.push({ stored, live, records, objects: operatedObjects(objects, owner) });
     else if (live && (await isOnlySetOfOwner(client, live)))
       found.push({ stored, live, records, objects });
@@ -70,7 +70,7 @@ async function isOnlySetOfOwner(client: Client, set: AnySet): Promise<boolean> {
   const owner = controllerOf(set);
   const api = client.resource<AnySet>(resourceOf(set));
   const { items } = await listAll(api, { namespace: namespaceOf(set) });
-  return !!owner && items.filter((one) => controllerOf(one)?.uid === owner.uid).length === 1;
+  return !!owner && items.filter((item) => controllerOf(item)?.uid === owner.uid).length === 1;
 }
 
 /** True if the set has data records, and this ordinal is the only member of its owner. */
@@ -139,7 +139,7 @@ export async function restoreClaimRecords(
  */
 export async function restoreDataRecords(client: Client, operated: OperatedSet): Promise<void> {
   const { stored, live, records, objects } = operated;
-  const claims = objects.filter(isClaim).filter((one) => isMemberClaim(one, stored));
+  const claims = objects.filter(isClaim).filter((claim) => isMemberClaim(claim, stored));
   await restoreClaimRecords(client, live ?? stored, claims);
   for (const [target, fallbacks] of Object.entries(records.objects)) {
     await restoreObjectData(client, operated, [target, ...fallbacks]);
@@ -160,9 +160,9 @@ async function restoreObjectData(
   sources: readonly string[],
 ) {
   const [kind, name = ''] = sources[0]?.split('/') ?? [];
-  const resource = [configMaps, secrets].find((one) => one.kind === kind);
+  const resource = [configMaps, secrets].find((definition) => definition.kind === kind);
   const [source] = sources.flatMap((title) =>
-    objects.filter((one) => one.kind === kind && `${kind}/${nameOf(one)}` === title),
+    objects.filter((object) => object.kind === kind && `${kind}/${nameOf(object)}` === title),
   );
   if (!resource || !source) return;
   const api = client.resource<ConfigMap | Secret>(resource);

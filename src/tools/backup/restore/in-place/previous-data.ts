@@ -92,7 +92,7 @@ export async function previousData(
       return saved;
     },
     async find() {
-      const unfinished = members.filter((one) => one.unfinished);
+      const unfinished = members.filter((member) => member.unfinished);
       const source =
         saved ??
         replacedDataOf(

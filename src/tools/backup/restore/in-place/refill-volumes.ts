@@ -72,7 +72,7 @@ export class VolumeRefill {
     const { surplus = [] } = this.#options.target;
     return [
       ...this.claims,
-      ...surplus.filter((one) => one.spec?.volumeName && !isTerminating(one)),
+      ...surplus.filter((claim) => claim.spec?.volumeName && !isTerminating(claim)),
     ];
   }
 

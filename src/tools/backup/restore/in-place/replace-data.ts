@@ -104,7 +104,9 @@ export async function replaceData(
   work: OperationContext,
 ) {
   const { backup, decision, suspend, kept, isClaimNamed } = wanted;
-  const members = wanted.members.map((one) => (wanted.ignorePlacement ? placedAnywhere(one) : one));
+  const members = wanted.members.map((member) =>
+    wanted.ignorePlacement ? placedAnywhere(member) : member,
+  );
   const { client } = cluster;
   for (const { member } of members) await assertNodeResponds(client, member.pod, work);
   const request = helperFor(members[0]!, backup);
@@ -163,10 +165,10 @@ export async function replaceData(
 }
 
 /** The helper of a member that keeps a volume has to run where that volume is. */
-const placedAnywhere = (one: RestoredMember): RestoredMember =>
-  !one.surplus && one.volumes.every(({ loss }) => loss)
-    ? { ...one, member: withoutPlacement(one.member) }
-    : one;
+const placedAnywhere = (member: RestoredMember): RestoredMember =>
+  !member.surplus && member.volumes.every(({ loss }) => loss)
+    ? { ...member, member: withoutPlacement(member.member) }
+    : member;
 
 async function carryOut(
   cluster: OpenCluster,
@@ -271,14 +273,14 @@ async function storePrevious(
   if (!previous) return undefined;
   const runs = (pod?: Pod) =>
     pod?.status?.phase === 'Running' && !isTerminating(pod) && !isTemporaryObject(pod);
-  const isUnsaved = (one: RestoredMember) =>
-    one.surplus
-      ? runs(one.member.pod) ||
-        one.surplus.some(
+  const isUnsaved = (member: RestoredMember) =>
+    member.surplus
+      ? runs(member.member.pod) ||
+        member.surplus.some(
           (claim) =>
             claims.includes(claim) && !(REPLACED_DATA in (claim.metadata.annotations ?? {})),
         )
-      : hasUnsavedData(one, runs(one.member.pod));
+      : hasUnsavedData(member, runs(member.member.pod));
   if (!members.some(isUnsaved)) return { is: 'own-copy', of: 'an interrupted restore' };
   const at = await previous.save?.(refills);
   for (const claim of claims)
@@ -292,7 +294,7 @@ async function deleteSurplus(client: Client, { members }: Run, reason: LossReaso
 }
 
 async function wasUnpacking(client: Client, namespace: string, claims: readonly string[]) {
-  const pods = (await listBlockingRestores(client, namespace)).flatMap((one) => one.pods);
+  const pods = (await listBlockingRestores(client, namespace)).flatMap((restore) => restore.pods);
   return pods.some(
     (pod) =>
       mayHaveUnpackedFiles(pod) && claimsOfBlocker(pod).some((claim) => claims.includes(claim)),

@@ -118,7 +118,7 @@ async function createMissing(
 /** A PVC is restored with one member, but other workloads may mount it too. */
 function userNames({ member, set, volumes, workloads }: RestoredMember): string[] {
   const claims = volumes.map(({ stored }) => nameOf(stored));
-  const live = workloads.filter((one) => one !== set);
+  const live = workloads.filter((object) => object !== set);
   const users = claimWorkloads(claims, { live, stored: [], pods: [] });
   return [member.name, ...users.map(({ object }) => `${object.kind} ${nameOf(object)}`)];
 }
@@ -153,7 +153,7 @@ async function planAndReplace(
   let before: LiveObjectMap | undefined;
   const beforeStart = async () => {
     before = await readOperatorManagedObjects(client, objects);
-    for (const one of operated) await restoreDataRecords(client, one);
+    for (const set of operated) await restoreDataRecords(client, set);
     const reset = isForCopy(decision) ? resetRecordsOfCopy : resetCoordinationRecords;
     const names = await reset(client, { sets, stored: backup.objects });
     if (names.length > 0)

@@ -35,7 +35,7 @@ export async function planMember(
   const name = `${named.name}-${ordinal}`;
   const kept = backup.objects
     .filter(isSet)
-    .find((one) => keyOf(one) === `${named.namespace}/${named.name}`);
+    .find((object) => keyOf(object) === `${named.namespace}/${named.name}`);
   const set = kept && ((await liveSet(cluster.client, kept)) ?? kept);
   const isWanted = (claim: string) =>
     !!set && memberClaimParts(claim, set)?.ordinal === `${ordinal}`;
@@ -132,7 +132,10 @@ export async function missingMembers(
     const lacking = membersWithMissingClaims(all, backup.name);
     if (lacking.length === 0) continue;
     members.push(
-      ...lacking.map((one) => ({ ...one, volumes: one.volumes.filter(({ loss }) => loss) })),
+      ...lacking.map((member) => ({
+        ...member,
+        volumes: member.volumes.filter(({ loss }) => loss),
+      })),
     );
     kept.push(
       ...all.flatMap(({ volumes }) => volumes.flatMap(({ live, loss }) => (!loss && live) || [])),

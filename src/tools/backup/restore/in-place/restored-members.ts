@@ -81,7 +81,7 @@ export async function restoredMembers(
   { namespace, workloads, isWanted }: RestoredApplication,
 ): Promise<RestoredMember[]> {
   const filesOf = (claim: KubernetesObject) =>
-    backup.volumes.find((one) => `${one.namespace}/${one.claim}` === keyOf(claim));
+    backup.volumes.find((files) => `${files.namespace}/${files.claim}` === keyOf(claim));
   const stored = backup.objects
     .filter(isClaim)
     .filter(
@@ -95,7 +95,7 @@ export async function restoredMembers(
     objects: workloads,
     pods,
   })) {
-    const pod = set && pods.find((one) => nameOf(one) === member.name);
+    const pod = set && pods.find((candidate) => nameOf(candidate) === member.name);
     if (set) refuseForeignPod(set, pod);
     const volumes: RestoredVolume[] = [];
     for (const claim of claims) {

@@ -18,7 +18,9 @@ export function setOfMember(backup: ReadBackup, named: SetName, ordinal: number)
   const claims = objects.filter(isClaim).map(nameOf);
   const sets = objects
     .filter(isSet)
-    .filter((set) => claims.some((one) => memberClaimParts(one, set)?.ordinal === `${ordinal}`));
+    .filter((set) =>
+      claims.some((claim) => memberClaimParts(claim, set)?.ordinal === `${ordinal}`),
+    );
   const [only] = sets;
   if (only && sets.length === 1) {
     return { kind: only.kind, namespace: named.namespace, name: nameOf(only) };

@@ -22,7 +22,7 @@ export function undoesFailedUpgrade(facts: StopFacts, backup: ReadBackup): boole
  */
 function awaitsEarlierData(set: AnySet, all: readonly Pod[], { objects, info }: ReadBackup) {
   const stored = objects.find(
-    (one): one is AnySet => one.kind === set.kind && keyOf(one) === keyOf(set),
+    (object): object is AnySet => object.kind === set.kind && keyOf(object) === keyOf(set),
   );
   if (!stored || !jsonEqual(stored.spec?.template, set.spec?.template)) return false;
   if (setVersionsToRestore(stored, objects).earlier || notesOtherRevisions(info, stored))

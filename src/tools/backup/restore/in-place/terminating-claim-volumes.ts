@@ -45,7 +45,7 @@ export class TerminatingClaimVolumes {
     const view = await viewNamespace(this.#client, namespaceOf(this.#volumes[0]!.stored));
     const restored = this.#volumes.map(({ stored }) => nameOf(stored));
     const names = [...restored, ...activePodsUsing(restored, view.pods).flatMap(claimNames)];
-    for (const claim of view.claims.filter((one) => names.includes(nameOf(one)))) {
+    for (const claim of view.claims.filter((pvc) => names.includes(nameOf(pvc)))) {
       const planned = this.#volumes.find(({ live }) => live && uidOf(live) === uidOf(claim));
       if (this.#kept.has(uidOf(claim)) || planned?.loss === 'empty') continue;
       // A lost or vanishing volume is retained if possible, because its node may come back with the

@@ -93,16 +93,19 @@ export async function planIsolation(client: Client, copy: IsolatedCopy) {
     throw cannotIsolate(reason, 'name an unused namespace with --new-namespace');
   }
   const allowing = items.filter(
-    (one) => !own.includes(one) && (one.spec?.egress?.length || one.spec?.ingress?.length),
+    (policy) =>
+      !own.includes(policy) && (policy.spec?.egress?.length || policy.spec?.ingress?.length),
   );
-  const onHost = objectsOf(wanted).filter((one) => podSpecsOf(one).some((it) => it.hostNetwork));
+  const onHost = objectsOf(wanted).filter((object) =>
+    podSpecsOf(object).some((it) => it.hostNetwork),
+  );
   const leaks = [
-    ...allowing.map((one) => `the existing ${titleOf(one)} allows more connections`),
-    ...onHost.map((one) => `the pods of ${titleOf(one)} use the host's network`),
-    ...objectsOf(wanted).flatMap((one) =>
-      podSpecsOf(one)
+    ...allowing.map((policy) => `the existing ${titleOf(policy)} allows more connections`),
+    ...onHost.map((object) => `the pods of ${titleOf(object)} use the host's network`),
+    ...objectsOf(wanted).flatMap((object) =>
+      podSpecsOf(object)
         .flatMap(sharedVolumesOf)
-        .map((volume) => `${titleOf(one)} can write to the original's ${volumeText(volume)}`),
+        .map((volume) => `${titleOf(object)} can write to the original's ${volumeText(volume)}`),
     ),
   ];
   if (leaks.length > 0 && !copy.mayReachOriginal)
@@ -131,7 +134,7 @@ export async function withIsolation<T>(
   const job = await createLease(client, namespace, work);
   try {
     const { backup, fetchers } = labelFetchingHelpers(copy.backup, job.owner);
-    const [podTemplate] = objectsOf(wanted).flatMap((one) => podTemplateOf(one) ?? []);
+    const [podTemplate] = objectsOf(wanted).flatMap((object) => podTemplateOf(object) ?? []);
     const isolation = {
       scratch: { name: namespace, owner: job.owner },
       policy: REHEARSAL_POLICY,
@@ -214,7 +217,9 @@ async function deletePolicies(client: Client, namespace: string): Promise<void> 
 
 async function applyQuota(client: Client, { namespace, wanted }: IsolatedCopy): Promise<boolean> {
   const all = [...objectsOf(wanted), ...(await listWorkloads(client, namespace))];
-  const cronJobs = new Set(all.filter((one) => groupKindOf(one) === 'batch/CronJob').map(nameOf));
+  const cronJobs = new Set(
+    all.filter((object) => groupKindOf(object) === 'batch/CronJob').map(nameOf),
+  );
   const labels = { [ISOLATION_LABEL]: REHEARSAL_POLICY };
   return await applyCopyQuota(client, { namespace, name: REHEARSAL_POLICY, labels }, cronJobs.size);
 }
@@ -246,11 +251,11 @@ function rejoinMeshCommands({ namespace, wanted }: IsolatedCopy): Command[] {
 function cleanUpCommands({ namespace, wanted }: IsolatedCopy): Command[] {
   const objects = objectsOf(wanted);
   const custom = [
-    ...objects.filter((one) => isCustom(one) && !isSet(one)),
+    ...objects.filter((object) => isCustom(object) && !isSet(object)),
     ...objects.filter(({ kind }) => kind === 'OrdinalSet'),
   ];
   const kinds = [
-    ...new Set(custom.map((one) => `${one.kind.toLowerCase()}.${apiGroupOf(one)}`)),
+    ...new Set(custom.map((object) => `${object.kind.toLowerCase()}.${apiGroupOf(object)}`)),
     'cronjobs,jobs,deployments,replicasets,statefulsets,daemonsets',
   ];
   return [

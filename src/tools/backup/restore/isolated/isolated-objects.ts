@@ -36,10 +36,10 @@ export function objectsToRestore(
   backup: ReadBackup,
   choice: RestoreSelection & { readonly isolated?: boolean | undefined; readonly isCopy?: boolean },
 ): ObjectToRestore[] {
-  const all = selectObjects(backup, choice).map((one) => withOriginalBlocked(one, backup));
+  const all = selectObjects(backup, choice).map((object) => withOriginalBlocked(object, backup));
   const { isolated, set, isCopy = false } = choice;
-  return (isolated ? isolatedObjects(all, { backup, set }) : all).map((one) =>
-    withDatabaseCaveat(one, isCopy),
+  return (isolated ? isolatedObjects(all, { backup, set }) : all).map((object) =>
+    withDatabaseCaveat(object, isCopy),
   );
 }
 
@@ -47,7 +47,7 @@ function withOriginalBlocked(wanted: ObjectToRestore, { objects }: ReadBackup): 
   const { object, original = object } = wanted;
   if (groupKindOf(object) !== `${DATABASES_GROUP}/MongoDB` || keyOf(object) === keyOf(original))
     return wanted;
-  const near = objects.filter((one) => namespaceOf(one) === namespaceOf(original));
+  const near = objects.filter((candidate) => namespaceOf(candidate) === namespaceOf(original));
   const patch = blockingPatch(object, hostsOfMongodb(nameOf(original), near));
   return { ...wanted, object: withMergePatches(object, patch as unknown as Json) };
 }
@@ -91,7 +91,9 @@ export function isolatedObjects(
     }
     const reason = reasonToLeaveOut(object, isOperatorObject);
     if (reason) return { ...wanted, skipped: { by: 'isolation', reason } };
-    const part = backup.info.divided?.find((one) => one.set.endsWith(`/${nameOf(object)}`));
+    const part = backup.info.divided?.find((dividedSet) =>
+      dividedSet.set.endsWith(`/${nameOf(object)}`),
+    );
     const harmless = <T extends KubernetesObject>(one: T) =>
       suspended(
         withReadOnlyShares(confineToNamespace(one, { claims, cluster: part?.cluster })),
@@ -151,5 +153,5 @@ function withReadOnlyShares(object: KubernetesObject): KubernetesObject {
 function readOnlyText(object: KubernetesObject): string[] {
   const [spec] = controllerOf(object) ? [] : podSpecsOf(object);
   const volumes = spec ? sharedVolumesOf(spec).map(volumeText) : [];
-  return volumes.map((one) => `it mounts the original's ${one} read-only`);
+  return volumes.map((volume) => `it mounts the original's ${volume} read-only`);
 }

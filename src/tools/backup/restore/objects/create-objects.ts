@@ -249,7 +249,8 @@ export class ObjectCreator {
     const hasController = present.some(({ controller }) => controller);
     const added = this.#ownersOf(object).filter(
       (owner) =>
-        !present.some((one) => one.uid === owner.uid) && !(owner.controller && hasController),
+        !present.some((reference) => reference.uid === owner.uid) &&
+        !(owner.controller && hasController),
     );
     const { managedFields } = object.metadata;
     const changes = {

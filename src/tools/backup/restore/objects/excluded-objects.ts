@@ -26,19 +26,19 @@ export function withoutExcluded(
       const action = 'check the name; --dry-run shows the namespaces and kinds of the backup';
       throw new OrdinalError('ORD_BACKUP_WHAT', `the backup has no ${what} to exclude`, { action });
     }
-    for (const one of found) excluded.add(one);
+    for (const object of found) excluded.add(object);
   };
   const namespaces = [...new Set(objects.map(homeNamespaceOf))];
   const expand = (word: string) => {
     if (!isPattern(word)) return word;
-    const found = namespaces.filter((one) => matchesNamespace(word, one));
+    const found = namespaces.filter((namespace) => matchesNamespace(word, namespace));
     if (found.length === 0) warn(`no namespace of the backup matches ${word}`);
     return found;
   };
   for (const name of new Set(excludeNamespace.flatMap(expand))) {
     exclude(
       `namespace ${name}`,
-      objects.filter((one) => homeNamespaceOf(one) === name),
+      objects.filter((object) => homeNamespaceOf(object) === name),
     );
     for (const one of objects.filter((object) => namespacesBehind(object).includes(name))) {
       warn(`${titleOf(one)} is not created, because it depends on the excluded namespace ${name}`);
@@ -46,14 +46,14 @@ export function withoutExcluded(
     }
   }
   for (const word of excludeKind) {
-    const found = objects.filter((one) => isOfKind(one, word));
+    const found = objects.filter((object) => isOfKind(object, word));
     exclude(`kind ${word}`, found);
     if (groupKindOf(found[0]!) === '/PersistentVolumeClaim')
       warn(
         'PVCs are excluded, so no data is restored, and sets without PVCs start on empty volumes',
       );
   }
-  return objects.filter((one) => !excluded.has(one));
+  return objects.filter((object) => !excluded.has(object));
 }
 
 function isOfKind(object: KubernetesObject, word: string): boolean {
@@ -78,5 +78,7 @@ function namespacesBehind(object: KubernetesObject): (string | undefined)[] {
     spec?: Served;
     webhooks?: { clientConfig?: Served }[];
   };
-  return [spec, ...webhooks.map((one) => one.clientConfig)].map((one) => one?.service?.namespace);
+  return [spec, ...webhooks.map((webhook) => webhook.clientConfig)].map(
+    (webhook) => webhook?.service?.namespace,
+  );
 }

@@ -35,7 +35,7 @@ export function userAdditionsPatch(
   const account = wanted as ServiceAccount;
   const { imagePullSecrets: known = [] } = present;
   const added = (account.imagePullSecrets ?? []).filter(
-    ({ name }) => !known.some((one) => one.name === name),
+    ({ name }) => !known.some((reference) => reference.name === name),
   );
   const { automountServiceAccountToken } = account;
   const isUnset = present.automountServiceAccountToken === undefined;
@@ -44,7 +44,7 @@ export function userAdditionsPatch(
     ...(isUnset && automountServiceAccountToken !== undefined && { automountServiceAccountToken }),
   };
   const metadata = { labels: missing('labels'), annotations: missing('annotations') };
-  const isEmpty = [fields, ...Object.values(metadata)].every((one) => semanticEqual(one, {}));
+  const isEmpty = [fields, ...Object.values(metadata)].every((part) => semanticEqual(part, {}));
   return isEmpty ? undefined : { ...fields, metadata };
 }
 

@@ -37,15 +37,15 @@ export function machineSpecificObjects(
     return (
       owners.length > 0 &&
       owners.every(
-        (one) =>
-          ofMachines.has(one.uid) ||
-          (/^\/(Node|Pod)$/.test(groupKindOf(one)) && !stored.has(one.uid)),
+        (reference) =>
+          ofMachines.has(reference.uid) ||
+          (/^\/(Node|Pod)$/.test(groupKindOf(reference)) && !stored.has(reference.uid)),
       )
     );
   };
   for (;;) {
     const found = objects.filter(isOfMachine);
-    if (found.every((one) => ofMachines.has(uidOf(one)))) return new Set(found);
-    for (const one of found) ofMachines.add(uidOf(one));
+    if (found.every((object) => ofMachines.has(uidOf(object)))) return new Set(found);
+    for (const object of found) ofMachines.add(uidOf(object));
   }
 }

@@ -24,8 +24,8 @@ export async function warnOfMissingRelease(
   const release = subject && releaseOf(subject);
   if (!subject || !release) return;
   const namespace = namespaceOf(subject);
-  const isRecord = (one: KubernetesObject) =>
-    namespaceOf(one) === namespace && isHelmRecordOf(one, release);
+  const isRecord = (object: KubernetesObject) =>
+    namespaceOf(object) === namespace && isHelmRecordOf(object, release);
   if (restored.some(isRecord) || (await isInstalled(client, namespace, release))) return;
   const remedy = backup.objects.some(isRecord)
     ? `to get the rest of it, restore release/${release} from the backup ${backup.name}`

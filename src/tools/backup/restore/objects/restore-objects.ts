@@ -101,7 +101,9 @@ export async function restoreObjects(
   await queue.finish();
   reportSkippedObjects(all, maker, work);
   const { left } = queue;
-  const made = [...new Set([...maker.created, ...filled])].filter((one) => !left.has(one)).length;
+  const made = [...new Set([...maker.created, ...filled])].filter(
+    (object) => !left.has(object),
+  ).length;
   const hasWritten = maker.hasWritten || filled.size > 0;
   if (left.size === 0)
     return { made, kept: wanted.length - made, volumes: filled.size, hasWritten, claims: restored };
@@ -205,7 +207,7 @@ async function createNamespaces(
 }
 
 const storedNamespace = ({ objects }: ReadBackup, name: string) =>
-  objects.find((one) => groupKindOf(one) === '/Namespace' && nameOf(one) === name);
+  objects.find((object) => groupKindOf(object) === '/Namespace' && nameOf(object) === name);
 
 function storedLabelsOf(backup: ReadBackup, name: string) {
   const stored = storedNamespace(backup, name);
@@ -226,9 +228,11 @@ function reportSkippedObjects(
       warn(`${titleOf(object)}: its members in other clusters start when their PVCs are restored`);
     }
   }
-  const ofMachines = all.filter((one) => one.skipped?.by === 'machine').map((one) => one.object);
-  for (const kind of new Set(ofMachines.map((one) => one.kind))) {
-    const keys = abbreviatedList(ofMachines.filter((one) => one.kind === kind).map(keyOf));
+  const ofMachines = all
+    .filter((object) => object.skipped?.by === 'machine')
+    .map((object) => object.object);
+  for (const kind of new Set(ofMachines.map((object) => object.kind))) {
+    const keys = abbreviatedList(ofMachines.filter((object) => object.kind === kind).map(keyOf));
     warn(
       `left out, because they belong to nodes, pods or disks of the original cluster: ${kind} ${keys}`,
     );

@@ -48,7 +48,7 @@ export class RestoreQueue {
   ) {
     this.#client = client;
     this.#maker = maker;
-    this.#wanted = new Map(wanted.map((one) => [one.object, one]));
+    this.#wanted = new Map(wanted.map((object) => [object.object, object]));
     this.#all = [...this.#wanted.keys()];
     this.#work = work;
   }
@@ -119,8 +119,8 @@ export class RestoreQueue {
   }
 
   async #create(object: KubernetesObject): Promise<void> {
-    const missing = [...this.#rejected.keys()].find((one) =>
-      dependsOnMissing(object, one, this.#all),
+    const missing = [...this.#rejected.keys()].find((other) =>
+      dependsOnMissing(object, other, this.#all),
     );
     if (missing) {
       throw new OrdinalError('ORD_RESTORE', `it must not start without ${titleOf(missing)}`);

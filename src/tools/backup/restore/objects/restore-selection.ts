@@ -102,14 +102,14 @@ export function selectObjects(backup: ReadBackup, choice: RestoreSelection): Obj
   }
   const ownerAt = ownerIndex(originals, { set, backup });
   const owner = originals[ownerAt];
-  const versions = originals.map((one): SetVersions =>
-    isSet(one) ? setVersionsToRestore(one, found) : { wanted: one },
+  const versions = originals.map((object): SetVersions =>
+    isSet(object) ? setVersionsToRestore(object, found) : { wanted: object },
   );
   const rename = (objects: KubernetesObject[]) => renamed(objects, ownerAt, choice);
   const objects = rename(versions.map(({ wanted }) => wanted));
-  const depth = Math.max(0, ...versions.flatMap((one) => one.earlier?.length ?? []));
+  const depth = Math.max(0, ...versions.flatMap((version) => version.earlier?.length ?? []));
   const earlier = Array.from({ length: depth }, (_, at) =>
-    rename(versions.map((one) => one.earlier?.[at] ?? one.wanted)),
+    rename(versions.map((version) => version.earlier?.[at] ?? version.wanted)),
   );
   const data = dataOf(backup);
   const ofMachines = machineSpecificObjects(backup.objects);

@@ -101,7 +101,9 @@ export async function awaitOperators(
   { objects, before }: { objects: readonly KubernetesObject[]; before?: LiveObjectMap | undefined },
   work: OperationContext,
 ): Promise<string[]> {
-  const earlier = new Map(operatedAmong(objects).map((one) => [one, before?.get(one) ?? one]));
+  const earlier = new Map(
+    operatedAmong(objects).map((object) => [object, before?.get(object) ?? object]),
+  );
   const kinds = new KindFinder(client);
   const timeoutMs = timeoutOf(work);
   const patientUntilMs = monotonicMs(systemClock) + Math.min(SILENCE_MS_MAX, timeoutMs / 2);
@@ -144,9 +146,9 @@ export async function awaitOperators(
  * control a set or a PVC.
  */
 function operatedAmong(objects: readonly KubernetesObject[]): KubernetesObject[] {
-  return objects.filter((one) =>
-    operatorRecoveryOf(one)
-      ? databaseKindOf(one)?.health
-      : isDatabaseCustomResource(objects, one) && !isFinishedAction(one),
+  return objects.filter((object) =>
+    operatorRecoveryOf(object)
+      ? databaseKindOf(object)?.health
+      : isDatabaseCustomResource(objects, object) && !isFinishedAction(object),
   );
 }

@@ -50,7 +50,7 @@ export async function checkDatabase(
 ): Promise<void> {
   const owner = owningDatabaseOf(live ?? stored);
   if (owner?.kind !== 'MongoDB') return;
-  const claims = objects.filter(isClaim).filter((one) => isMemberClaim(one, stored));
+  const claims = objects.filter(isClaim).filter((claim) => isMemberClaim(claim, stored));
   if (live) refuseFcv(live, claims);
   if ((await readMongodb(client, live ?? stored))?.status?.highestTerm === undefined)
     warn(`MongoDB ${owner.name}: ${UNKNOWN_TERM}`);
@@ -66,14 +66,15 @@ export async function checkMember(
   if (!owner) return;
   const namespace = namespaceOf(set);
   const ring = { metadata: { namespace, name: `${owner.name}-ring` } };
-  const isRing = (one: KubernetesObject) => one.kind === 'ConfigMap' && keyOf(one) === keyOf(ring);
+  const isRing = (object: KubernetesObject) =>
+    object.kind === 'ConfigMap' && keyOf(object) === keyOf(ring);
   const liveRing = await client
     .resource(configMaps)
     .get(namespacedName(ring))
     .catch(ignoring(isNotFoundOrForbidden));
   const { items } = await listAll(client.resource(persistentVolumeClaims), { namespace });
   const others = items.filter(
-    (one) => isMemberClaim(one, set) && !claims.some((claim) => nameOf(claim) === nameOf(one)),
+    (item) => isMemberClaim(item, set) && !claims.some((claim) => nameOf(claim) === nameOf(item)),
   );
   const then = identitiesIn([...claims, ...backup.objects.filter(isRing)]);
   const now = identitiesIn([...others, ...(liveRing ? [liveRing] : [])]);

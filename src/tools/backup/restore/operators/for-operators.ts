@@ -19,9 +19,10 @@ export const withMergePatches = (object: KubernetesObject, ...patches: Json[]) =
 
 export function prepareForOperators(wanted: readonly ObjectToRestore[]): ObjectToRestore[] {
   const actions = actionsAmong(wanted.map(({ object }) => object));
-  return wanted.map((one) => {
-    const skipped = actions.get(uidOf(one.object)) ?? one.skipped ?? leftToOperator(one.object);
-    return skipped ? { ...one, skipped } : { ...one, ...withPrecautions(one.object) };
+  return wanted.map((object) => {
+    const skipped =
+      actions.get(uidOf(object.object)) ?? object.skipped ?? leftToOperator(object.object);
+    return skipped ? { ...object, skipped } : { ...object, ...withPrecautions(object.object) };
   });
 }
 
@@ -32,11 +33,12 @@ export function prepareForOperators(wanted: readonly ObjectToRestore[]): ObjectT
 function actionsAmong(objects: readonly KubernetesObject[]): Map<string, SkipReason> {
   const own: SkipReason = { by: 'action', reason: 'it is a one-time action, and would run again' };
   const part: SkipReason = { by: 'action', reason: 'it is a part of a one-time action' };
-  const found = new Map(objects.filter(isFinishedAction).map((one) => [uidOf(one), own]));
-  const owned = objects.filter((one) => controllerOf(one) && !isDataObject(one));
+  const found = new Map(objects.filter(isFinishedAction).map((object) => [uidOf(object), own]));
+  const owned = objects.filter((object) => controllerOf(object) && !isDataObject(object));
   // The loop also visits the entries that it adds.
   for (const uid of found.keys()) {
-    for (const one of owned) if (controllerOf(one)!.uid === uid) found.set(uidOf(one), part);
+    for (const object of owned)
+      if (controllerOf(object)!.uid === uid) found.set(uidOf(object), part);
   }
   return found;
 }

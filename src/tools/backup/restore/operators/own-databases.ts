@@ -64,7 +64,7 @@ export function fcvObstacle(set: KubernetesObject, claims: readonly KubernetesOb
   if (!supported) return undefined;
   // An FCV that was being changed is written as `7.0/8.0`.
   const fcv = annotationsOf(claims, FCV).find((text) =>
-    text.split('/').some((one) => !supported.split(',').includes(one)),
+    text.split('/').some((part) => !supported.split(',').includes(part)),
   );
   if (fcv === undefined) return undefined;
   return {
@@ -79,7 +79,7 @@ export function fcvObstacle(set: KubernetesObject, claims: readonly KubernetesOb
  */
 export function identitiesIn(objects: readonly KubernetesObject[]): string[] {
   const hostIds = objects.flatMap(
-    (one) => (one as ConfigMap).data?.['host-ids']?.split('\n') ?? [],
+    (object) => (object as ConfigMap).data?.['host-ids']?.split('\n') ?? [],
   );
   return [...annotationsOf(objects, REPLICA_SET_ID), ...hostIds.filter(Boolean)];
 }

@@ -127,7 +127,7 @@ export function isBlockerNeeded(
 ): boolean {
   const unused = namesIn(blocker, UNUSED_CLAIMS);
   return claimsOfBlocker(blocker).some((name) => {
-    const claim = claims.find((one) => nameOf(one) === name && !isTerminating(one));
+    const claim = claims.find((pvc) => nameOf(pvc) === name && !isTerminating(pvc));
     if (claim && isPartlyRestored(claim)) return true;
     if (!unused.includes(name) || (claim && (restoredFromOf(claim) || hasKeptData(claim))))
       return false;

@@ -111,8 +111,8 @@ export function membersWithMissingClaims<Member extends ClassifiedMember>(
   all: readonly Member[],
   backup: string,
 ): Member[] {
-  const volumes = all.flatMap((one) => one.volumes);
-  if (volumes.some((one) => lossOf(one) === 'lost' || one.state === 'incomplete')) return [];
+  const volumes = all.flatMap((member) => member.volumes);
+  if (volumes.some((claim) => lossOf(claim) === 'lost' || claim.state === 'incomplete')) return [];
   const withOwnData = volumes.filter(({ state }) => state === 'data');
   // Members that have started on new, empty volumes would replicate their empty state to the
   // restored members.
@@ -121,13 +121,13 @@ export function membersWithMissingClaims<Member extends ClassifiedMember>(
     !dataOriginOf(live).claims.includes(uidOf(stored)) &&
     !live.metadata.annotations?.[RESTORED_FROM];
   if (withOwnData.length > 0 && withOwnData.every(isNew)) return [];
-  const isEmpty = (one: Member) => one.volumes.some(lossOf);
-  const isStopped = (one: Member) =>
-    one.unfinished === backup &&
-    one.volumes.some(({ state }) => treatmentOf(state).step === 'nothing');
-  const isUrgent = (one: Member) =>
-    isStopped(one) || (isEmpty(one) && (withOwnData.length > 0 || one.isActive));
-  return all.some(isUrgent) ? all.filter((one) => isEmpty(one) || isStopped(one)) : [];
+  const isEmpty = (member: Member) => member.volumes.some(lossOf);
+  const isStopped = (member: Member) =>
+    member.unfinished === backup &&
+    member.volumes.some(({ state }) => treatmentOf(state).step === 'nothing');
+  const isUrgent = (member: Member) =>
+    isStopped(member) || (isEmpty(member) && (withOwnData.length > 0 || member.isActive));
+  return all.some(isUrgent) ? all.filter((member) => isEmpty(member) || isStopped(member)) : [];
 }
 
 /**
@@ -142,7 +142,9 @@ export function hasUnsavedData(
     state === 'incomplete' ||
     (!!live && !!restoredFromOf(live)) ||
     live?.metadata.annotations?.[REPLACED_DATA] !== undefined;
-  return volumes.some((one) => !lossOf(one) && (!unfinished || isRunning || !isOfEarlierRun(one)));
+  return volumes.some(
+    (claim) => !lossOf(claim) && (!unfinished || isRunning || !isOfEarlierRun(claim)),
+  );
 }
 
 /** Returns the PVCs in `expected` that have since been deleted or replaced. */
@@ -150,6 +152,6 @@ export function deletedOrReplacedClaims(
   expected: readonly PersistentVolumeClaim[],
   live: readonly PersistentVolumeClaim[],
 ) {
-  const uids = new Set(live.filter((one) => !isTerminating(one)).map(uidOf));
+  const uids = new Set(live.filter((claim) => !isTerminating(claim)).map(uidOf));
   return expected.filter((claim) => !uids.has(uidOf(claim)));
 }

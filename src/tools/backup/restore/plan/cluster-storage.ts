@@ -17,7 +17,7 @@ export const defaultClassAnnotationsOf = ({ metadata: { annotations = {} } }: Ku
 export function defaultAmong<T extends KubernetesObject>(classes: readonly T[]): T | undefined {
   const createdOf = ({ metadata }: T) => metadata.creationTimestamp ?? '';
   return classes
-    .filter((one) => defaultClassAnnotationsOf(one).length > 0)
+    .filter((object) => defaultClassAnnotationsOf(object).length > 0)
     .toSorted((one, other) => createdOf(one).localeCompare(createdOf(other)))
     .at(-1);
 }

@@ -96,7 +96,9 @@ function routeOf(request: RestoreRequest, facts: RestoreFacts): Route {
   // Without a named target, another cluster is taken for the original's, rebuilt.
   const purpose = purposeOf(target !== undefined && !isSource, extent);
   const isCopyOfTarget = (pair: ClaimPair) =>
-    [...pair.inBackup, ...pair.onSource].some((one) => isTarget(one, pair, { to, origin }));
+    [...pair.inBackup, ...pair.onSource].some((original) =>
+      isTarget(original, pair, { to, origin }),
+    );
   const isPromotion = !isSource && claims.some(isCopyOfTarget);
   return { ...request, extent, purpose, from, to, origin, keepsNames, isPromotion };
 }
@@ -152,16 +154,16 @@ function originalsAfter(pair: ClaimPair, route: Route, facts: RestoreFacts): rea
   if (route.isPromotion) {
     // A PVC that an interrupted promotion has created still has the record of the backup.
     const record = onTarget.length > 0 ? onTarget : inBackup;
-    const own = record.findIndex((one) => isTarget(one, pair, route));
+    const own = record.findIndex((original) => isTarget(original, pair, route));
     return own < 0 ? onTarget : record.slice(own + 1);
   }
   if (route.purpose === 'recover') {
     const isUndo = facts.isReplacedData && isInSameCluster;
     return isUndo || onTarget.length === 0 ? inBackup : onTarget;
   }
-  const earlier = (inBackup.length > 0 ? inBackup : onSource).map((one) => ({
-    ...one,
-    isInSameCluster: isInSameCluster && one.isInSameCluster,
+  const earlier = (inBackup.length > 0 ? inBackup : onSource).map((original) => ({
+    ...original,
+    isInSameCluster: isInSameCluster && original.isInSameCluster,
   }));
   return [{ cluster: route.from.cluster, ...source, isInSameCluster }, ...earlier];
 }

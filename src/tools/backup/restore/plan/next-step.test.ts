@@ -104,9 +104,11 @@ test.for<[string, ClassifiedMember, number[]]>([
   'lackingMembers() picks the members to restore when one member lacks its PVC and the other member %s',
   ([, other, expected]) => {
     const all = [member('missing'), other];
-    expect(membersWithMissingClaims(all, 'nightly').map((one) => all.indexOf(one))).toEqual(
-      expected,
-    );
+    expect(
+      membersWithMissingClaims(all, 'nightly').map((classifiedMember) =>
+        all.indexOf(classifiedMember),
+      ),
+    ).toEqual(expected);
   },
 );
 
@@ -157,7 +159,7 @@ test.for<[string, Partial<ClaimProgress>[], string, string[]?]>([
   'nextStep() picks the right restore step for the state of the PVCs: the restore %s',
   ([, all, action, claims]) => {
     const step = nextRestoreStep(
-      all.map((one, index) => facts({ ...one, name: `${index}` })),
+      all.map((progress, index) => facts({ ...progress, name: `${index}` })),
       'nightly',
     );
     expect(step).toEqual({ do: action, claims });

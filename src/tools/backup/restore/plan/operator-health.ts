@@ -38,7 +38,7 @@ function signOf(object: KubernetesObject) {
   const generation = statusOf(object)?.['observedGeneration'];
   if (health !== 'Ready') {
     const values = valuesAt(object, health.path);
-    const shown = values.map((one) => JSON.stringify(one)).join(', ') || 'not set';
+    const shown = values.map((value) => JSON.stringify(value)).join(', ') || 'not set';
     const text = `${health.path.join('.')} is ${shown}`;
     return { values, isGood: isMatch(object, health), text, generation };
   }

@@ -56,7 +56,7 @@ export function ownVolumeOf(claim: PersistentVolumeClaim, volumes: readonly Pers
     return !claimRef.uid || (policy === 'Retain' && (isNamed || hasUnfinishedCopy(volume)));
   };
   const own = volumes.filter(
-    (one) => !isTerminating(one) && isOwn(one) && !volumeMismatchOf(one, claim),
+    (volume) => !isTerminating(volume) && isOwn(volume) && !volumeMismatchOf(volume, claim),
   );
   // A volume that the user has reserved through `claimRef` takes precedence over the volume that
   // the PVC names.

@@ -33,15 +33,17 @@ const named = (name: string) => (object: KubernetesObject) => nameOf(object) ===
 
 export function planClasses(needs: ClassNeeds, storage: ClusterStorage): ClassPlan {
   const { classes, volumes } = storage;
-  const works = (one: StorageClass) =>
-    needs.trusted.includes(nameOf(one)) || hasDriver(one, storage);
-  const added = needs.stored.filter((one) => !classes.some(named(nameOf(one))));
-  const driverless = added.filter((one) => !works(one));
+  const works = (storageClass: StorageClass) =>
+    needs.trusted.includes(nameOf(storageClass)) || hasDriver(storageClass, storage);
+  const added = needs.stored.filter((storageClass) => !classes.some(named(nameOf(storageClass))));
+  const driverless = added.filter((storageClass) => !works(storageClass));
   const preset = defaultAmong(classes) ?? defaultAmong(added.filter(works));
   const fallback = preset && works(preset) ? preset : undefined;
   // Volumes that were written by hand need neither an object for their class nor a driver.
   const hasVolumes = (name: string) =>
-    volumes.some((one) => classOf(one) === name && /Available|Bound/.test(one.status?.phase ?? ''));
+    volumes.some(
+      (volume) => classOf(volume) === name && /Available|Bound/.test(volume.status?.phase ?? ''),
+    );
   const faultOf = (name: string) => {
     const found = [...classes, ...added].find(named(name));
     if (hasVolumes(name) || (found && works(found))) return undefined;
@@ -58,7 +60,7 @@ export function planClasses(needs: ClassNeeds, storage: ClusterStorage): ClassPl
     if (!fallback) return `${fault}, and the cluster has no default class that works`;
     // A ReadWriteMany or ReadOnlyMany PVC would stay Pending with the default class of most
     // clusters, which provides disks.
-    const mode = claim.spec?.accessModes?.find((one) => one.endsWith('Many'));
+    const mode = claim.spec?.accessModes?.find((accessMode) => accessMode.endsWith('Many'));
     if (!mode || !driverless.some(named(name)) || fallback.provisioner === LOCAL_PROVISIONER)
       return undefined;
     return `${fault}, and the default class may not offer ${mode}`;
@@ -68,6 +70,6 @@ export function planClasses(needs: ClassNeeds, storage: ClusterStorage): ClassPl
   return {
     driverless,
     fallbacks: new Map(fallback && lost.map((name) => [name, nameOf(fallback)])),
-    problems: [...new Set(problems.filter((one) => one !== undefined))],
+    problems: [...new Set(problems.filter((problem) => problem !== undefined))],
   };
 }

@@ -72,12 +72,12 @@ async function sharedFileTexts(
   const originals = wanted.flatMap(({ original }) => original ?? []);
   for (const { object, earlier, original } of wanted.filter(willRun)) {
     const versions = [object, ...(earlier ?? [])];
-    const volumes = new Set(versions.flatMap((one) => sharedFilesOf(one, originals)));
+    const volumes = new Set(versions.flatMap((version) => sharedFilesOf(version, originals)));
     if (volumes.size === 0 || !original) continue;
     // A set may have changed its kind since the backup, so its PVCs count as the original too.
     const signs = [
       original,
-      ...backup.objects.filter(isClaim).filter((one) => originals.includes(one)),
+      ...backup.objects.filter(isClaim).filter((claim) => originals.includes(claim)),
     ];
     if (!(await someExists(signs, exists))) continue;
     texts.push(`${titleOf(object)} can write to the original's ${[...volumes].join(' and ')}`);
@@ -99,8 +99,10 @@ async function sharedRecordTexts(
     if (!coordination) continue;
     const names = [...new Set(coordination.records)];
     const claims = backup.objects.filter(
-      (one) =>
-        isClaim(one) && namespaceOf(one) === namespaceOf(original) && isMemberClaim(one, original),
+      (candidate) =>
+        isClaim(candidate) &&
+        namespaceOf(candidate) === namespaceOf(original) &&
+        isMemberClaim(candidate, original),
     );
     if (!(await someExists([original, ...claims], exists))) continue;
     const where = names.length > 0 ? `ConfigMap ${names.join(', ')}` : "Patroni's store";

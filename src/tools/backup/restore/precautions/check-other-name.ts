@@ -13,7 +13,7 @@ export function refreshUnderOtherName({ decision, refresh }: CheckedRestore): []
   const name = decision.target?.name;
   const stored = refresh?.stored.find(isSet);
   if (!refresh || !stored || name === undefined || name === nameOf(stored)) return [];
-  const live = refresh.workloads.filter(isSet).find((one) => nameOf(one) === name);
+  const live = refresh.workloads.filter(isSet).find((set) => nameOf(set) === name);
   for (const set of live ? [stored, live] : [stored]) {
     const { boundDatabase } = membershipOf(set, []);
     if (boundDatabase) throw namesInDataError(`${boundDatabase} in ${titleOf(set)}`);
@@ -30,7 +30,8 @@ export function refreshUnderOtherName({ decision, refresh }: CheckedRestore): []
 
 function templatesOf({ spec }: AnySet): string {
   const texts = (spec?.volumeClaimTemplates ?? []).map(
-    (one) => nameOf(one) + (one.spec?.volumeMode === 'Block' ? ' as a block device' : ''),
+    (template) =>
+      nameOf(template) + (template.spec?.volumeMode === 'Block' ? ' as a block device' : ''),
   );
   return texts.toSorted().join(', ') || 'none';
 }

@@ -21,7 +21,7 @@ export async function copiedDatabases(restore: CheckedRestore): Promise<Concern[
   const copy = {
     backup,
     set: decision.to.subject!,
-    originals: original.objects.filter((one) => namespaceOf(one) === decision.from.namespace),
+    originals: original.objects.filter((object) => namespaceOf(object) === decision.from.namespace),
     keepsNames: decision.keepsNames,
     workloads,
     again: refreshCommand(restore),
@@ -63,7 +63,7 @@ async function objectsOfCopy(
     return claimWorkloads([set.name], { live: workloads, stored: [], pods: [] }).map(
       ({ object }) => object,
     );
-  const kind = workloads.find((one) => isSet(one) && nameOf(one) === set.name)?.kind;
+  const kind = workloads.find((object) => isSet(object) && nameOf(object) === set.name)?.kind;
   try {
     const read = await backupObjects(cluster, isSetName(set) && kind ? { ...set, kind } : set);
     for (const { what, reason } of read.leftOut) warn(`not checked: ${what}: ${reason}`);
@@ -72,7 +72,7 @@ async function objectsOfCopy(
     // The copy has only its PVCs left, or Helm has not installed it.
     if (!(error instanceof OrdinalError) || error.code !== 'ORD_BACKUP_WHAT') throw error;
     return set.kind === 'Helm release'
-      ? workloads.filter((one) => isRenderedBy(one, set.name))
+      ? workloads.filter((object) => isRenderedBy(object, set.name))
       : [];
   }
 }

@@ -21,7 +21,8 @@ export async function replicasOfOriginal(restore: CheckedRestore): Promise<Conce
   const sets = selected.flatMap(({ wanted }) => wanted.map(({ object }) => object)).filter(isSet);
   for (const stored of sets) {
     const set =
-      refresh?.workloads.filter(isSet).find((one) => nameOf(one) === nameOf(stored)) ?? stored;
+      refresh?.workloads.filter(isSet).find((workload) => nameOf(workload) === nameOf(stored)) ??
+      stored;
     const { primary } = membershipOf(stored, []);
     // The copy may run Patroni although the original does not.
     if (!primary || membershipOf(set, []).coordination) continue;

@@ -30,11 +30,11 @@ export async function newerReleasedVolumes({
   const concerns: Concern[] = [];
   for (const { backup, wanted } of selected) {
     const claims = restoredClaims(wanted, extent.of === 'member' ? extent.ordinal : undefined);
-    for (const one of await usableReleasedVolumes(cluster.client, claims, backup.name)) {
-      const swapping = `warning: ${swapVolumeAdvice(one, backup.objects)}`;
-      const isMissing = extent.of === 'missing' && !(await exists(one.claim));
+    for (const volume of await usableReleasedVolumes(cluster.client, claims, backup.name)) {
+      const swapping = `warning: ${swapVolumeAdvice(volume, backup.objects)}`;
+      const isMissing = extent.of === 'missing' && !(await exists(volume.claim));
       concerns.push({
-        message: isMissing ? `warning: ${reserveVolumeAdvice(one)}` : swapping,
+        message: isMissing ? `warning: ${reserveVolumeAdvice(volume)}` : swapping,
         doubt: 'a Released volume may have newer data',
         afterwards: swapping,
       });
@@ -51,7 +51,9 @@ async function usableReleasedVolumes(
   if (claims.length === 0) return [];
   const volumes = (await listVolumes(client)) ?? [];
   const released = releasedVolumes(claims, { volumes, backup });
-  const named = volumes.filter((volume) => released.some((one) => one.volume === nameOf(volume)));
+  const named = volumes.filter((volume) =>
+    released.some((other) => other.volume === nameOf(volume)),
+  );
   const usable = (await withoutLostVolumes(client, named)).map(nameOf);
   return released.filter(({ volume }) => usable.includes(volume));
 }

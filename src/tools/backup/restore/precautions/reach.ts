@@ -39,7 +39,7 @@ export const isRoute = (object: KubernetesObject) =>
 /** The volumes of the original that the pods of `copy` can write to. */
 export function sharedFilesOf(copy: KubernetesObject, stored: readonly KubernetesObject[]) {
   const isOriginalClaim = (name: string) =>
-    stored.some((one) => isClaim(one) && keyOf(one) === `${namespaceOf(copy)}/${name}`);
+    stored.some((object) => isClaim(object) && keyOf(object) === `${namespaceOf(copy)}/${name}`);
   const texts = podSpecsOf(copy).flatMap((spec) => [
     ...sharedVolumesOf(spec).map(volumeText),
     ...writtenVolumesOf(spec)
@@ -79,7 +79,9 @@ export function waysToReachOriginal(object: KubernetesObject, around: ReachConte
   if (addresses.length > 0) ways.push(`${HAS_ADDRESS} ${abbreviatedList(addresses)}`);
   ways.push(...scheduleReach(object, around));
   if (isRoute(object)) ways.push(...routeReach(object));
-  ways.push(...new Set(shares.map((one) => `can write to the original's ${volumeText(one)}`)));
+  ways.push(
+    ...new Set(shares.map((volume) => `can write to the original's ${volumeText(volume)}`)),
+  );
   return ways;
 }
 
@@ -96,25 +98,25 @@ export function reachOfLiveCopy(
   if (!original) return { shared: [], reaching: [] };
   const namesIn = originalNamesOf(stored);
   const around = { original, namesIn, isCopy: true, isElsewhere: false, keepsNames };
-  const filesOf = (one: KubernetesObject) =>
-    podSpecsOf(one)
+  const filesOf = (object: KubernetesObject) =>
+    podSpecsOf(object)
       .flatMap(sharedVolumesOf)
       .filter(({ hostPath }) => !hostPath || origin !== 'other')
       .map(volumeText);
   const files = new Set(stored.flatMap(filesOf));
   const ways = new Set(
-    stored.flatMap((one) => waysToReachOriginal(one, { ...around, isCopy: false })),
+    stored.flatMap((object) => waysToReachOriginal(object, { ...around, isCopy: false })),
   );
   return {
-    shared: live.flatMap((one) =>
-      [...new Set(filesOf(one))]
+    shared: live.flatMap((object) =>
+      [...new Set(filesOf(object))]
         .filter((text) => files.has(text))
-        .map((text) => `${titleOf(one)} can write to the original's ${text}`),
+        .map((text) => `${titleOf(object)} can write to the original's ${text}`),
     ),
-    reaching: live.flatMap((one) =>
-      waysToReachOriginal(one, around)
+    reaching: live.flatMap((object) =>
+      waysToReachOriginal(object, around)
         .filter((text) => text.startsWith(HAS_ADDRESS) || ways.has(text))
-        .map((text) => `${titleOf(one)} ${text}`),
+        .map((text) => `${titleOf(object)} ${text}`),
     ),
   };
 }
@@ -126,20 +128,22 @@ function textsIn(value: unknown): string[] {
 }
 
 const anyOf = (names: readonly string[]) =>
-  names.filter((one) => /^[a-z0-9-]+$/.test(one)).join('|');
+  names.filter((name) => /^[a-z0-9-]+$/.test(name)).join('|');
 
 /** Returns only the host names, because the texts around them may contain passwords. */
 function addressesIn(object: KubernetesObject, { original, namesIn }: ReachContext): string[] {
   const { metadata: _metadata, apiVersion: _version, ...content } = object;
   const texts =
     groupKindOf(object) === '/Secret'
-      ? textsIn((object as Secret).data).map((one) => Buffer.from(one, 'base64').toString())
+      ? textsIn((object as Secret).data).map((text) => Buffer.from(text, 'base64').toString())
       : textsIn(content);
   const { namespaces, services } = namesIn(namespaceOf(original));
   // In the same namespace, the short name of a member's host leads to the original too.
   const isBeside = namespaceOf(object) === namespaceOf(original);
   // Data that returns to an earlier namespace has that namespace's addresses as its own.
-  const namespace = anyOf(namespaces.filter((one) => isBeside || one !== namespaceOf(object)));
+  const namespace = anyOf(
+    namespaces.filter((candidate) => isBeside || candidate !== namespaceOf(object)),
+  );
   const names = anyOf(services);
   const forms = [String.raw`\.(${namespace})\.svc(\.cluster\.local)?\b`];
   if (names) forms.push(String.raw`(?<![\w-])(${names})\.(${namespace})(?![\w.-])`);
@@ -170,8 +174,8 @@ function scheduleReach(object: KubernetesObject, { isCopy }: ReachContext): stri
     return remote ?? (isOwnFolder ? undefined : OWN_COMMAND.exec(line)?.[1]) ?? [];
   });
   return [...new Set(locations)].map(
-    (one) =>
-      `is a schedule that uses the same location as the original's, ${one.replace(/\/\/\S*@/, '//')}`,
+    (location) =>
+      `is a schedule that uses the same location as the original's, ${location.replace(/\/\/\S*@/, '//')}`,
   );
 }
 
@@ -187,11 +191,11 @@ export function originalNamesOf(stored: readonly KubernetesObject[]): ReachConte
   const found = new Map<string, { namespaces: string[]; services: string[] }>();
   const namesIn = (namespace: string) =>
     found.get(namespace) ?? { namespaces: [namespace], services: [] };
-  for (const one of stored) {
-    const names = namesIn(namespaceOf(one));
-    found.set(namespaceOf(one), names);
-    if (groupKindOf(one) === '/Service') names.services.push(nameOf(one));
-    for (const { namespace, isInSameCluster } of isClaim(one) ? originalsOf(one) : [])
+  for (const object of stored) {
+    const names = namesIn(namespaceOf(object));
+    found.set(namespaceOf(object), names);
+    if (groupKindOf(object) === '/Service') names.services.push(nameOf(object));
+    for (const { namespace, isInSameCluster } of isClaim(object) ? originalsOf(object) : [])
       if (isInSameCluster && !names.namespaces.includes(namespace))
         names.namespaces.push(namespace);
   }

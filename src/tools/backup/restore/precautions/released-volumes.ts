@@ -31,11 +31,11 @@ export function releasedVolumes(
   { volumes, backup }: { readonly volumes: readonly PersistentVolume[]; readonly backup: string },
 ): ReleasedVolume[] {
   const released = volumes.filter(
-    (one) =>
-      one.status?.phase === 'Released' &&
-      one.spec?.persistentVolumeReclaimPolicy === 'Retain' &&
-      !isTerminating(one) &&
-      !hasUnfinishedCopy(one),
+    (volume) =>
+      volume.status?.phase === 'Released' &&
+      volume.spec?.persistentVolumeReclaimPolicy === 'Retain' &&
+      !isTerminating(volume) &&
+      !hasUnfinishedCopy(volume),
   );
   return claims.flatMap((claim) => {
     const isOfClaim = ({ spec, status }: PersistentVolume) =>
@@ -45,7 +45,9 @@ export function releasedVolumes(
     const former = released.filter(isOfClaim);
     if (former.length === 0) return [];
     const own = ownVolumeOf(claim, volumes);
-    return former.filter((one) => one !== own).map((one) => ({ claim, volume: nameOf(one) }));
+    return former
+      .filter((volume) => volume !== own)
+      .map((volume) => ({ claim, volume: nameOf(volume) }));
   });
 }
 
@@ -53,16 +55,16 @@ const factText = ({ claim, volume }: ReleasedVolume) =>
   `PersistentVolume ${volume} is Released, and still has the data of PVC ${keyOf(claim)}, which may be newer than the backup`;
 
 /** For a PVC that does not exist yet. */
-export const reserveVolumeAdvice = (one: ReleasedVolume) =>
-  `${factText(one)}. To use that data instead, run this before the restore, which then keeps it:${commandLines([reserveCommand(one.claim, one.volume)])}`;
+export const reserveVolumeAdvice = (volume: ReleasedVolume) =>
+  `${factText(volume)}. To use that data instead, run this before the restore, which then keeps it:${commandLines([reserveCommand(volume.claim, volume.volume)])}`;
 
 /** For a PVC that has another volume. `objects` are those of the backup. */
 export function swapVolumeAdvice(
-  one: ReleasedVolume,
+  volume: ReleasedVolume,
   objects: readonly KubernetesObject[],
 ): string {
-  const name = nameOf(one.claim);
-  const namespace = namespaceOf(one.claim);
+  const name = nameOf(volume.claim);
+  const namespace = namespaceOf(volume.claim);
   const stored = objects.filter((object) => namespaceOf(object) === namespace);
   const users = claimWorkloads([name], { live: [], stored, pods: [] }).map(({ object }) => object);
   const isScalable = (user: KubernetesObject) =>
@@ -86,11 +88,11 @@ export function swapVolumeAdvice(
       .map((user) => change('patch', user, '--type', 'merge', '-p', retaining)),
     ...scaled.map((user) => change('scale', user, '--replicas', '0')),
     reassign(`pvc/${name}`, `${name}-replaced`),
-    reassign(`pv/${one.volume}`, name),
+    reassign(`pv/${volume.volume}`, name),
     ...scaled.map((user) => change('scale', user, '--replicas', `${user.spec?.replicas ?? 1}`)),
   ];
   // Scaling a set down would make its members leave the database.
   const isByHand = scaled.length < users.length || scaled.some(({ spec }) => spec?.hooks?.leave);
   const steps = isByHand ? commands.filter(({ program }) => program === 'ordinal') : commands;
-  return `${factText(one)}. To use that data instead, ${isByHand ? 'stop the pods that use the PVC, and ' : ''}run:${commandLines(steps)}`;
+  return `${factText(volume)}. To use that data instead, ${isByHand ? 'stop the pods that use the PVC, and ' : ''}run:${commandLines(steps)}`;
 }

@@ -20,5 +20,5 @@ export function nextNamespaces(newest: Backup, all: readonly Backup[]): string[]
     .at(-1)
     ?.scope.split('.')[0];
   const isLater = (namespace: string) => namespace > (last ?? '');
-  return [...namespaces.filter(isLater), ...namespaces.filter((one) => !isLater(one))];
+  return [...namespaces.filter(isLater), ...namespaces.filter((namespace) => !isLater(namespace))];
 }

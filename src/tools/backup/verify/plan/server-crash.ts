@@ -112,14 +112,15 @@ function sameCrashInOriginal(
       !status?.ready || nowMs - Date.parse(status.state?.running?.startedAt ?? '') < MIN_READY_MS;
     return end?.exitCode === exitCode && isRecent;
   };
-  const sharesClaim = (pod: Pod) => claimNames(pod).some((one) => claimNames(copied).includes(one));
+  const sharesClaim = (pod: Pod) =>
+    claimNames(pod).some((name) => claimNames(copied).includes(name));
   const original = originals.filter(sharesClaim).find(crashes);
   return original && `the original ${keyOf(original)} crashes in the same way`;
 }
 
 function outsideStop({ pod, events = [] }: ObservedPod, { name }: Container): string | undefined {
   const { conditions = [], phase } = pod.status ?? {};
-  const isEvicted = conditions.some((one) => one.type === 'DisruptionTarget');
+  const isEvicted = conditions.some((condition) => condition.type === 'DisruptionTarget');
   if (isEvicted || phase === 'Failed' || isTerminating(pod))
     return 'its pod was evicted or deleted';
   const isKilled = events.some((text) => text.startsWith(`Container ${name} failed `));
@@ -144,7 +145,7 @@ function missingSurroundings(seen: ObservedPod, server: Container, copy: Observe
   const answers = ({ spec: { selector: matchLabels } = {} }: Service) =>
     !!matchLabels &&
     present.some(({ metadata }) => matches(selectorFromObject({ matchLabels }), metadata.labels));
-  const absent = copy.services.find((one) => words.has(nameOf(one)) && !answers(one));
+  const absent = copy.services.find((service) => words.has(nameOf(service)) && !answers(service));
   if (absent) return `it may need Service ${nameOf(absent)}, which has no ready pod in the copy`;
   return OUTSIDE_HOST.test(text) ? 'it may need an address outside the copy' : undefined;
 }

@@ -50,7 +50,7 @@ const ISOLATED = 'The copy is isolated, so it may lack a Service or a host that 
 
 /** `doubts` are the reasons why a copy that works does not prove that the backup has the data. */
 export function verdictOf(seen: Observation, doubts: readonly string[] = []): VerificationVerdict {
-  const crashes = seen.pods.flatMap((one) => lastCrashOf(one, seen) ?? []);
+  const crashes = seen.pods.flatMap((pod) => lastCrashOf(pod, seen) ?? []);
   const suspect = crashes.filter(({ excuse }) => !excuse);
   const proven = suspect.filter((crash) => crash.isExamined && isCurrent(crash, seen));
   if (proven.length > 0) {
@@ -90,7 +90,7 @@ const isAnswer = ({ exitCode, output }: MemberResult) =>
 /** False for a crash from which the server seems to have recovered. */
 function isCurrent({ pod, status, end }: Crash, { working, nowMs }: Observation): boolean {
   if (!status.state?.running) return true;
-  const before = working.find((one) => uidOf(one) === uidOf(pod));
+  const before = working.find((other) => uidOf(other) === uidOf(pod));
   const earlier = before && containerStatusesOf(before).find(({ name }) => name === status.name);
   if (earlier) return status.restartCount > earlier.restartCount;
   return status.restartCount > 1 && nowMs - Date.parse(end.finishedAt ?? '') < MIN_READY_MS;
@@ -98,7 +98,7 @@ function isCurrent({ pod, status, end }: Crash, { working, nowMs }: Observation)
 
 function disturbanceOf({ working, pods }: Observation): string | undefined {
   const markOf = (pod: Pod) =>
-    [uidOf(pod), ...containerStatusesOf(pod).map((one) => one.restartCount)].join();
+    [uidOf(pod), ...containerStatusesOf(pod).map((status) => status.restartCount)].join();
   const marks = new Set(pods.filter(({ pod }) => isUp(pod)).map(({ pod }) => markOf(pod)));
   const names = working.filter((pod) => !marks.has(markOf(pod))).map(nameOf);
   return names.length > 0 ? `${abbreviatedList(names)} did not stay ready` : undefined;

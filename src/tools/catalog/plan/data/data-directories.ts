@@ -250,7 +250,7 @@ export function mayBeRedirected(server: DatabaseContainer, settings: string, usu
   if (mayReadMore && STARTS_WITH_FILE.test(line)) return true;
   return volumeMounts.some(({ name, mountPath }) => {
     const { secret, projected, configMap } =
-      workload.pod.volumes?.find((one) => one.name === name) ?? {};
+      workload.pod.volumes?.find((volume) => volume.name === name) ?? {};
     const isMissing =
       configMap && !objectInNamespaceOf(application, workload, ['ConfigMap', configMap.name]);
     if (secret || projected || configMap)
@@ -306,5 +306,5 @@ const OTHER_FILES = /(^|[/._-])(init\w*|scripts?|conf\w*|etc|certs?|tls|logs?|te
 
 const mountPathsOf = ({ volumeMounts = [] }: Container, isWanted: (one: VolumeMount) => boolean) =>
   volumeMounts
-    .filter((one) => isWanted(one) && !OTHER_FILES.test(`${one.name}/${one.mountPath}`))
+    .filter((mount) => isWanted(mount) && !OTHER_FILES.test(`${mount.name}/${mount.mountPath}`))
     .map(({ mountPath }) => mountPath);

@@ -43,7 +43,7 @@ const PLAIN_PROCESS = /^process:/;
 /** `runtime` is the `containerRuntimeVersion` of the pod's node, if that is known. */
 export function dataOutsidePvc(server: DatabaseContainer, runtime = ''): DataOutside | undefined {
   if (server.workload.disks.length === 0) return undefined;
-  const directory = directoriesOffPvc(server).find((one) => !outlivesPod(one));
+  const directory = directoriesOffPvc(server).find((candidate) => !outlivesPod(candidate));
   if (!directory) return undefined;
   const dependsOnRuntime = coveredVolumeOf(directory, server) !== undefined;
   const isCertain =

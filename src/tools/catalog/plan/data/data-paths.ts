@@ -187,7 +187,7 @@ export function variablesOf(container: Container, workload: Workload, applicatio
     const text = value ?? dataOf(source?.name, workload, application)[source?.key ?? ''] ?? '';
     const expanded = text.replaceAll(
       /\$\((\w+)\)/g,
-      (all, one: string) => variables.get(one) ?? all,
+      (all, variable: string) => variables.get(variable) ?? all,
     );
     variables.set(name, expanded.slice(0, PATH_LENGTH_MAX));
   }

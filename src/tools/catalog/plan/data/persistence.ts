@@ -21,7 +21,7 @@ export function isTurnedOff(way: PersistenceOption, server: DatabaseContainer): 
   );
   const ofFiles = valuesIn(own, inFile(way.option));
   const values = [ofArguments, ofVariables, ofFiles].find((found) => found.length > 0);
-  if (values) return values.every((one) => way.off.test(one));
+  if (values) return values.every((value) => way.off.test(value));
   return way.isOffByDefault === true && hasDefaults(server, own);
 }
 

@@ -109,7 +109,9 @@ export const mountedClaimsOf = (user: { container: Container; workload: Workload
 
 /** The containers that mount one of the disks, without init containers. */
 export const containersOn = ({ pod }: Workload, disks: readonly PvcVolume[]) =>
-  (pod.containers ?? []).filter((one) => disks.some((disk) => mountsOf(one, disk).length > 0));
+  (pod.containers ?? []).filter((container) =>
+    disks.some((disk) => mountsOf(container, disk).length > 0),
+  );
 
 export const allContainers = ({ pod }: Workload) => [
   ...(pod.containers ?? []),

@@ -106,7 +106,7 @@ export const driver: Driver = {
         return isCluster || role === 'active-replica' ? 'peer' : 'leader';
       },
       async write(id) {
-        await send(keyOf(id), (one) => one.sadd(keyOf(id), id));
+        await send(keyOf(id), (redis) => redis.sadd(keyOf(id), id));
       },
       async read(add) {
         // A replica then answers for its own shard, instead of redirecting to its primary.
@@ -114,8 +114,8 @@ export const driver: Driver = {
         for (const key of new Set(Array.from({ length: CLUSTER_KEYS }, (_, id) => keyOf(id)))) {
           let cursor = '0';
           do {
-            const [next, ids] = await send(key, (one) =>
-              one.sscan(key, cursor, 'COUNT', PAGE_MEMBERS),
+            const [next, ids] = await send(key, (redis) =>
+              redis.sscan(key, cursor, 'COUNT', PAGE_MEMBERS),
             );
             for (const id of ids) add(Number(id));
             cursor = next;

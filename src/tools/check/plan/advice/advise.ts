@@ -42,8 +42,8 @@ const ADVICE: Partial<Record<FailureReason, Adviser>> = {
       : undefined,
   downtime: ({ database }, { layout }) => {
     const { groups = [] } = layout.databases.find(({ name }) => name === database) ?? {};
-    const members = layout.groups.flatMap((one) =>
-      groups.includes(one.object) ? one.members : [],
+    const members = layout.groups.flatMap((group) =>
+      groups.includes(group.object) ? group.members : [],
     );
     return members.length === 1 ? 'A single replica is down whenever it restarts.' : undefined;
   },
@@ -53,7 +53,7 @@ function placementAdvice(finding: Finding, history: History): Advice {
   const members = filesAt(history, 'before')?.members ?? [];
   const [file] = members
     .filter(({ group }) => group === finding.object)
-    .flatMap((one) => outsideFiles(history, one));
+    .flatMap((files) => outsideFiles(history, files));
   return buildAdvice(
     'Mount a PVC at the directory in which the application keeps its data. If the image declares a VOLUME there, mount the PVC at exactly that path. If these files are not data, pass them to --not-data.',
     { change: 'persistence', path: file?.path },
@@ -76,7 +76,7 @@ function shutdownAdvice(finding: Finding, history: History): Advice {
   const group = groupOfFinding(finding, history);
   const { lines = [] } =
     eventsOf(history, 'stopped').find(
-      (one) => one.group === finding.object && one.killed.length > 0,
+      (event) => event.group === finding.object && event.killed.length > 0,
     ) ?? {};
   const log = lines.join('\n');
   const arrived =

@@ -25,7 +25,9 @@ const TRADE_OFF = 'If the loss is a trade-off that you have chosen, accept it wi
 
 export function lossAdvice(finding: Finding, history: History): Advice | undefined {
   const database = history.layout.databases.find(({ name }) => name === finding.database);
-  const outcome = writeOutcomes(history).find((one) => one.database === finding.database);
+  const outcome = writeOutcomes(history).find(
+    (writeOutcome) => writeOutcome.database === finding.database,
+  );
   const loss = outcome && lossOf(history, outcome);
   if (!database || !outcome || !loss) return undefined;
   return (
@@ -71,10 +73,10 @@ function misplacedData(history: History, database: DatabaseLayout): Advice | und
 function unwritableVolume(history: History, database: DatabaseLayout, outcome: WriteOutcome) {
   const denied = eventsOf(history, 'logged-errors').find(
     ({ group, lines }) =>
-      database.groups.includes(group) && lines.some((one) => PERMISSION_ERROR_PATTERN.test(one)),
+      database.groups.includes(group) && lines.some((line) => PERMISSION_ERROR_PATTERN.test(line)),
   );
   const isEmpty = membersOf(history, database).every(
-    (one) => one.files && storedFiles(one).length === 0,
+    (files) => files.files && storedFiles(files).length === 0,
   );
   if (!denied || !(isEmpty || unsavedData(history, database, outcome))) return undefined;
   return `The writes did not reach the PVC, and ${denied.member} logged that it lacks a permission before it was deleted. Set fsGroup in the securityContext of the pod, or give the volume to the user of the server with chown in an init container.`;
@@ -126,8 +128,10 @@ function unsavedData(history: History, database: DatabaseLayout, { runs }: Write
  */
 function leaderHitBy(history: History, fault: FaultName): string | undefined {
   const last = eventsOf(history, 'reads').findLast(({ isFinal }) => isFinal);
-  const leader = last?.members.find((one) => 'ids' in one && one.role === 'leader')?.member;
-  const hit = faultStepsOf(history).flatMap((one) => (one.fault === fault ? one.members : []));
+  const leader = last?.members.find(
+    (member) => 'ids' in member && member.role === 'leader',
+  )?.member;
+  const hit = faultStepsOf(history).flatMap((step) => (step.fault === fault ? step.members : []));
   return hit.includes(leader) ? leader : undefined;
 }
 

@@ -89,7 +89,7 @@ export function startAdvice(finding: Finding, history: History): Advice | undefi
   const { why = '', logs = [] } = eventsOf(history, 'diagnosis').at(-1) ?? {};
   const text = [...finding.evidence, ...logs.flatMap(({ lines }) => lines), why].join('\n');
   const faults = faultStepsOf(history).map(({ fault = '' }) => fault);
-  const isPossible = ({ after }: Cause) => !after || after.some((one) => faults.includes(one));
+  const isPossible = ({ after }: Cause) => !after || after.some((fault) => faults.includes(fault));
   const recorded = anotherUser(history, text) ?? lostQuorum(finding, history);
   if (recorded) return recorded;
   const { advice, wish } = CAUSES.find((cause) => isPossible(cause) && cause.sign.test(text)) ?? {};

@@ -47,10 +47,10 @@ function abandonedMount(
   const { members = [], claims = [] } = filesAt(history, 'after') ?? {};
   const { claim, volume, subPath } = mount;
   const { member, group } = change.before;
-  const mounts = members.flatMap((one) => one.mounts);
+  const mounts = members.flatMap((memberFiles) => memberFiles.mounts);
   // A restore creates new volumes by design, so mounts are then compared by PVC name.
-  const isSame = (one: ClaimMount) =>
-    history.name === 'restore' ? one.claim === claim : one.volume === volume;
+  const isSame = (claimMount: ClaimMount) =>
+    history.name === 'restore' ? claimMount.claim === claim : claimMount.volume === volume;
   const same = mounts.filter(isSame);
   const own = change.stored.filter((file) => file.mount === mount);
   const files = truncateLines(
@@ -58,14 +58,17 @@ function abandonedMount(
     'files',
   );
   if (same.length === 0) {
-    const isDeleted = !claims.includes(claim) || mounts.some((one) => one.claim === claim);
+    const isDeleted =
+      !claims.includes(claim) || mounts.some((claimMount) => claimMount.claim === claim);
     const wasScaledIn =
       history.isFromPrevious &&
       !isDeleted &&
       change.after.length === 0 &&
-      members.some((one) => one.group === group);
+      members.some((memberFiles) => memberFiles.group === group);
     if (wasScaledIn) return undefined;
-    const now = mounts.filter(({ path }) => path === mount.path).map((one) => one.claim);
+    const now = mounts
+      .filter(({ path }) => path === mount.path)
+      .map((claimMount) => claimMount.claim);
     const instead =
       now.length > 0 ? [`${mount.path} is now on PVC ${[...new Set(now)].join(', ')}`] : [];
     return {
@@ -79,7 +82,8 @@ function abandonedMount(
   const births = new Set(change.present.map(({ createdMs }) => createdMs));
   const hasMoved = own.some(({ createdMs }) => createdMs !== undefined && births.has(createdMs));
   const [other] = same;
-  if (!other || hasMoved || same.some((one) => isWithin(subPath, one.subPath))) return undefined;
+  if (!other || hasMoved || same.some((claimMount) => isWithin(subPath, claimMount.subPath)))
+    return undefined;
   if (history.name === 'restore') return undefined;
   return {
     reason: 'data-left-behind',

@@ -15,7 +15,9 @@ function verdictOn(history: History, change: FileChange, old: SqliteState): Verd
   const { before, after, stored, present } = change;
   const key = stored.find(({ path }) => path === old.path)?.key;
   const path = present.find((file) => file.key === key)?.path;
-  const now = after.flatMap(({ sqlite }) => sqlite).find((one) => one.path === path);
+  const now = after
+    .flatMap(({ sqlite }) => sqlite)
+    .find((sqliteState) => sqliteState.path === path);
   // A database file that is gone is reported by `files-lost` instead.
   if (!now || old.error !== undefined) return NOT_APPLIED;
   // A migration may rewrite any row.

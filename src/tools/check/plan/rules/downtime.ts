@@ -41,7 +41,7 @@ export const downtimeRule: Rule = (history) => {
   // A run that did not reach its final reads already has a more specific failure.
   const outcomes = writeOutcomes(history).filter(({ final }) => final);
   return mergeVerdicts(
-    outcomes.map((one) => verdictOn(history, one.database, longestGap(history, one))),
+    outcomes.map((outcome) => verdictOn(history, outcome.database, longestGap(history, outcome))),
   );
 };
 
@@ -104,6 +104,8 @@ function rollingReadiness(history: History, database: string, { fromMs, toMs }: 
     fromMs,
     ...changes.map(({ atMs }) => atMs).filter((ms) => ms > fromMs && ms < toMs),
   ];
-  const fewest = Math.min(...times.map((ms) => members.filter((one) => isReady(one, ms)).length));
+  const fewest = Math.min(
+    ...times.map((ms) => members.filter((member) => isReady(member, ms)).length),
+  );
   return `${fewest < members.length - 1 ? 'at times only' : 'at least'} ${fewest} of its ${members.length} members ${fewest === 1 ? 'was' : 'were'} ready meanwhile`;
 }

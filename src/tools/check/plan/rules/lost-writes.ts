@@ -36,10 +36,10 @@ function lossText({ count, allBefore, window }: WriteLoss, total: number, owner:
 /** The IDs that members have returned before the end. */
 export function idsReadEarlier(history: History, database: string): Ids {
   const reads = eventsOf(history, 'reads').filter(
-    (one) => one.database === database && !one.isFinal,
+    (event) => event.database === database && !event.isFinal,
   );
   return unionOf(
-    reads.flatMap(({ members }) => members).flatMap((one) => ('ids' in one ? one.ids : [])),
+    reads.flatMap(({ members }) => members).flatMap((read) => ('ids' in read ? read.ids : [])),
   );
 }
 
@@ -69,7 +69,7 @@ function evidenceOf(
   const behindCut = countOf(loss.runs.filter((run) => run.isFromCutNode).map(({ ids }) => ids));
   const seen = countOf(intersectIds(final.lost, idsReadEarlier(history, database)));
   const answered = [...new Set(loss.runs.flatMap(({ member }) => member ?? []))];
-  const leaders = final.readable.filter(({ role }) => role === 'leader').map((one) => one.member);
+  const leaders = final.readable.filter(({ role }) => role === 'leader').map((ids) => ids.member);
   const holders = final.readable.filter(({ ids }) => intersectIds(final.lost, ids).length > 0);
   return [
     `missing IDs: ${rangesText(final.lost)}`,

@@ -50,7 +50,7 @@ function verdictOn(history: History, database: string, final: ReadComparison): V
 /** The members that did not get the first writes, however long the check waited. */
 function behindAtFirst(history: History, database: string) {
   const { members = [], awaited = [] } =
-    eventsOf(history, 'reads').find((one) => one.database === database && one.awaited) ?? {};
+    eventsOf(history, 'reads').find((event) => event.database === database && event.awaited) ?? {};
   const behind = members.flatMap((read) => {
     const lacking = 'ids' in read ? countOf(subtractIds(awaited, read.ids)) : 0;
     return lacking > 0 ? { member: read.member, lacking, total: countOf(awaited) } : [];

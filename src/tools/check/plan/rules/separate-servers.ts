@@ -19,7 +19,7 @@ export const separateServers: Rule = (history) => {
     [...keys].map((key) =>
       verdictOn(
         history,
-        databases.filter((one) => keyOf(one) === key),
+        databases.filter((layout) => keyOf(layout) === key),
       ),
     ),
   );

@@ -8,7 +8,7 @@ export const sigtermIgnored: Rule = (history) => {
   const late = eventsOf(history, 'stopped').filter(({ killed }) => killed.length > 0);
   return {
     findings: late
-      .filter((one) => late.find(({ group }) => group === one.group) === one)
+      .filter((stop) => late.find(({ group }) => group === stop.group) === stop)
       .map(({ pod, group, graceSeconds, killed }) => ({
         reason: 'sigterm-ignored',
         object: group,

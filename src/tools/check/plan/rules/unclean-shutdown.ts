@@ -6,8 +6,8 @@ import { truncateLines, mergeVerdicts, type Rule, type Verdict } from './rule.ts
 
 export const uncleanShutdown: Rule = (history) => {
   // Pods that were killed are reported by `sigterm-ignored` instead.
-  const killed = eventsOf(history, 'stopped').flatMap((one) =>
-    one.killed.length > 0 ? one.group : [],
+  const killed = eventsOf(history, 'stopped').flatMap((event) =>
+    event.killed.length > 0 ? event.group : [],
   );
   const starts = eventsOf(history, 'started').filter(({ group }) => !killed.includes(group));
   const groups = [...new Set(starts.map(({ group }) => group))];

@@ -29,9 +29,9 @@ export const vanishedWrites: Rule = (history) =>
       const vanished = subtractIds(seen, explained);
       if (vanished.length === 0) return { findings: [], compared };
       const readers = eventsOf(history, 'reads')
-        .filter((one) => one.database === database)
+        .filter((event) => event.database === database)
         .flatMap(({ members }) => members)
-        .filter((one) => 'ids' in one && intersectIds(vanished, one.ids).length > 0)
+        .filter((member) => 'ids' in member && intersectIds(vanished, member.ids).length > 0)
         .map(({ member }) => member);
       const finding = {
         database,

@@ -19,7 +19,7 @@ export const writesFail: Rule = (history) =>
       const compared = comparedForEachGroup(history, database, { what: 'new-clients', count: 1 });
       if (outcome === 'ok') return { findings: [], compared };
       const { runs = [] } =
-        eventsOf(history, 'writes').find((one) => one.database === database) ?? {};
+        eventsOf(history, 'writes').find((event) => event.database === database) ?? {};
       const error = runs.findLast((run) => run.error !== undefined)?.error ?? 'no answer';
       const finding = {
         database,

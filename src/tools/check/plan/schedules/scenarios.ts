@@ -44,9 +44,11 @@ function eachReplicated(
   loss: string,
   stepsOf: (role: (name: 'leader' | 'follower') => FaultTarget) => Schedule,
 ): Plan {
-  const replicated = databases.filter((one) => isReplicated(one) && !one.hasUnreplicatedShard);
+  const replicated = databases.filter(
+    (layout) => isReplicated(layout) && !layout.hasUnreplicatedShard,
+  );
   if (replicated.length > 0) {
-    return replicated.flatMap((one) => stepsOf((role) => ({ role, database: one.name })));
+    return replicated.flatMap((layout) => stepsOf((role) => ({ role, database: layout.name })));
   }
   if (databases.some(isReplicated)) {
     return {

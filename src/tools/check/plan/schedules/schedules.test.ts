@@ -29,7 +29,10 @@ test('the restart scenario deletes each member from the highest ordinal, and one
 
 test('the empty-disk scenario is skipped if a shard has no replica', () => {
   const layout = layoutOf(3);
-  const databases = layout.databases.map((one) => ({ ...one, hasUnreplicatedShard: true }));
+  const databases = layout.databases.map((database) => ({
+    ...database,
+    hasUnreplicatedShard: true,
+  }));
   const plan = planScenario('empty-disk', { layout: { ...layout, databases }, isChart: true });
   expect(plan).toEqual({ skip: expect.stringContaining('replicas of each shard') });
 });
@@ -51,7 +54,7 @@ test('a seed determines the random schedule, which never cuts the power of all m
   };
   const schedules = Array.from({ length: 200 }, (_, seed) => draw(seed));
   expect(draw(7)).toEqual(schedules[7]);
-  expect(new Set(schedules.map((one) => JSON.stringify(one))).size).toBeGreaterThan(190);
+  expect(new Set(schedules.map((schedule) => JSON.stringify(schedule))).size).toBeGreaterThan(190);
   const losses = schedules.flat().filter(({ fault }) => fault === 'power-loss');
   expect(losses.length).toBeGreaterThan(0);
   expect(losses.map(({ target }) => target)).not.toContainEqual({ role: 'all' });

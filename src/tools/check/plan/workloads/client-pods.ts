@@ -122,7 +122,7 @@ export function commandPod(place: ClientPodPlacement, client: CommandClient): Po
   const { volumes = [], securityContext, serviceAccountName, imagePullSecrets } = group.podSpec;
   const shared = volumes.filter(isConfiguration);
   const mounts = (container.volumeMounts ?? []).filter(
-    ({ name, mountPath }) => mountPath !== '/tmp' && shared.some((one) => one.name === name),
+    ({ name, mountPath }) => mountPath !== '/tmp' && shared.some((volume) => volume.name === name),
   );
   const words = ['sh', '-c', WRITE_LOOP, 'sh', client.write, String(client.firstId - 1)];
   const own: Container = {
@@ -166,9 +166,9 @@ export function clientPolicies(existing: readonly NetworkPolicy[]): NetworkPolic
   const clients = { matchLabels: CLIENT_LABELS };
   const ingress = theirs
     .filter(({ spec }) => spec?.policyTypes?.includes('Ingress'))
-    .map((one) =>
-      policy(`check-client-to-${nameOf(one)}`, {
-        podSelector: one.spec?.podSelector ?? {},
+    .map((other) =>
+      policy(`check-client-to-${nameOf(other)}`, {
+        podSelector: other.spec?.podSelector ?? {},
         ingress: [{ from: [{ podSelector: clients }] }],
       }),
     );

@@ -49,11 +49,15 @@ export function findCredentials(
 ): Credentials {
   const [{ entry, workload }] = servers;
   const { passwordSetting, needsPassword, http } = PROTOCOLS[workload];
-  const isOwn = Object.values(entry?.credentials ?? {}).some((one) => one !== undefined);
+  const isOwn = Object.values(entry?.credentials ?? {}).some(
+    (credential) => credential !== undefined,
+  );
   const given = entry && isOwn ? entry.credentials : forAll;
   const own = servers.flatMap(({ group, container }) => {
     const { containers, initContainers } = group.podSpec;
-    const others = [...containers, ...(initContainers ?? [])].filter((one) => one !== container);
+    const others = [...containers, ...(initContainers ?? [])].filter(
+      (other) => other !== container,
+    );
     return settingsOf(subject, group, [container, ...others]);
   });
   const nearby = nearbySecrets(subject, servers[0]);
@@ -96,8 +100,8 @@ export function replacementLogins(
 function nearbySecrets(subject: CheckedApplication, { group }: Server): Setting[] {
   const name = new RegExp(`(^|[-.])${nameWithoutRole(group.name)}($|[-.])`);
   return subject.objects
-    .filter((one) => one.kind === 'Secret' && namespaceOf(one) === group.namespace)
-    .filter((one) => name.test(nameOf(one)) && !nameOf(one).startsWith('sh.helm.'))
+    .filter((object) => object.kind === 'Secret' && namespaceOf(object) === group.namespace)
+    .filter((object) => name.test(nameOf(object)) && !nameOf(object).startsWith('sh.helm.'))
     .flatMap(entriesOf)
     .flatMap((entry) => [entry, ...settingsInFile(entry)]);
 }
@@ -107,8 +111,10 @@ function givenPassword(subject: CheckedApplication, { group }: Server, given: Gi
     return { name: '', value: given.password, source: '--password' };
   if (given.passwordSecret === undefined) return undefined;
   const [secret, key = ''] = given.passwordSecret.split('/');
-  const named = subject.objects.filter((one) => one.kind === 'Secret' && nameOf(one) === secret);
-  const object = named.find((one) => namespaceOf(one) === group.namespace) ?? named[0];
+  const named = subject.objects.filter(
+    (candidate) => candidate.kind === 'Secret' && nameOf(candidate) === secret,
+  );
+  const object = named.find((candidate) => namespaceOf(candidate) === group.namespace) ?? named[0];
   const entry = object && entriesOf(object).find(({ name }) => name === key);
   return entry ?? { name: key, value: undefined, source: `key ${key} of Secret ${secret}` };
 }
@@ -184,8 +190,8 @@ const topicOf = (name: string) =>
 function loginsWith(passwords: readonly Setting[], { server, settings, given }: Context) {
   const usual = PROTOCOLS[server.workload].users;
   const likelyUsers = ({ name, secret }: Setting) => {
-    const siblings = settings.filter((one) => topicOf(one.name) === topicOf(name));
-    const inSameSecret = siblings.filter((one) => one.secret === secret);
+    const siblings = settings.filter((setting) => topicOf(setting.name) === topicOf(name));
+    const inSameSecret = siblings.filter((setting) => setting.secret === secret);
     return [...usersIn([...inSameSecret, ...siblings]).slice(0, 1), ...usual];
   };
   const otherUsers = ({ name }: Setting) => [
@@ -203,7 +209,8 @@ function loginsWith(passwords: readonly Setting[], { server, settings, given }: 
     ),
   );
   const isFirst = (login: SourcedLogin, index: number) =>
-    logins.findIndex((one) => one.user === login.user && one.password === login.password) === index;
+    logins.findIndex((other) => other.user === login.user && other.password === login.password) ===
+    index;
   return logins.filter(isFirst).slice(0, LOGINS_MAX);
 }
 
@@ -243,8 +250,8 @@ function transportsIn(own: readonly Setting[], nearby: readonly Setting[]): (Tls
         ({ secret, value }) => secret === key.secret && value?.includes('-----BEGIN CERTIFICATE'),
       );
       const cert =
-        certificates.find((one) => baseOf(one) === baseOf(key)) ??
-        certificates.find((one) => baseOf(one) !== 'ca');
+        certificates.find((setting) => baseOf(setting) === baseOf(key)) ??
+        certificates.find((setting) => baseOf(setting) !== 'ca');
       return cert?.value && key.value ? [{ cert: cert.value, key: key.value }] : [];
     });
   const distinct = [...new Map(pairs.map((pair) => [pair.cert, pair])).values()];

@@ -19,16 +19,16 @@ export function findDatabaseAgain(
 ): DatabaseState {
   const { database } = earlier;
   const candidates = findServedDatabases(subject, choice).filter(
-    (one) => one.database.workload === database.workload,
+    (other) => other.database.workload === database.workload,
   );
   const isAmong = ({ servers }: ServedDatabase, known: CheckedApplication['groups']) =>
     servers.some(({ group }) =>
-      known.some((one) => one.object === group.object && one.namespace === group.namespace),
+      known.some((other) => other.object === group.object && other.namespace === group.namespace),
     );
   const own = earlier.servers.map(({ group }) => group);
   const found =
-    candidates.find((one) => isAmong(one, own)) ??
-    candidates.find((one) => !isAmong(one, earlier.subject.groups));
+    candidates.find((candidate) => isAmong(candidate, own)) ??
+    candidates.find((candidate) => !isAmong(candidate, earlier.subject.groups));
   if (found) return { ...found, database, subject };
   // The database was scaled to zero or deleted. The earlier subject is kept, so that a set that
   // replaces it later is recognized as new.

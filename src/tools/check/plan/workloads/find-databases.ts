@@ -71,7 +71,7 @@ export function findServedDatabases(
   const hasStores = subject.groups.some(({ isStore }) => isStore);
   const known = workload === 'http' ? [] : findServers(subject, workload);
   const given = (choice.http ?? []).flatMap((entry) => serverFor(subject, entry, known) ?? []);
-  const others = known.filter(({ group }) => !given.some((one) => one.group === group));
+  const others = known.filter(({ group }) => !given.some((server) => server.group === group));
   const parts = [
     ...given.map((server): [Server] => [server]),
     ...joinRelated(subject, others).filter(
@@ -107,7 +107,9 @@ function firstStore(subject: CheckedApplication): PodGroup | undefined {
 function mainContainerOf({ podSpec: { containers, volumes } }: PodGroup) {
   const isClaim = (name: string) =>
     volumes?.some((volume) => volume.name === name && volume.persistentVolumeClaim);
-  const mountsClaim = containers.find((one) => one.volumeMounts?.some(({ name }) => isClaim(name)));
+  const mountsClaim = containers.find((container) =>
+    container.volumeMounts?.some(({ name }) => isClaim(name)),
+  );
   return mountsClaim ?? containers[0];
 }
 
@@ -138,7 +140,7 @@ function serverFor(
   const groups = runningGroups(subject);
   const free = groups.filter((group) => !known.some((server) => server.group === group));
   const hasPort = ({ ports = [] }: Container) =>
-    ports.some((one) => one.containerPort === entry.port);
+    ports.some((port) => port.containerPort === entry.port);
   const listening = groups.filter(({ podSpec }) => podSpec.containers.some(hasPort));
   const group =
     entry.store === undefined
@@ -158,7 +160,8 @@ export function httpProblemOf(
   { http = [] }: WorkloadChoice,
 ): string | undefined {
   const names = runningGroups(subject).map(({ object }) => object);
-  const { store } = http.find((one) => one.store !== undefined && !names.includes(one.store)) ?? {};
+  const { store } =
+    http.find((entry) => entry.store !== undefined && !names.includes(entry.store)) ?? {};
   return (
     store && `http.store names ${store}, but the application has ${names.join(', ') || 'no pods'}`
   );
@@ -194,8 +197,10 @@ function joinRelated(
 
 function sentinelsOf(subject: CheckedApplication, servers: readonly Server[]): PodGroup[] {
   return runningGroups(subject)
-    .filter(({ podSpec }) => podSpec.containers.some((one) => sentinelPortOf(one) !== undefined))
-    .filter((one) =>
-      servers.some(({ group }) => group === one || areOneDatabase(subject, group, one)),
+    .filter(({ podSpec }) =>
+      podSpec.containers.some((container) => sentinelPortOf(container) !== undefined),
+    )
+    .filter((podGroup) =>
+      servers.some(({ group }) => group === podGroup || areOneDatabase(subject, group, podGroup)),
     );
 }

@@ -59,7 +59,7 @@ function entryOf(value: Json): HttpEntry {
       passwordSecret: pair('password-secret', 'NAME/KEY'),
     },
     requests: {
-      prepare: [entry['prepare'] ?? []].flat().map((one) => stepOf(one, 'http.prepare')),
+      prepare: [entry['prepare'] ?? []].flat().map((step) => stepOf(step, 'http.prepare')),
       write,
       read: stepOf(entry['read'], 'http.read'),
       headers: headersOf(entry['headers'], 'http.headers'),

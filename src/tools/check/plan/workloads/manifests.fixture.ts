@@ -10,7 +10,10 @@ export function store(
   containers: readonly Partial<Container>[],
   volumes: readonly Volume[] = [],
 ): KubernetesObject {
-  const spec = { containers: containers.map((one) => ({ name: 'main', ...one })), volumes };
+  const spec = {
+    containers: containers.map((container) => ({ name: 'main', ...container })),
+    volumes,
+  };
   return {
     apiVersion: 'apps/v1',
     kind: 'StatefulSet',

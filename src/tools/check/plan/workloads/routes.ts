@@ -50,7 +50,9 @@ function stableAddresses(site: DatabaseState, members: readonly Listener[]): Mem
   const headless = servicesAt(site).filter(isHeadless);
   return members.flatMap((member) => {
     const { hostname, subdomain } = member.pod.spec ?? {};
-    const service = headless.find((one) => nameOf(one) === subdomain && isSelected(one, member));
+    const service = headless.find(
+      (candidate) => nameOf(candidate) === subdomain && isSelected(candidate, member),
+    );
     if (!service || !hostname) return podAddresses([member]);
     const host = domainOf(`${hostname}.${subdomain}`, namespaceOf(service));
     return [{ member: member.name, host, port: member.port }];
@@ -59,14 +61,14 @@ function stableAddresses(site: DatabaseState, members: readonly Listener[]): Mem
 
 function sentinelsOf({ sentinels }: DatabaseState): Listener[] {
   return sentinels.flatMap(({ podSpec, members }) => {
-    const [port = 0] = podSpec.containers.flatMap((one) => sentinelPortOf(one) ?? []);
+    const [port = 0] = podSpec.containers.flatMap((container) => sentinelPortOf(container) ?? []);
     return members.map((member) => ({ ...member, port }));
   });
 }
 
 /** The port of a Service that leads to `port` of a group's pods. */
 function portTo(service: Service, group: PodGroup, port: number): ServicePortName[] {
-  const found = service.spec?.ports?.find((one) => targetPortOf(one, group) === port);
+  const found = service.spec?.ports?.find((other) => targetPortOf(other, group) === port);
   return found ? [{ name: nameOf(service), port: isHeadless(service) ? port : found.port }] : [];
 }
 
@@ -113,7 +115,9 @@ export function balancingService(site: DatabaseState): string | undefined {
         ? group.members.filter((member) => isSelected(service, member))
         : [],
     );
-  const found = servicesAt(site).find((one) => !isHeadless(one) && reachedBy(one).length > 1);
+  const found = servicesAt(site).find(
+    (service) => !isHeadless(service) && reachedBy(service).length > 1,
+  );
   return found && nameOf(found);
 }
 
@@ -127,9 +131,13 @@ const isForReaders = (service: Service) =>
 function managedService(site: DatabaseState): ServicePortName | undefined {
   const [{ group, port }] = site.servers;
   return servicesAt(site)
-    .filter((one) => Object.keys(one.spec?.selector ?? {}).length === 0 && !one.spec?.externalName)
     .filter(
-      (one) => nameWithoutRole(nameOf(one)) === nameWithoutRole(group.name) && !isForReaders(one),
+      (service) =>
+        Object.keys(service.spec?.selector ?? {}).length === 0 && !service.spec?.externalName,
+    )
+    .filter(
+      (service) =>
+        nameWithoutRole(nameOf(service)) === nameWithoutRole(group.name) && !isForReaders(service),
     )
     .flatMap((service) => portTo(service, group, port))[0];
 }
@@ -150,8 +158,9 @@ function proxyService({ subject, servers }: DatabaseState): ServicePortName | un
 
 export function hasService(site: DatabaseState, { name, port }: ServicePortName): boolean {
   return servicesAt(site).some(
-    (one) =>
-      nameOf(one) === name && (isHeadless(one) || one.spec?.ports?.some((it) => it.port === port)),
+    (service) =>
+      nameOf(service) === name &&
+      (isHeadless(service) || service.spec?.ports?.some((it) => it.port === port)),
   );
 }
 
@@ -175,7 +184,7 @@ export function routeOf(site: DatabaseState, service: ServicePortName | undefine
  * partitioned node, whose endpoints go stale.
  */
 export function routeByAddress(site: DatabaseState, service?: ServicePortName): WriteRoute {
-  const found = servicesAt(site).find((one) => nameOf(one) === service?.name);
+  const found = servicesAt(site).find((other) => nameOf(other) === service?.name);
   const members = membersOf(site);
   const selected = members.filter((member) => found && isSelected(found, member));
   return {

@@ -27,8 +27,8 @@ export interface Server {
 
 export function servicesIn(subject: CheckedApplication, namespace: string): Service[] {
   return subject.objects.filter(
-    (one): one is Service =>
-      one.kind === 'Service' && (!namespace || [namespace, ''].includes(namespaceOf(one))),
+    (object): object is Service =>
+      object.kind === 'Service' && (!namespace || [namespace, ''].includes(namespaceOf(object))),
   );
 }
 
@@ -41,7 +41,7 @@ export function selects({ spec }: Service, labels: PodGroup['labels'] | undefine
 export function servicesOf(subject: CheckedApplication, group: PodGroup): Service[] {
   const labels = [group.labels, ...group.members.map(({ pod }) => pod.metadata.labels)];
   return servicesIn(subject, group.namespace).filter((service) =>
-    labels.some((one) => selects(service, one)),
+    labels.some((label) => selects(service, label)),
   );
 }
 
@@ -111,7 +111,9 @@ function evidenceFor({ container, ports, workload }: Candidate, isNamed: boolean
     PROXY_NAME_PATTERN.test(container.name) ||
     (ports.length === 0 && /\b(sleep|tail|psql|pg_dump|mysqldump|\w+-cli)\b/.test(words.join(' ')));
   if (isTool && !hasCommand && !(hasImage && (hasPort || (protocol.http && hasPortName)))) return 0;
-  const hasDataPath = container.volumeMounts?.some((one) => protocol.dataPath?.test(one.mountPath));
+  const hasDataPath = container.volumeMounts?.some((mount) =>
+    protocol.dataPath?.test(mount.mountPath),
+  );
   const signs = [
     hasCommand && 4,
     hasImage && 3,

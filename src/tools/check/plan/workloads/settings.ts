@@ -63,8 +63,10 @@ export function settingsOf(
 ): Setting[] {
   const lookup: Lookup = ({ kind, name }) =>
     subject.objects
-      .filter((one) => one.kind === kind && nameOf(one) === name)
-      .filter((one) => [group.namespace, ''].includes(namespaceOf(one)) || group.namespace === '')
+      .filter((object) => object.kind === kind && nameOf(object) === name)
+      .filter(
+        (object) => [group.namespace, ''].includes(namespaceOf(object)) || group.namespace === '',
+      )
       .flatMap(entriesOf);
   return containers.flatMap((container) => {
     const files = mountedFiles(container, group.podSpec.volumes ?? [], lookup);
@@ -90,7 +92,7 @@ export function settingsOf(
 function expand(text: string, variables: readonly Setting[]): string {
   return text.replaceAll(
     /\$\((\w+)\)/g,
-    (whole, name) => variables.findLast((one) => one.name === name)?.value ?? whole,
+    (whole, name) => variables.findLast((setting) => setting.name === name)?.value ?? whole,
   );
 }
 
@@ -106,7 +108,7 @@ function variablesOf({ env, envFrom }: Container, lookup: Lookup): Setting[] {
     if (reference) {
       const kind = valueFrom?.secretKeyRef ? 'Secret' : 'ConfigMap';
       const entry = lookup({ kind, name: reference.name }).find(
-        (one) => one.name === reference.key,
+        (setting) => setting.name === reference.key,
       );
       const source = `key ${reference.key} of ${kind} ${reference.name}`;
       variables.push({ value: undefined, source, ...entry, name });
@@ -116,12 +118,14 @@ function variablesOf({ env, envFrom }: Container, lookup: Lookup): Setting[] {
     }
   }
   // Of variables with the same name, the last one counts.
-  return variables.filter((one) => variables.findLast(({ name }) => name === one.name) === one);
+  return variables.filter(
+    (variable) => variables.findLast(({ name }) => name === variable.name) === variable,
+  );
 }
 
 function mountedFiles(container: Container, volumes: readonly Volume[], lookup: Lookup): Setting[] {
   return (container.volumeMounts ?? []).flatMap(({ name, mountPath, subPath }) => {
-    const volume = volumes.find((one) => one.name === name);
+    const volume = volumes.find((candidate) => candidate.name === name);
     return (volume ? filesOf(volume, lookup) : []).flatMap((file) => {
       if (subPath) return file.path === subPath ? [{ ...file, path: mountPath }] : [];
       return [{ ...file, path: `${mountPath.replace(/\/$/, '')}/${file.path}` }];
@@ -136,10 +140,12 @@ function filesOf({ secret, configMap, projected }: Volume, lookup: Lookup): Sett
       return path === undefined ? [] : [{ ...entry, path }];
     });
   const own = { secret: secret && { ...secret, name: secret.secretName }, configMap };
-  return [own, ...(projected?.sources ?? [])].flatMap((one) => [
-    ...(one.secret ? select({ kind: 'Secret', name: one.secret.name }, one.secret.items) : []),
-    ...(one.configMap
-      ? select({ kind: 'ConfigMap', name: one.configMap.name }, one.configMap.items)
+  return [own, ...(projected?.sources ?? [])].flatMap((source) => [
+    ...(source.secret
+      ? select({ kind: 'Secret', name: source.secret.name }, source.secret.items)
+      : []),
+    ...(source.configMap
+      ? select({ kind: 'ConfigMap', name: source.configMap.name }, source.configMap.items)
       : []),
   ]);
 }

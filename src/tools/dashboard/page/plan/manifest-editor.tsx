@@ -39,8 +39,8 @@ export function ManifestEditor({ initial, actionOf, hint, verb, onDone }: Props)
       <section class="stack" aria-label="What would happen" aria-live="polite">
         {!action && <p class="card soft">{hint}</p>}
         <Failure error={error} />
-        {planned.map((one, at) => (
-          <Planned key={at} planned={one} />
+        {planned.map((object, at) => (
+          <Planned key={at} planned={object} />
         ))}
         {isChecked && changes.some((change) => change !== 'none') && (
           <p>

@@ -82,7 +82,8 @@ function attach(
   terminal.loadAddon(fit);
   terminal.open(screen);
   const shell = subscribeToTopic('shell', target, {
-    data: (text) => terminal.write(Uint8Array.from(atob(text), (one) => one.charCodeAt(0))),
+    data: (text) =>
+      terminal.write(Uint8Array.from(atob(text), (character) => character.charCodeAt(0))),
     end: (error) =>
       onEnd(error === undefined ? 'The shell has ended.' : `The shell has ended: ${error}`),
   });

@@ -53,7 +53,8 @@ export function ownersOf(
   if (!owner) return [];
   const key = object.kind === 'Pod' ? owningWorkloadKeyOf(object as Pod) : owner.uid;
   if (key !== owner.uid) return [key];
-  const job = owner.kind === 'Job' ? jobs.find((one) => uidOf(one) === owner.uid) : undefined;
+  const job =
+    owner.kind === 'Job' ? jobs.find((candidate) => uidOf(candidate) === owner.uid) : undefined;
   const above = job && controllerOf(job);
   return [owner, ...(above ? [above] : [])].map(({ kind, name }) => `${kind}/${name}`);
 }

@@ -140,7 +140,7 @@ function tellClaim(
   before: types.PersistentVolumeClaim | undefined,
   claim: types.PersistentVolumeClaim,
 ): Change[] {
-  const [had, has] = [before, claim].map((one) => one?.status?.capacity?.['storage']);
+  const [had, has] = [before, claim].map((pvc) => pvc?.status?.capacity?.['storage']);
   const isBound = claim.status?.phase === 'Bound' && before?.status?.phase !== 'Bound';
   return [
     ...when(isBound, 'Bound', `is bound to a volume${has ? ` of ${has}` : ''}`),

@@ -69,8 +69,8 @@ export function notesOnChange({ live, wanted, fields, facts, keepsPods }: Change
     notes.push(...fields.flatMap((change) => growthObstacle(wanted, change, facts) ?? []));
     notes.push(...notesOnClaimTemplateChange(wanted, facts));
   } else if (live) notes.push(...fields.flatMap((change) => storageClassNote(change) ?? []));
-  const collision = nameCollisionsOf(wanted).find((one) =>
-    facts.pods.some((pod) => mountsOurs(one, pod)),
+  const collision = nameCollisionsOf(wanted).find((nameCollision) =>
+    facts.pods.some((pod) => mountsOurs(nameCollision, pod)),
   );
   if (collision) {
     const { set, ofOurs } = collision;

@@ -67,7 +67,7 @@ export function forecastClaims(
   const others = told.filter(({ cause }) => cause !== 'terminating');
   const lost = others.filter(({ hasData }) => hasData);
   const losses = [
-    ...lost.slice(0, NAMED_MAX).map((one) => lossText(one, snapshot.set, facts)),
+    ...lost.slice(0, NAMED_MAX).map((loss) => lossText(loss, snapshot.set, facts)),
     ...(lost.length > NAMED_MAX ? [`${lost.length - NAMED_MAX} more PVCs are deleted`] : []),
   ];
   const spare = others.filter(({ hasData }) => !hasData).map(({ name }) => name);
@@ -101,11 +101,11 @@ export function holdsData(
   { steps }: RecoveredRollout,
 ): boolean {
   if (isNew || (!claim.spec?.volumeName && claim.status?.phase !== 'Bound')) return false;
-  const pod = pods.find((one) => mountedClaimNames(one).includes(nameOf(claim)));
+  const pod = pods.find((candidate) => mountedClaimNames(candidate).includes(nameOf(claim)));
   if (!pod) return true;
   // Each restart empties an ephemeral volume, so only the removal of its member is a loss.
   if (cause === 'ephemeral')
-    return steps.some((one) => one.pod === nameOf(pod) && one.does === 'end');
+    return steps.some((step) => step.pod === nameOf(pod) && step.does === 'end');
   const [claimMs = 0, podMs = Infinity] = [claim, pod].map(({ metadata }) =>
     parseTime(metadata.creationTimestamp),
   );
@@ -188,7 +188,7 @@ function mayDeleteClaims(
   const { whenScaled } = retentionPolicy(wanted);
   if (whenScaled !== 'Delete' || !wanted.spec?.volumeClaimTemplates?.length) return false;
   const isAbsent = (ordinal: number) => ordinalState(wanted, ordinal) === 'absent';
-  if (own.some((one) => isAbsent(Number(memberClaimParts(nameOf(one), wanted)?.ordinal))))
+  if (own.some((claim) => isAbsent(Number(memberClaimParts(nameOf(claim), wanted)?.ordinal))))
     return true;
   if (!before) return false;
   // Other clusters may have further members.

@@ -27,13 +27,13 @@ export function objectsNeededBy(set: AnySet, facts: ClusterFacts): NeededObject[
     .filter((revision) => isControlledBy(revision, set))
     .map((revision) => templateAtRevision(set, revision));
   const all = [set.spec?.template, ...ofOverrides, ...earlier, ...memberPodsOf(set, facts.pods)];
-  return all.flatMap((one) => neededBy(one?.spec, namespaceOf(set)));
+  return all.flatMap((template) => neededBy(template?.spec, namespaceOf(set)));
 }
 
 /** An object that could not be read counts as present. */
 export function missingConfigOf(pod: Pod, { exists }: ClusterFacts): Reason | undefined {
   const missing = neededBy(pod.spec, namespaceOf(pod)).find(
-    (one) => exists?.get(neededObjectKey(one)) === false,
+    (object) => exists?.get(neededObjectKey(object)) === false,
   );
   return missing && missingConfigReason(pod, missing);
 }
@@ -57,8 +57,8 @@ export function lacksVolume(pod: Pod, facts: ClusterFacts): boolean {
 export function isBrokenByTemplate(pod: Pod, facts: ClusterFacts): boolean {
   if (!hasStarted(pod) && missingConfigOf(pod, facts)) return true;
   // The object may come with the same manifests.
-  const hasAll = neededBy(pod.spec, namespaceOf(pod)).every((one) =>
-    facts.exists?.get(neededObjectKey(one)),
+  const hasAll = neededBy(pod.spec, namespaceOf(pod)).every((object) =>
+    facts.exists?.get(neededObjectKey(object)),
   );
   return explainPod(pod, overdue(facts)).some(
     ({ reason, ofTemplate, byItself }) =>

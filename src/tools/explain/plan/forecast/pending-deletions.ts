@@ -16,7 +16,7 @@ const simulated = memoized((snapshot: Snapshot): { names?: string[] } => {
   if (Math.max(desiredOrdinals(set).count, pods.length) > QUICK_FORECAST_MEMBERS_MAX) return {};
   const { recovered } = simulateRollout(snapshot);
   const lost = recovered?.deletions.filter(
-    (one) => one.cause === 'retention' && holdsData(one, snapshot, recovered),
+    (deletion) => deletion.cause === 'retention' && holdsData(deletion, snapshot, recovered),
   );
   return lost ? { names: lost.map(({ claim }) => nameOf(claim)) } : {};
 });

@@ -44,7 +44,7 @@ export function timingsOf(
 const isSinceItsStart =
   ({ nodes = [] }: ClusterFacts) =>
   ({ metadata, spec, status }: Pod) => {
-    const node = nodes.find((one) => nameOf(one) === spec?.nodeName);
+    const node = nodes.find((candidate) => nameOf(candidate) === spec?.nodeName);
     const backMs = parseTime(findCondition(node?.status?.conditions, 'Ready')?.lastTransitionTime);
     const hasRestarted = status?.containerStatuses?.some(({ restartCount }) => restartCount > 0);
     return !hasRestarted && (backMs ?? 0) <= (parseTime(metadata.creationTimestamp) ?? 0);

@@ -289,7 +289,9 @@ class World {
    * ready.
    */
   #deleteByHand(pod: Pod): boolean {
-    const below = this.#pods.list.filter((one) => ordinalOf(one) < ordinalOf(pod) && isUp(one));
+    const below = this.#pods.list.filter(
+      (other) => ordinalOf(other) < ordinalOf(pod) && isUp(other),
+    );
     const isDue = below.length >= desiredOrdinals(this.#set).indexOf(ordinalOf(pod));
     return isDue && this.#pods.delete(nameOf(pod), 'restart');
   }
@@ -328,7 +330,7 @@ class World {
       case 'update-claims':
         return claims.write(action.claims);
       case 'grow-claims':
-        return claims.grow(action.claims.update.filter((one) => this.#canGrow?.(one) ?? true));
+        return claims.grow(action.claims.update.filter((claim) => this.#canGrow?.(claim) ?? true));
       case 'delete-claim':
         claims.delete(nameOf(action.claim), 'replacement');
         return true;

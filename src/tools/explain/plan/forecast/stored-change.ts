@@ -29,7 +29,9 @@ export interface SetChange {
 
 export function storedChange({ live, wanted, given }: SetChange, read: ClusterFacts) {
   const before = withAssumedObjects(live ?? bornAgain(wanted), read);
-  const fields = live ? changedFields(live, wanted).filter((one) => !isDefaultStart(one)) : [];
+  const fields = live
+    ? changedFields(live, wanted).filter((change) => !isDefaultStart(change))
+    : [];
   const immutable = wanted.kind === 'OrdinalSet' ? [] : immutableChanges(fields);
   const steps =
     live && immutable.length > 0 && !given ? workaroundFor({ live, wanted }, before) : [];

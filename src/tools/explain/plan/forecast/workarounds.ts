@@ -156,7 +156,7 @@ export function growthObstacle(
   const shape =
     findNamed(wanted.spec?.volumeClaimTemplates as PersistentVolumeClaim[], template) ?? {};
   const claim = claimsOf(wanted, template, facts).find(
-    (one) => !isLeftByMigration(wanted, one, shape),
+    (pvc) => !isLeftByMigration(wanted, pvc, shape),
   );
   if (!claim || !isSmallerSize(from, to)) return undefined;
   return resizeObstacle({ template, from, to }, claim, storageOf(facts));

@@ -41,7 +41,9 @@ function liveTargetOf(
   { sets = [], deployments = [] }: ClusterFacts,
 ) {
   const { kind, name } = scaler.spec?.scaleTargetRef ?? {};
-  return [...sets, ...deployments].find((one) => one.kind === kind && nameOf(one) === name);
+  return [...sets, ...deployments].find(
+    (workload) => workload.kind === kind && nameOf(workload) === name,
+  );
 }
 
 function editStep(target: KubernetesObject, edit: string) {

@@ -37,7 +37,12 @@ export function explainCustom(object: KubernetesObject, facts: ClusterFacts): De
     ],
     works: isReady || sets.some((set) => (set.status?.readyReplicas ?? 0) > 0),
     notes: conditions
-      .filter((one) => one !== main && one.status === 'False' && !BAD_NEWS.test(one.type ?? ''))
+      .filter(
+        (condition) =>
+          condition !== main &&
+          condition.status === 'False' &&
+          !BAD_NEWS.test(condition.type ?? ''),
+      )
       .map(({ type, reason, message }) => `not ${type}: ${message || reason}`),
   });
 }

@@ -52,7 +52,7 @@ export function explainDaemonSet(set: DaemonSet, facts: ClusterFacts): DerivedEx
  */
 function nodesLeftOut(set: DaemonSet, nodes: readonly Node[]): string[] {
   const byCause = new Map<string, string[]>();
-  for (const node of nodes.filter((one) => !nodeFitOf(set, one).runs)) {
+  for (const node of nodes.filter((candidate) => !nodeFitOf(set, candidate).runs)) {
     const cause = causeOf(set, node);
     byCause.set(cause, [...(byCause.get(cause) ?? []), nameOf(node)]);
   }

@@ -97,7 +97,7 @@ function explainWebhook(definition: CustomResourceDefinition, facts: ClusterFact
   if (!wanted || !facts.services) return [];
   const name = `${wanted.namespace}/${wanted.name}`;
   const service = facts.services.find(
-    (one) => nameOf(one) === wanted.name && namespaceOf(one) === wanted.namespace,
+    (candidate) => nameOf(candidate) === wanted.name && namespaceOf(candidate) === wanted.namespace,
   );
   if (service) {
     const { waits } = explainService(service, facts);

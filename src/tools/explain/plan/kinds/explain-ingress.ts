@@ -37,7 +37,8 @@ export function explainIngress(ingress: Ingress, facts: ClusterFacts): DerivedEx
       ...explainAnnotations(ingress, facts),
       ...untaken,
     ],
-    works: addresses.length > 0 && (routes.length === 0 || routes.some((one) => one.length === 0)),
+    works:
+      addresses.length > 0 && (routes.length === 0 || routes.some((route) => route.length === 0)),
   });
 }
 
@@ -54,7 +55,7 @@ function explainBackend(
 ): Reason[] {
   if (!facts.services) return [];
   const commands = [kubectl('edit', ingress)];
-  const service = facts.services.find((one) => nameOf(one) === name);
+  const service = facts.services.find((candidate) => nameOf(candidate) === name);
   if (!service) {
     const others = facts.services.map(nameOf).filter((other) => other !== 'kubernetes');
     const known = others.length > 0 ? ` (available: ${truncatedListText(others)})` : '';
@@ -68,12 +69,14 @@ function explainBackend(
     ];
   }
   const ports = service.spec?.ports ?? [];
-  const isThere = ports.some((one) =>
-    port?.name ? one.name === port.name : one.port === port?.number,
+  const isThere = ports.some((other) =>
+    port?.name ? other.name === port.name : other.port === port?.number,
   );
   if (!isThere && service.spec?.type !== 'ExternalName') {
     const has = truncatedListText(
-      ports.map((one) => `${one.port}${one.name ? ` (${one.name})` : ''}`),
+      ports.map(
+        (servicePort) => `${servicePort.port}${servicePort.name ? ` (${servicePort.name})` : ''}`,
+      ),
     );
     const message =
       `it routes to port ${port?.name || port?.number} of the ` +

@@ -145,9 +145,9 @@ function explainNoMember(
   const ordinal = index ?? /-(\d+)$/.exec(podName ?? '')?.[1];
   if (ordinal === undefined) return undefined;
   const set = facts.sets?.find(
-    (one) =>
-      (podName === undefined || podName === `${nameOf(one)}-${ordinal}`) &&
-      matches(selectorFromMap(shared), one.spec?.template.metadata?.labels),
+    (candidate) =>
+      (podName === undefined || podName === `${nameOf(candidate)}-${ordinal}`) &&
+      matches(selectorFromMap(shared), candidate.spec?.template.metadata?.labels),
   );
   if (!set) return undefined;
   return makeReason('NoPodYet', {
@@ -215,7 +215,7 @@ function explainSelector(service: Service, facts: ClusterFacts, nothing: string)
 function nearestPod(service: Service, pods: readonly Pod[]): Pod | undefined {
   const selector = Object.entries(service.spec?.selector ?? {});
   let best: { pod?: Pod; score: number } = { score: ALIKE };
-  for (const pod of pods.filter((one) => !isTerminal(one))) {
+  for (const pod of pods.filter((candidate) => !isTerminal(candidate))) {
     const labels = pod.metadata.labels ?? {};
     if (!selector.some(([key]) => key in labels)) continue;
     const sum = selector.reduce((all, [key, value]) => all + likeness(value, labels[key]), 0);
@@ -253,7 +253,8 @@ function explainPort(service: Service, port: ServicePort, pods: readonly Pod[]):
     const named = containerAndSidecarPorts(pod);
     if (!isNumber) return number !== undefined;
     const isIt = named.some(
-      (one) => one.containerPort === number && (one.protocol ?? 'TCP') === protocol,
+      (containerPort) =>
+        containerPort.containerPort === number && (containerPort.protocol ?? 'TCP') === protocol,
     );
     return isIt || named.length === 0;
   };

@@ -7,7 +7,7 @@ import { buildExplanation, makeReason, type DerivedExplanation, type Reason } fr
 
 export function explainTerminatingNamespace(namespace: Namespace): DerivedExplanation {
   const conditions = namespace.status?.conditions?.filter(({ status }) => status === 'True') ?? [];
-  const waits = conditions.map((one) => explainCondition(nameOf(namespace), one));
+  const waits = conditions.map((condition) => explainCondition(nameOf(namespace), condition));
   return buildExplanation(namespace, {
     summary: 'terminating',
     waits: waits.length > 0 ? waits : [explainOwnFinalizers(namespace)],

@@ -23,7 +23,7 @@ export function explainPeerDnsWait(
   const wrongNames = notesOnWrongNames(pods, facts);
   if (wrongNames.length > 0) return { waits: [], notes: wrongNames };
   const none = { waits: [], notes: [] };
-  const service = facts.services?.find((one) => nameOf(one) === set.spec?.serviceName);
+  const service = facts.services?.find((candidate) => nameOf(candidate) === set.spec?.serviceName);
   if (service?.spec?.clusterIP !== 'None' || members.some(({ state }) => state === 'ready')) {
     return none;
   }

@@ -137,7 +137,7 @@ function heldClients(port: ServicePort, behind: readonly Pod[], facts: ClusterFa
           const { peers: to } = rule;
           const reached = behind.filter((pod) => coversTarget(rule, port, pod));
           return (
-            reached.length > 0 && (to.length === 0 || to.some((one) => !isNobody(one, reached)))
+            reached.length > 0 && (to.length === 0 || to.some((peer) => !isNobody(peer, reached)))
           );
         }),
     ),

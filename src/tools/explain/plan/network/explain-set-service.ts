@@ -29,7 +29,7 @@ export function explainSetService(
 ): Reason | undefined {
   const wanted = set.spec?.serviceName ?? '';
   const { services } = facts;
-  if (wanted === '' || !services || services.some((one) => nameOf(one) === wanted)) {
+  if (wanted === '' || !services || services.some((service) => nameOf(service) === wanted)) {
     return undefined;
   }
   const own = services.find((service) => selects(service, set));

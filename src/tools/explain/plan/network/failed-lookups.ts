@@ -29,7 +29,7 @@ export function notesOnWrongNames(pods: readonly Pod[], facts: ClusterFacts): st
     failedLookupsOf(pod, facts)
       .flatMap((line) => [...line.matchAll(MEMBER_NAME)])
       .flatMap(([used, host, domain = '']) => {
-        const member = facts.pods.find((one) => nameOf(one) === host);
+        const member = facts.pods.find((candidate) => nameOf(candidate) === host);
         const service = member?.spec?.subdomain;
         // A pod's own name is in its hosts file, and in many log lines.
         if (!service || used === nameOf(pod)) return [];

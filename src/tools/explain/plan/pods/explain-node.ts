@@ -132,8 +132,8 @@ function remedyOfBudget(pod: Pod, budget: PodDisruptionBudget, { pods }: Cluster
   }
   const selector = selectorFromObject(budget.spec?.selector);
   const down = pods
-    .filter((one) => namespaceOf(one) === namespaceOf(pod) && !isUp(one))
-    .filter((one) => matches(selector, one.metadata.labels));
+    .filter((other) => namespaceOf(other) === namespaceOf(pod) && !isUp(other))
+    .filter((candidate) => matches(selector, candidate.metadata.labels));
   const which = down.length > 0 ? truncatedListText(down.map(nameOf)) : 'the other pods';
   return {
     opens: `make ${which} ready, and do not delete this pod meanwhile; find the cause with:`,

@@ -11,7 +11,7 @@ import type { DerivedExplanation } from '../reason.ts';
 export function explainOtherPods(facts: ClusterFacts): DerivedExplanation[] {
   const known = workloadKeysOf(facts);
   const groups = new Map<string, Pod[]>();
-  for (const pod of facts.pods.filter((one) => !known.has(owningWorkloadKeyOf(one)))) {
+  for (const pod of facts.pods.filter((candidate) => !known.has(owningWorkloadKeyOf(candidate)))) {
     const owner = controllerOf(pod)?.uid ?? uidOf(pod);
     groups.set(owner, [...(groups.get(owner) ?? []), pod]);
   }

@@ -73,8 +73,11 @@ function explainExclusive(pod: Pod, { claims = [], pods }: ClusterFacts): Reason
     .map(nameOf)
     .filter((name) => claimNames(pod).includes(name));
   const holdersOf = (name: string) =>
-    pods.filter((one) => one.spec?.nodeName && !isTerminal(one) && claimNames(one).includes(name));
-  const name = exclusive.find((one) => holdersOf(one).length > 0);
+    pods.filter(
+      (candidate) =>
+        candidate.spec?.nodeName && !isTerminal(candidate) && claimNames(candidate).includes(name),
+    );
+  const name = exclusive.find((claimName) => holdersOf(claimName).length > 0);
   const [holder] = name === undefined ? [] : holdersOf(name);
   if (!holder) return undefined;
   const isLeaving = isTerminating(holder);
@@ -90,7 +93,7 @@ function explainExclusive(pod: Pod, { claims = [], pods }: ClusterFacts): Reason
 
 function explainBlocker(pod: Pod, { pods }: ClusterFacts): Reason | undefined {
   const blocker = pods.find(
-    (one) => isRestoreBlockerPod(one) && !isTerminal(one) && blockerSelects(one, pod),
+    (other) => isRestoreBlockerPod(other) && !isTerminal(other) && blockerSelects(other, pod),
   );
   if (!blocker) return undefined;
   return makeReason('RestoreBlocker', {
@@ -103,7 +106,9 @@ function explainBlocker(pod: Pod, { pods }: ClusterFacts): Reason | undefined {
 
 function explainBackup(pod: Pod, { pods }: ClusterFacts): Reason | undefined {
   const backupOf = ({ metadata }: Pod) => metadata.annotations?.[STOPS_FOR_BACKUP];
-  const helper = pods.find((one) => backupOf(one) && !isTerminal(one) && blockerSelects(one, pod));
+  const helper = pods.find(
+    (other) => backupOf(other) && !isTerminal(other) && blockerSelects(other, pod),
+  );
   if (!helper) return undefined;
   return makeReason('StoppedForBackup', {
     message: `the backup ${backupOf(helper)} keeps it from starting while pod ${nameOf(helper)} copies its volumes`,
@@ -119,7 +124,7 @@ function explainLostVolume(pod: Pod, { claims = [], volumes = [], nodes = [] }: 
     volumes.some(
       (volume) => nameOf(volume) === spec?.volumeName && isPinnedToMissingNode(volume, nodes),
     );
-  const claim = claims.find((one) => claimNames(pod).includes(nameOf(one)) && isLost(one));
+  const claim = claims.find((pvc) => claimNames(pod).includes(nameOf(pvc)) && isLost(pvc));
   const recoveries = claim && volumeRecoveryAdviceOf(pod, claim);
   if (!claim || !recoveries) return undefined;
   return makeReason('VolumeLost', {
@@ -201,13 +206,13 @@ function lastingCauses(pod: Pod, unfit: readonly UnfitNode[], view: ClusterView)
   const tolerant = schedulerPodInfo({ ...pod, spec });
   const same: UnfitNode[] = [];
   const others: UnfitNode[] = [];
-  for (const one of unfit) {
-    const decision = one.reasons.some((reason) => TOLERABLE_REASONS.includes(reason))
-      ? chooseNode(tolerant, { ...view, nodes: [one.node] })
+  for (const node of unfit) {
+    const decision = node.reasons.some((reason) => TOLERABLE_REASONS.includes(reason))
+      ? chooseNode(tolerant, { ...view, nodes: [node.node] })
       : undefined;
     const [deeper] = !decision || decision.node ? [] : decision.unfit;
     if (deeper?.reasons.some((reason) => PERMANENT_REASONS.includes(reason))) others.push(deeper);
-    else same.push(one);
+    else same.push(node);
   }
   return [...same, ...others];
 }

@@ -60,7 +60,8 @@ export function explainPod(pod: Pod, facts: ClusterFacts): Reason[] {
   const claims = claimNames(pod).flatMap(
     (name) => facts.claims?.find((candidate) => nameOf(candidate) === name) ?? [],
   );
-  const ofClaims = (some: typeof claims) => some.flatMap((one) => explainClaim(one, facts) ?? []);
+  const ofClaims = (some: typeof claims) =>
+    some.flatMap((claim) => explainClaim(claim, facts) ?? []);
   if (isRunningReady(pod))
     return [faults, explainEviction(pod, facts) ?? [], ofClaims(claims)].flat();
   // A pod that does not run holds its deleted PVCs too, and replacing it would lose their data.
@@ -71,7 +72,9 @@ export function explainPod(pod: Pod, facts: ClusterFacts): Reason[] {
 const CLEANUP_MS = 15_000;
 
 function shutdownNote({ spec }: Pod): string {
-  const notes = (spec?.containers ?? []).flatMap((one) => databaseOf(one)?.shutdown ?? []);
+  const notes = (spec?.containers ?? []).flatMap(
+    (container) => databaseOf(container)?.shutdown ?? [],
+  );
   return notes.length > 0 ? `. ${notes[0]}` : '';
 }
 

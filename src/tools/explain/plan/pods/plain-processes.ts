@@ -44,7 +44,7 @@ function podsWithoutImage(object: KubernetesObject, { pods }: ClusterFacts): Pod
 
 function notesOnPod(pod: Pod): string[] {
   const { initContainers = [], containers = [], volumes = [] } = pod.spec ?? {};
-  const claims = volumes.filter((one) => claimNameOf(pod, one)).map(({ name }) => name);
+  const claims = volumes.filter((volume) => claimNameOf(pod, volume)).map(({ name }) => name);
   return [...initContainers, ...containers].flatMap((container) =>
     (container.volumeMounts ?? [])
       .filter(({ name, mountPath }) => claims.includes(name) && !leadsTo(container, mountPath))

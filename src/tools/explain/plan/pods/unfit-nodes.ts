@@ -45,7 +45,7 @@ const OWN_LABEL = /^((topology|node|beta)\.)?kubernetes\.io\//;
 
 /** Whether the only obstacle is a cordon on the node with the pod's volume, as after a drain. */
 export function isOnlyCordoned(unfit: readonly UnfitNode[]): boolean {
-  const reasons = new Set(unfit.flatMap((one) => one.reasons));
+  const reasons = new Set(unfit.flatMap((node) => node.reasons));
   reasons.delete(VOLUME_NODE_AFFINITY_MISMATCH);
   return reasons.size === 1 && reasons.has(CORDONED);
 }
@@ -127,7 +127,7 @@ function explainTakenPort(
     .flatMap((node) => [...node.pods.values()])
     .flatMap(({ key, hostPorts: held }) =>
       held
-        .filter((one) => hostPorts.some((wanted) => portsClash(wanted, one)))
+        .filter((port) => hostPorts.some((wanted) => portsClash(wanted, port)))
         .map(({ port }) => ({ key, port })),
     );
   return {

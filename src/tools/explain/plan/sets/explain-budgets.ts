@@ -61,7 +61,8 @@ export function notesOnOverlap(
   pods: readonly Pod[],
   budgets: readonly PodDisruptionBudget[],
 ): string[] {
-  const pod = budgets.length > 1 && pods.find((one) => overlapOn(one, budgets).length > 0);
+  const pod =
+    budgets.length > 1 && pods.find((candidate) => overlapOn(candidate, budgets).length > 0);
   if (!pod) return [];
   const text = overlapText(overlapOn(pod, budgets), nameOf(pod));
   return [`warning: ${text}, so a node drain fails. Keep only one of them.`];

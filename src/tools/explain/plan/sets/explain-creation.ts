@@ -62,7 +62,7 @@ export function explainCreation(
   }
   const names = [podName, ...creation.claims.map(nameOf)];
   const isAbout = (message = '') =>
-    message.split(/[^a-z0-9.-]+/).some((one) => names.includes(one));
+    message.split(/[^a-z0-9.-]+/).some((part) => names.includes(part));
   const event = newestEvent(
     facts,
     set,
@@ -73,7 +73,7 @@ export function explainCreation(
   }
   // Events are rate-limited and expire, but an OrdinalSet also has the failure in a condition.
   const failed = set.status?.conditions?.find(
-    (one) => one.reason === 'SyncFailed' && isAbout(one.message),
+    (condition) => condition.reason === 'SyncFailed' && isAbout(condition.message),
   );
   if (failed)
     return explainRefusal(set, failed.message ?? '', failed.lastTransitionTime ?? undefined);

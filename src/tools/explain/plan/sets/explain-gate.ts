@@ -207,7 +207,7 @@ function turnOf({ waitsFor: { field } }: Wait): string {
 /** Members of an OrdinalSet that wait for a hook. */
 function tellHook(snapshot: Snapshot, gate: GateName, name: string): Explanation | undefined {
   const { set, pods } = snapshot;
-  const pod = pods.find((one) => nameOf(one) === name);
+  const pod = pods.find((candidate) => nameOf(candidate) === name);
   const hookEvents = {
     opens: 'wait for the hook to succeed; the events show its progress:',
     commands: [kubectl('describe', set)],

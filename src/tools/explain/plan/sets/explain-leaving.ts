@@ -60,7 +60,7 @@ function givingUp(set: AnySet, ordinal: number, remedy: string) {
 
 /** Explains a removed member that still has to run `hooks.leave`, but has no running pod for it. */
 export function explainPendingLeave(snapshot: Snapshot, ordinal: number) {
-  const owed = pendingLeaves(snapshot).find((one) => one.ordinal === ordinal);
+  const owed = pendingLeaves(snapshot).find((leave) => leave.ordinal === ordinal);
   const trouble = (owed && leaveProblemOf(owed)) ?? 'its pod has yet to start';
   const isStuck =
     owed?.obstacle !== undefined || (!!owed?.pod && isBroken(owed.pod, snapshot.nowMs));

@@ -45,7 +45,7 @@ export function explainMove(set: AnySet): Reason | undefined {
 
 function explainSource(set: AnySet, record: MoveRecord): Reason {
   const pods = (ordinals: readonly number[]) =>
-    truncatedListText(ordinals.map((one) => podNameOf(set, one)));
+    truncatedListText(ordinals.map((ordinal) => podNameOf(set, ordinal)));
   const moved = membersOnSide(record, 'away');
   const facts = [
     `a move to ${record.to} is under way`,

@@ -10,7 +10,7 @@ const createdMs = ({ metadata }: AnySet) => Date.parse(metadata.creationTimestam
 
 export function explainRival(set: AnySet, { sets = [], pods }: ClusterFacts): Reason | undefined {
   if (set.kind !== 'OrdinalSet') return undefined;
-  const rival = sets.find((one) => one.kind === 'StatefulSet' && keyOf(one) === keyOf(set));
+  const rival = sets.find((other) => other.kind === 'StatefulSet' && keyOf(other) === keyOf(set));
   if (!rival || !(createdMs(rival) > createdMs(set))) return undefined;
   const taken = pods.filter((pod) => isControlledBy(pod, rival)).map(nameOf);
   const effect = taken.length > 0 ? `already runs ${taken.join(', ')}` : 'may start a member';

@@ -74,7 +74,7 @@ export function explainRollback(
 function newerVersion(pod: Pod, container: string, { set, revisions }: Snapshot) {
   const { update, known = [] } = revisions;
   if (revisionOf(pod) !== nameOf(update)) return undefined;
-  const revision = known.findLast((one) => one.revision < update.revision);
+  const revision = known.findLast((candidate) => candidate.revision < update.revision);
   if (!revision) return undefined;
   const imageAt = (one: ControllerRevision) => {
     const { containers = [], initContainers = [] } = templateAtRevision(set, one).spec ?? {};

@@ -56,7 +56,7 @@ const facts = () =>
     pods: kit.api.list(pods, namespace),
     claims: kit.api
       .list(persistentVolumeClaims, namespace)
-      .map((one) => ({ ...one, status: { phase: 'Bound' } })),
+      .map((claim) => ({ ...claim, status: { phase: 'Bound' } })),
     revisions: kit.api.list(controllerRevisions, namespace),
   });
 

@@ -68,8 +68,9 @@ export function updateNowSteps(set: AnySet, old: readonly Pod[], introduction: s
 export function forcedRolloutSteps(pod: Pod, { set, pods, revisions, nowMs }: Snapshot): Step[] {
   if (!mayForceRollout(set)) return [];
   const isUpdated = (one: Pod) => revisionOf(one) === nameOf(revisions.update);
-  if (pod !== pods.find((one) => isUpdated(one) && runsUnready(one, nowMs))) return [];
-  const old = pods.filter((one) => !isUpdated(one)).map(nameOf);
+  if (pod !== pods.find((candidate) => isUpdated(candidate) && runsUnready(candidate, nowMs)))
+    return [];
+  const old = pods.filter((candidate) => !isUpdated(candidate)).map(nameOf);
   if (old.length === 0) return [];
   return [
     {

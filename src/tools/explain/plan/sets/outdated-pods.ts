@@ -96,7 +96,7 @@ export function explainTemplateReverts(snapshot: Snapshot): [number, Reason][] {
   const { type, rollingUpdate: { partition = 0 } = {} } = set.spec?.updateStrategy ?? {};
   if (type !== 'RollingUpdate' || partition === 0 || set.spec?.paused) return [];
   const numberOf = (name: string) =>
-    revisions.known?.find((one) => nameOf(one) === name)?.revision ?? 0;
+    revisions.known?.find((revision) => nameOf(revision) === name)?.revision ?? 0;
   const reverts = (pod: Pod) =>
     !isInUpdateRange(set, ordinalOf(pod)) && numberOf(revisionOf(pod)) > revisions.current.revision;
   const reason = makeReason('RevertsOnRestart', {

@@ -32,7 +32,9 @@ export function explainReplacement(
       broken.reason === 'ConfigMissing'
         ? !isStillNeeded(broken, snapshot)
         : holdsItself(pod, snapshot);
-    const others = reasons.map((one) => (one === broken && isOutdated ? { ...one, opens } : one));
+    const others = reasons.map((reason) =>
+      reason === broken && isOutdated ? { ...reason, opens } : reason,
+    );
     if (!holdsItself(pod, snapshot)) return others;
     const stuck = makeReason(STUCK, {
       message:
@@ -53,7 +55,7 @@ export function explainReplacement(
 /** Whether the new template also needs the Secret or ConfigMap that the pod lacks. */
 function isStillNeeded({ message }: Reason, { set }: Snapshot): boolean {
   const needed = requiredObjects(set.spec?.template.spec);
-  return needed.some((one) => message === missingObjectText(one));
+  return needed.some((object) => message === missingObjectText(object));
 }
 
 export const isStuck = ({ reason }: Reason) => reason === STUCK;

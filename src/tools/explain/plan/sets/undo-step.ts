@@ -22,7 +22,7 @@ export function objectsNeededForUndo(
   // `helm rollback` creates the objects of its revision again.
   if (set.status?.currentRevision === set.status?.updateRevision || helmReleaseOf(set)) return [];
   const previous = sortRevisions(revisions).findLast(
-    (one) => isControlledBy(one, set) && nameOf(one) !== set.status?.updateRevision,
+    (revision) => isControlledBy(revision, set) && nameOf(revision) !== set.status?.updateRevision,
   );
   if (!previous) return [];
   const old = referencesOf(podTemplateOfRevision(previous));
@@ -40,7 +40,7 @@ export function undoStep(set: AnySet, facts: ClusterFacts): Step {
   const named = (exists: false | undefined) =>
     truncatedListText(
       needed
-        .filter((one) => facts.exists?.get(neededObjectKey(one)) === exists)
+        .filter((object) => facts.exists?.get(neededObjectKey(object)) === exists)
         .map(({ kind, name }) => `${kind} ${name}`),
     );
   const missing = named(false);

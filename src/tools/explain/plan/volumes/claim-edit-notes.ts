@@ -142,7 +142,7 @@ function notesOnUnwritten(set: AnySet, edits: readonly ClaimEdit[], facts: Clust
       newestEvent(
         facts,
         set,
-        (one) => one.reason === CLAIM_EDIT_REFUSED && !!one.message?.startsWith(subject),
+        (event) => event.reason === CLAIM_EDIT_REFUSED && !!event.message?.startsWith(subject),
       ) ?? {};
     const cause =
       awaitsSize && keys.length === 0

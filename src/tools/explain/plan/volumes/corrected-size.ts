@@ -60,7 +60,9 @@ function templateSizeOf(claim: PersistentVolumeClaim, facts: ClusterFacts): stri
     const parts = memberClaimParts(nameOf(claim), set);
     const template =
       parts &&
-      memberClaims(set, Number(parts.ordinal)).find((one) => nameOf(one) === parts.template);
+      memberClaims(set, Number(parts.ordinal)).find(
+        (memberClaim) => nameOf(memberClaim) === parts.template,
+      );
     if (!template) continue;
     // With volumeGrowth, the set itself raises requests above a template that it has outgrown.
     const isOutgrown =

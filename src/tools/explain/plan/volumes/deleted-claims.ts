@@ -36,8 +36,8 @@ export const isRetained = (
   { spec }: PersistentVolumeClaim,
   volumes: NonNullable<ClusterFacts['volumes']>,
 ) =>
-  volumes.find((one) => nameOf(one) === spec?.volumeName)?.spec?.persistentVolumeReclaimPolicy ===
-  'Retain';
+  volumes.find((volume) => nameOf(volume) === spec?.volumeName)?.spec
+    ?.persistentVolumeReclaimPolicy === 'Retain';
 
 /**
  * Names the retained volumes whose deleted PVC matches `isMeant`, and says how to get each back.
@@ -50,7 +50,9 @@ export function notesOnReleasedVolumes(
   return releasedVolumes.flatMap((volume) => {
     const { name = '', namespace: place } = volume.spec?.claimRef ?? {};
     if (place !== namespace || !isMeant(name)) return [];
-    const present = claims.find((one) => nameOf(one) === name && namespaceOf(one) === namespace);
+    const present = claims.find(
+      (claim) => nameOf(claim) === name && namespaceOf(claim) === namespace,
+    );
     // A migration has copied this volume, and keeps it only until the member works (OS-406).
     const [migrated] = present?.metadata.annotations?.[OLD_VOLUME_ANNOTATION]?.split(' ') ?? [];
     if (migrated === nameOf(volume)) return [];

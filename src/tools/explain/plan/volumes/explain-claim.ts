@@ -156,7 +156,7 @@ const namesOf = (classes: readonly StorageClass[]) =>
 
 /** The classes whose driver is not known to be missing. */
 const workingClasses = ({ storageClasses: classes = [], volumes = [], drivers }: ClusterFacts) =>
-  classes.filter((one) => hasDriver(one, { classes, volumes, drivers }));
+  classes.filter((storageClass) => hasDriver(storageClass, { classes, volumes, drivers }));
 
 function explainUnknownClass(claim: PersistentVolumeClaim, facts: ClusterFacts): Reason {
   const classes = workingClasses(facts);

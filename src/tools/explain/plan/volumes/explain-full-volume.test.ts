@@ -51,7 +51,9 @@ test('a volume without free inodes is reported as full, even if it has free spac
   const messagesFor = (inodesFree: number) => {
     const fill = { capacityBytes: 2 ** 26, availableBytes: 2 ** 25, inodes: 2048, inodesFree };
     const known = { ...facts, fills: new Map([['shop/data', fill]]) };
-    return explainFullClaim(claim as PersistentVolumeClaim, 'it', known).map((one) => one.message);
+    return explainFullClaim(claim as PersistentVolumeClaim, 'it', known).map(
+      (reason) => reason.message,
+    );
   };
   expect(messagesFor(0)).toEqual(['it can take no more files: all of its 2048 inodes are used']);
   expect(messagesFor(500)).toEqual([]);

@@ -126,7 +126,7 @@ function explainUnmeasuredClaim(pod: Pod, facts: ClusterFacts): Reason[] {
   );
   const said = logs.find(reportsNoSpace);
   const names = said === undefined ? [] : possiblyFullClaims(pod, said, facts);
-  const claim = facts.claims?.find((one) => names.length === 1 && nameOf(one) === names[0]);
+  const claim = facts.claims?.find((pvc) => names.length === 1 && nameOf(pvc) === names[0]);
   if (!claim || facts.fills?.has(keyOf(claim))) return [];
   if (mayHaveGrownSinceCrash(claim, pod)) {
     const message = `its PVC ${nameOf(claim)} has changed since the last crash, and may have enough space now`;
@@ -175,7 +175,9 @@ export function possiblyFullClaims(pod: Pod, said: string, { fills }: ClusterFac
     ({ volumeMounts = [] }) => volumeMounts,
   );
   const named = volumes
-    .filter(({ name }) => mounts.some((one) => one.name === name && said.includes(one.mountPath)))
+    .filter(({ name }) =>
+      mounts.some((mount) => mount.name === name && said.includes(mount.mountPath)),
+    )
     .flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []);
   return named.length > 0 ? named : all;
 }

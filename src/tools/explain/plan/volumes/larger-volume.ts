@@ -37,13 +37,15 @@ export function doubledSize(claim: PersistentVolumeClaim): string {
  * after the backup.
  */
 export function largerVolumeSteps(claim: PersistentVolumeClaim, facts: ClusterFacts): Step[] {
-  const pod = facts.pods.find((one) => claimNames(one).includes(nameOf(claim)));
-  const set = pod && facts.sets?.find((one) => isControlledBy(pod, one));
+  const pod = facts.pods.find((candidate) => claimNames(candidate).includes(nameOf(claim)));
+  const set = pod && facts.sets?.find((candidate) => isControlledBy(pod, candidate));
   const parts = set && memberClaimParts(nameOf(claim), set);
   if (!pod || !set || !parts || (isRunningReady(pod) && !isFlapping(pod, facts.nowMs))) return [];
   const ordinal = Number(parts.ordinal);
   const running = setWithRunningSpec(set, facts);
-  const template = memberClaims(running, ordinal).find((one) => nameOf(one) === parts.template);
+  const template = memberClaims(running, ordinal).find(
+    (memberClaim) => nameOf(memberClaim) === parts.template,
+  );
   const isLarger = isSmallerSize(statusCapacityOf(claim), requestedSizeOf(template ?? {}));
   const isMigrating = template && isLeftByMigration(running, claim, template);
   const folder = `./backup-of-${nameOf(claim)}/`;

@@ -42,7 +42,7 @@ export function pendingResize(
   );
   const [user] = users;
   if (!user) return undefined;
-  const set = sets.find((one) => isControlledBy(user, one));
+  const set = sets.find((candidate) => isControlledBy(user, candidate));
   // OS-410: an OrdinalSet restarts its members by itself if the expansion needs it.
   if (set?.kind === 'OrdinalSet' && nameOf(claim).endsWith(`-${nameOf(user)}`)) {
     const opens = `wait; if the file system needs a restart, the set restarts its members ${updatePaceText(set)}`;

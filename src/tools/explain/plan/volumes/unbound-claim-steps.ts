@@ -42,16 +42,19 @@ export function explainOutdatedClass(
   facts: ClusterFacts,
 ): Reason | undefined {
   const name = nameOf(claim);
-  const set = facts.sets?.find((one) => isClaimOfSet(one, name));
+  const set = facts.sets?.find((candidate) => isClaimOfSet(candidate, name));
   const wanted =
-    set && buildClaims(set, parsePodName(name).ordinal).find((one) => nameOf(one) === name);
+    set && buildClaims(set, parsePodName(name).ordinal).find((pvc) => nameOf(pvc) === name);
   if (!wanted || !isReplaceable(claim) || classOf(wanted) === classOf(claim)) return undefined;
   // An OrdinalSet replaces these by itself (OS-412), and the user might delete the replacement.
   if (set.kind === 'OrdinalSet' && (recordedTemplateHashOf(claim) || classOf(claim) === ''))
     return undefined;
   const wantsDefault = classOf(wanted) === '' && wanted.spec?.storageClassName === undefined;
   // Any class that exists may have been the default when the PVC was created.
-  if (wantsDefault && facts.storageClasses?.some((one) => nameOf(one) === classOf(claim)) !== false)
+  if (
+    wantsDefault &&
+    facts.storageClasses?.some((storageClass) => nameOf(storageClass) === classOf(claim)) !== false
+  )
     return undefined;
   const users = facts.pods.filter((pod) => claimNames(pod).includes(name));
   return makeReason('ClassOutdated', {
@@ -79,7 +82,9 @@ export function recreationOf(claim: PersistentVolumeClaim, facts: ClusterFacts):
     return [kubectl('delete', claim), applyCommand(claim)];
   }
   const unread = { apiVersion: '', kind, metadata: { ...claim.metadata, name } };
-  const set = facts.sets?.find((one) => one.kind === kind && nameOf(one) === name) ?? unread;
+  const set =
+    facts.sets?.find((candidate) => candidate.kind === kind && nameOf(candidate) === name) ??
+    unread;
   // An OrdinalSet replaces the PVC itself (OS-412). Deleting the PVC is not suggested, because that
   // could delete the replacement.
   if (kind === 'OrdinalSet') return [applyCommand(set)];
@@ -89,7 +94,7 @@ export function recreationOf(claim: PersistentVolumeClaim, facts: ClusterFacts):
     (classOf(other) === classOf(claim) &&
       isReplaceable(other) &&
       setReferenceOf(other, facts)?.name === name);
-  const deletions = (facts.claims ?? [claim]).filter(isAlike).map((one) => kubectl('delete', one));
+  const deletions = (facts.claims ?? [claim]).filter(isAlike).map((pvc) => kubectl('delete', pvc));
   return [kubectl('delete', set, '--cascade=orphan'), ...deletions, applyCommand(set)];
 }
 

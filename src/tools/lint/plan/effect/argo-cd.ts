@@ -27,7 +27,7 @@ export const prunesAutomatically = (application: KubernetesObject | undefined) =
 /** Whether its objects are deleted with an Application. */
 export const hasResourcesFinalizer = (application: KubernetesObject | undefined) =>
   textsAt(application, 'metadata.finalizers').some(
-    (one) => one.split('/')[0] === RESOURCES_FINALIZER,
+    (text) => text.split('/')[0] === RESOURCES_FINALIZER,
   );
 
 /** Whether an ApplicationSet deletes the Applications that it no longer generates. */
@@ -39,7 +39,7 @@ export function argoUpdateMethod(
   stored: KubernetesObject,
   application?: KubernetesObject,
 ): UpdateMethod {
-  const marks = [wanted, stored].flatMap((one) => annotationItemsOf(one, SYNC_OPTIONS));
+  const marks = [wanted, stored].flatMap((object) => annotationItemsOf(object, SYNC_OPTIONS));
   if (!marks.includes('Force=true')) return APPLY;
   const options = [...marks, ...syncOptionsOf(application)];
   // Argo CD never replaces Namespaces and CRDs, because their content would be deleted with them.
@@ -63,7 +63,7 @@ function policiesOf(hook: KubernetesObject): string[] {
   const policies = [
     ...annotationItemsOf(hook, 'argocd.argoproj.io/hook-delete-policy'),
     ...annotationItemsOf(hook, 'helm.sh/hook-delete-policy').flatMap(
-      (one) => POLICIES_OF_HELM[one] ?? [],
+      (item) => POLICIES_OF_HELM[item] ?? [],
     ),
   ];
   return policies.length > 0 ? policies : ['BeforeHookCreation'];
@@ -85,7 +85,7 @@ export function argoSync(cluster: ClusterModel, sync: Sync): void {
   const { from, to, application, isOutOfSync } = sync;
   const hooksOf = (phase: string) =>
     [...to.objects.values()].filter(
-      (one) => nameOf(one) !== '' && argoPhasesOf(one).includes(phase),
+      (object) => nameOf(object) !== '' && argoPhasesOf(object).includes(phase),
     );
   const deleteBy = (policy: string, hook: KubernetesObject) => {
     if (policiesOf(hook).includes(policy)) cluster.delete(hook, { is: 'hook', by: ARGO_CD });
@@ -102,8 +102,8 @@ export function argoSync(cluster: ClusterModel, sync: Sync): void {
     if (isArgoHook(wanted) || (isSelective && cluster.find(wanted) && !isOutOfSync(wanted)))
       continue;
     const original = from.objects.get(identity);
-    syncObject(cluster, { wanted, original }, (one, stored) =>
-      argoUpdateMethod(one, stored, application),
+    syncObject(cluster, { wanted, original }, (object, stored) =>
+      argoUpdateMethod(object, stored, application),
     );
   }
   const refusals = cluster.refusals.slice(earlierRefusals);

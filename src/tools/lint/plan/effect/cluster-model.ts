@@ -150,10 +150,10 @@ export class ClusterModel {
 
   #goingWith(deleted: KubernetesObject, orphans: boolean): KubernetesObject[] {
     if (deleted.kind === 'Namespace') {
-      return this.objects.filter((one) => namespaceOf(one) === nameOf(deleted));
+      return this.objects.filter((object) => namespaceOf(object) === nameOf(deleted));
     }
     const kind = definedKindOf(deleted);
-    const instances = kind ? this.objects.filter((one) => groupKindOf(one) === kind) : [];
+    const instances = kind ? this.objects.filter((object) => groupKindOf(object) === kind) : [];
     const owned = (this.#dependents.get(ownerKey(deleted)) ?? []).flatMap((identity) => {
       const dependent = this.#objects.get(identity);
       const owners = dependent?.metadata.ownerReferences ?? [];
@@ -168,7 +168,7 @@ export class ClusterModel {
 
   /** What the controller of a set does to its PVCs. */
   #syncClaims(set: KubernetesObject, before?: KubernetesObject): void {
-    if (![set, before].some((one?: AnySet) => one?.spec?.volumeClaimTemplates)) return;
+    if (![set, before].some((candidate?: AnySet) => candidate?.spec?.volumeClaimTemplates)) return;
     const wanted = templateClaimsOf(set);
     const staying = new Set(wanted.map(nameOf));
     const mayLoseClaims = before && claimNamingOf(before) !== claimNamingOf(set);

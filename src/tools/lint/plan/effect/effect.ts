@@ -87,7 +87,8 @@ export function effectsOf(
 }
 
 export function storageIn(objects: readonly KubernetesObject[]): KnownStorage {
-  const ofKind = (kind: string) => objects.filter((one) => one.kind === kind && isBuiltIn(one));
+  const ofKind = (kind: string) =>
+    objects.filter((object) => object.kind === kind && isBuiltIn(object));
   return {
     volumes: ofKind('PersistentVolume') as PersistentVolume[],
     classes: ofKind('StorageClass') as StorageClass[],

@@ -14,4 +14,4 @@ export function listAt(object: unknown, path: string): unknown[] {
 }
 
 export const textsAt = (object: unknown, path: string) =>
-  listAt(object, path).filter((one) => typeof one === 'string');
+  listAt(object, path).filter((item) => typeof item === 'string');

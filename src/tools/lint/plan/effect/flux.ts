@@ -42,7 +42,7 @@ export function fluxUpdateMethod(
 ): UpdateMethod {
   const group = fluxAnnotationGroupOf(declaration);
   if (isNeverUpdated(wanted, declaration) || isIgnoredByFlux(stored, group)) return SKIP;
-  if ([wanted, stored].some((one) => hasFluxMark(one, `${group}/force`, 'enabled'))) {
+  if ([wanted, stored].some((object) => hasFluxMark(object, `${group}/force`, 'enabled'))) {
     return { is: 'force', by: FLUX, setting: `the mark ${group}/force` };
   }
   return fieldOf(declaration, 'spec.force') === true

@@ -32,10 +32,10 @@ export function runHookScript(
     if (!/kubectl/.test(`${container.image} ${script}`)) continue;
     const values = (container.env ?? []).map(({ value = '' }) => value);
     const everywhere = wordsOf([script, ...values].join(' '));
-    for (const command of script.split(/[\n;&|]/).filter((one) => /\bdelete\s/.test(one))) {
+    for (const command of script.split(/[\n;&|]/).filter((part) => /\bdelete\s/.test(part))) {
       const words = wordsOf(command);
       const kinds = Object.keys(KINDS).filter((kind) =>
-        words.some((one) => KINDS[kind]?.test(one)),
+        words.some((word) => KINDS[kind]?.test(word)),
       );
       // If the command has a variable, it may refer to any name or selector in the script.
       const targets = /\$/.test(command.replaceAll(/(-n|--namespace)[= ]\S+/g, ''))

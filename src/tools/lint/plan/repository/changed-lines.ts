@@ -31,7 +31,7 @@ export function changedLines(
             isRemoved: next === undefined,
           }))
         : difference(linesOf(old), linesOf(next));
-    return lines.filter(({ text }) => !/^\s*(#|$)/.test(text)).map((one) => ({ file, ...one }));
+    return lines.filter(({ text }) => !/^\s*(#|$)/.test(text)).map((line) => ({ file, ...line }));
   });
 }
 

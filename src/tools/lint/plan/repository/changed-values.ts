@@ -9,7 +9,8 @@ import { declarationTitleOf } from './tools.ts';
 
 type Sources = readonly ValuesSource[];
 
-const sourcesOf = (one: RenderedApplication | undefined) => one?.chart?.valuesSources ?? [];
+const sourcesOf = (application: RenderedApplication | undefined) =>
+  application?.chart?.valuesSources ?? [];
 const isOpaque = ({ known }: ValuesSource) => known === undefined;
 const namesOf = (sources: Sources) => listText([...new Set(sources.map(({ name }) => name))]);
 
@@ -19,7 +20,7 @@ const namesOf = (sources: Sources) => listText([...new Set(sources.map(({ name }
  */
 export function changesKnownValues({ old, next }: RenderedApplicationPair): boolean {
   const opaque = new Set(
-    [old, next].flatMap(sourcesOf).flatMap((one) => (isOpaque(one) ? one.name : [])),
+    [old, next].flatMap(sourcesOf).flatMap((source) => (isOpaque(source) ? source.name : [])),
   );
   const knownOf = (application: RenderedApplication | undefined) => [
     fieldOf(application?.declaration, 'spec.values') ?? null,
@@ -31,7 +32,9 @@ export function changesKnownValues({ old, next }: RenderedApplicationPair): bool
 /** The sources with unknown values that `others` do not have. */
 function withOwnUnknowns(sources: Sources, others: Sources): Sources {
   const shared = new Set(others.flatMap(({ placeholders }) => placeholders));
-  return sources.filter(({ placeholders }) => placeholders.some((one) => !shared.has(one)));
+  return sources.filter(({ placeholders }) =>
+    placeholders.some((placeholder) => !shared.has(placeholder)),
+  );
 }
 
 export const unreadValuesCheck: SettingCheck = ({ old, next }) => {
@@ -43,7 +46,7 @@ export const unreadValuesCheck: SettingCheck = ({ old, next }) => {
   const finding = { rule: 'value-ignored', severity: 'warning', object } as const;
   const lost = after.filter(
     ({ name, isExternal }) =>
-      isExternal && before.some((one) => one.name === name && !one.isExternal),
+      isExternal && before.some((source) => source.name === name && !source.isExternal),
   );
   if (lost.length > 0) {
     return {
@@ -59,7 +62,7 @@ export const unreadValuesCheck: SettingCheck = ({ old, next }) => {
   const replacesValue = gone.length > 0 && objectsWithData(old).length > 0;
   const changed = [
     ...gone.filter(isOpaque),
-    ...added.filter((one) => isOpaque(one) || replacesValue),
+    ...added.filter((source) => isOpaque(source) || replacesValue),
   ];
   if (changed.length === 0) return undefined;
   return {

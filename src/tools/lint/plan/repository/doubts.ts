@@ -41,7 +41,7 @@ const onPlaceholder: Doubt = (found) => {
   const unknown = unknownOf(found);
   if (unknown.length === 0) return undefined;
   const namesIn = (text: string) =>
-    unknown.filter((one) => containsPlaceholder(one, text)).map(({ name }) => name);
+    unknown.filter((value) => containsPlaceholder(value, text)).map(({ name }) => name);
   const manifests = manifestsOf(found);
   if (fields.length > 0) {
     // There is doubt only if all fields depend on unknown values, because one known field is enough
@@ -52,7 +52,7 @@ const onPlaceholder: Doubt = (found) => {
   if (removal && removal.reason.is !== 'retargeted') {
     // If a name depends on an unknown value, an added object may in fact be the removed one.
     const added = objectsOfKind(change.after, removal.object.kind).filter(
-      (one) => !change.before.objects.has(identityOf(one)),
+      (object) => !change.before.objects.has(identityOf(object)),
     );
     const isPruned = removal.reason.is === 'pruned' && added.length > 0;
     return isPruned
@@ -82,15 +82,19 @@ const onValues: Doubt = (found) => {
  */
 const ownNamespace: Doubt = ({ finding: { rule, object }, change, pair }) => {
   if (rule !== 'namespace-deleted') return undefined;
-  const isInside = (one: KubernetesObject) => namespaceOf(one) === nameOf(object);
-  const workloads = [...change.before.workloads.values()].filter((one) => isInside(one.object));
+  const isInside = (other: KubernetesObject) => namespaceOf(other) === nameOf(object);
+  const workloads = [...change.before.workloads.values()].filter((workload) =>
+    isInside(workload.object),
+  );
   const hasData =
     workloads.some(({ disks }) => disks.length > 0) ||
     [...change.before.objects.values()].some(
-      (one) => isInside(one) && (one.kind === 'PersistentVolumeClaim' || operatedStoreOf(one)),
+      (candidate) =>
+        isInside(candidate) &&
+        (candidate.kind === 'PersistentVolumeClaim' || operatedStoreOf(candidate)),
     );
-  const isOwn = workloads.some((one) =>
-    pair.old?.objects.some((own) => identityOf(own) === identityOf(one.object)),
+  const isOwn = workloads.some((workload) =>
+    pair.old?.objects.some((own) => identityOf(own) === identityOf(workload.object)),
   );
   const isUsed = [...change.after.objects.values()].some(isInside);
   return isOwn && !hasData && !isUsed ? 'The application itself has no data there.' : undefined;
@@ -103,11 +107,11 @@ const ownNamespace: Doubt = ({ finding: { rule, object }, change, pair }) => {
 const providedSecret: Doubt = ({ finding: { rule, object }, deletion, change }) => {
   if (rule !== 'secret-regenerated' || !deletion) return undefined;
   const provider = [...change.after.objects.values()].find(
-    (one) =>
-      !isBuiltIn(one) &&
-      /Secret|Item/.test(one.kind) &&
-      namespaceOf(one) === namespaceOf(object) &&
-      textOfObject(one).includes(`"${nameOf(object)}"`),
+    (other) =>
+      !isBuiltIn(other) &&
+      /Secret|Item/.test(other.kind) &&
+      namespaceOf(other) === namespaceOf(object) &&
+      textOfObject(other).includes(`"${nameOf(object)}"`),
   );
   return provider && `That is harmless if ${kindAndNameOf(provider)} provides the same values.`;
 };
@@ -118,11 +122,12 @@ const providedSecret: Doubt = ({ finding: { rule, object }, deletion, change }) 
  */
 const unrelatedSuccessor: Doubt = ({ finding: { rule, object }, change, pair }) => {
   if (rule !== 'data-left-behind') return undefined;
-  const { old, next } = successionsOf(change).find((one) => one.next?.object === object) ?? {};
+  const { old, next } =
+    successionsOf(change).find((successor) => successor.next?.object === object) ?? {};
   if (!old || !next || identityOf(old.object) === identityOf(object)) return undefined;
   const images = new Set(old.pod.containers?.map(imageNameOf));
   const isRelated =
-    next.pod.containers?.some((one) => images.has(imageNameOf(one))) ||
+    next.pod.containers?.some((container) => images.has(imageNameOf(container))) ||
     applicationOf(pair.old?.objects ?? []).workloads.has(identityOf(old.object));
   return isRelated
     ? undefined

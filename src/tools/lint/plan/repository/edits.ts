@@ -132,7 +132,8 @@ function againstRejection(found: FindingContext): Edit[] {
         ? 'Or add a second PVC in one commit, copy the data to it, and switch the pods over in the next. Do not force this change, because that deletes the data.'
         : `Do not force this change, because that deletes the ${object.kind} with its content.`;
     const isGrowth = change.effect.refusals.some(
-      (one) => one.is === 'cannot-expand' && identityOf(one.object) === identityOf(object),
+      (refusal) =>
+        refusal.is === 'cannot-expand' && identityOf(refusal.object) === identityOf(object),
     );
     const allow =
       "Or first set allowVolumeExpansion in its StorageClass, if the class's driver can expand volumes.";

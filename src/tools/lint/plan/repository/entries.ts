@@ -45,9 +45,12 @@ export function acceptanceForUnexamined(
 ): Entry | undefined {
   const ofAnyLoss = accepted.filter(({ rule, object }) => rule === 'pvc-deleted' && !object);
   return [
-    ...acceptedUnexamined.filter((one) => one.from === from),
+    ...acceptedUnexamined.filter((acceptance) => acceptance.from === from),
     ...(from === undefined ? [] : ofAnyLoss),
-  ].find((one) => one.application && matchesApplicationName(application, one.application));
+  ].find(
+    (acceptance) =>
+      acceptance.application && matchesApplicationName(application, acceptance.application),
+  );
 }
 
 interface Run {
@@ -76,7 +79,9 @@ export function unusedAcceptEntries(options: AcceptOptions, { findings, changed,
     .filter(({ rule, application }) => application !== undefined || !isAudited(rule))
     .filter(
       (entry) =>
-        !findings.some((one) => acceptsFinding(entry, one) && isFor(entry, one.application)),
+        !findings.some(
+          (finding) => acceptsFinding(entry, finding) && isFor(entry, finding.application),
+        ),
     )
     // The other recurring rules need an upgrade to show whether their entries are used.
     .filter(({ rule }) => isUpgrade || isAudited(rule) || !isRecurringRule(rule))

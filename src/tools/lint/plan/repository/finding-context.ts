@@ -36,14 +36,14 @@ export type OwnerOf = (object: KubernetesObject) => RenderedApplicationPair | un
 export function ownerFinder(pairs: readonly RenderedApplicationPair[]): OwnerOf {
   const owners = new Map<string, RenderedApplicationPair>();
   for (const group of [
-    pairs.filter((one) => !isChangedAndRendered(one)),
+    pairs.filter((pair) => !isChangedAndRendered(pair)),
     pairs.filter(isChangedAndRendered),
   ]) {
     for (const listOf of LISTS) {
       for (const pair of group) {
         for (const object of applicationOf(listOf(pair)).objects.values()) {
-          for (const one of [object, ...templateClaimsOf(object)])
-            owners.set(identityOf(one), pair);
+          for (const other of [object, ...templateClaimsOf(object)])
+            owners.set(identityOf(other), pair);
         }
       }
     }

@@ -19,7 +19,7 @@ export function asGenerated(found: FindingContext): Finding | undefined {
     return undefined;
   }
   const old = change.applied.objects.get(identityOf(object));
-  const isIt = (one: KubernetesObject) => identityOf(one) === identityOf(object);
+  const isIt = (other: KubernetesObject) => identityOf(other) === identityOf(object);
   const isGenerated = next.repeated
     ? !jsonEqual(next.objects.find(isIt), next.repeated.find(isIt))
     : !lineWithValue(found) && !isWritten(object, old, next);

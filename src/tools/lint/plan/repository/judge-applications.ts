@@ -81,7 +81,10 @@ export function judgeApplications(
       const unrendered = group.filter(isChangedAndRendered).flatMap((pair): FindingContext[] => {
         const { release, namespace, refusal } = pair.next?.chart ?? {};
         const problems = unrenderedUpgrade({ current: [], release, namespace, refusal });
-        const findings = problems.map((one) => ({ rule: 'upgrade-rejected' as const, ...one }));
+        const findings = problems.map((problem) => ({
+          rule: 'upgrade-rejected' as const,
+          ...problem,
+        }));
         const rest = { change, pair, deletion: undefined, removal: undefined, fields: [] };
         return withoutSecrets(findings, change).map((finding) => ({ finding, ...rest }));
       });
@@ -132,7 +135,7 @@ function rendersOf(group: readonly RenderedApplicationPair[], hasBase: boolean):
 function examinedIn(pairs: readonly RenderedApplicationPair[], hasBase: boolean): ExaminedCounts {
   const { previous = [], current } = rendersOf(pairs, hasBase);
   const without = (objects: RenderedVersions['current']) =>
-    applicationOf(objects.filter((one) => !isDeployerResource(one)));
+    applicationOf(objects.filter((object) => !isDeployerResource(object)));
   const refusal = pairs.map(({ next }) => next?.chart?.refusal).find(Boolean);
   return examinedCountsOf({
     before: without(previous),

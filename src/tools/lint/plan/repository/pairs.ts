@@ -39,14 +39,16 @@ type ById = ReadonlyMap<string, RenderedApplication>;
 /** Without a previous revision, each application is paired with itself. */
 export function pairsOf({ previous, current }: ApplicationsByRevision): RenderedApplicationPair[] {
   const byId = (list: readonly RenderedApplication[]): ById =>
-    new Map(list.map((one) => [one.id, withoutUnreadableFields(one)]));
+    new Map(list.map((application) => [application.id, withoutUnreadableFields(application)]));
   const news = byId(current);
   const olds = previous ? byId(previous) : news;
   const pairs = [...new Map([...olds, ...news])].map(
     ([id, application]): RenderedApplicationPair => {
       const old = olds.get(id);
       const next = news.get(id);
-      const isChanged = [old, next].some((one) => one && one.isContext !== true);
+      const isChanged = [old, next].some(
+        (renderedApplication) => renderedApplication && renderedApplication.isContext !== true,
+      );
       const failureOf = (one?: RenderedApplication, other?: RenderedApplication) =>
         one?.failure ?? (one && isChanged ? invalidObject(one, previous && other) : undefined);
       const former = failureOf(old, next);
@@ -86,7 +88,7 @@ export function repairedApplicationIds({
   previous = [],
   current,
 }: ApplicationsByRevision): string[] {
-  const news = new Map(current.map((one) => [one.id, one]));
+  const news = new Map(current.map((application) => [application.id, application]));
   const isRepaired = (old: RenderedApplication) => {
     const next = news.get(old.id);
     if (next?.failure !== undefined && !old.isBroken) return false;
@@ -150,8 +152,8 @@ export function groupPairsByCluster(
     (left, right) => +isChangedAndRendered(right) - +isChangedAndRendered(left),
   )) {
     const cluster = pair.application.cluster ?? '';
-    const own = [pair.old, pair.next].flatMap((one, side) =>
-      (one?.objects ?? [])
+    const own = [pair.old, pair.next].flatMap((application, side) =>
+      (application?.objects ?? [])
         .filter(isStateful)
         .map((object) => [`${side} ${identityOf(object)}`, object] as const),
     );

@@ -31,7 +31,9 @@ function cached<Key extends object, Value>(compute: (key: Key) => Value): (key: 
 }
 
 export const filesOf = cached((application: RenderedApplication) => application.files?.() ?? []);
-const documentsOf = cached((one: RenderedApplication) => filesOf(one).flatMap(documentsIn));
+const documentsOf = cached((application: RenderedApplication) =>
+  filesOf(application).flatMap(documentsIn),
+);
 export const changesOf = cached(({ old, next }: RenderedApplicationPair) =>
   changedLines(old ? filesOf(old) : [], next ? filesOf(next) : []),
 );
@@ -70,7 +72,9 @@ export function documentOf(object: KubernetesObject, application: RenderedApplic
       const literals = document.name.split(/\$\{.*?\}|\{\{.*?\}\}|^\*\w+$/);
       const fits = literals.every((part) => nameOf(object).includes(part));
       // Several folders may have an object of that name, each for its own namespace.
-      const isOfNamespace = foldersOf(document).some((one) => namespaceOf(object).includes(one));
+      const isOfNamespace = foldersOf(document).some((folder) =>
+        namespaceOf(object).includes(folder),
+      );
       return { document, score: fits ? literals.join('').length + +isOfNamespace / 2 : -1 };
     });
   const [best] = scored.toSorted((left, right) => right.score - left.score);
@@ -118,10 +122,10 @@ function leavesOf(value: unknown): string[] {
 /** The words that only the new value has, and those that only the old one has. */
 function wordsOfChanges(changes: readonly FieldChange[]): [added: string[], removed: string[]] {
   const [from = [], to = []] = (['from', 'to'] as const).map((side) =>
-    changes.flatMap((one) => leavesOf(one[side])).flatMap(wordsOf),
+    changes.flatMap((change) => leavesOf(change[side])).flatMap(wordsOf),
   );
   const only = (words: string[], others: Set<string>) =>
-    words.filter((one) => one && !others.has(one));
+    words.filter((word) => word && !others.has(word));
   return [only(to, new Set(from)), only(from, new Set(to))];
 }
 
@@ -148,8 +152,12 @@ const ownDocument = ({ finding, pair }: FindingContext) =>
 function concerns(place: SourceLocation, own: SourceLocation): boolean {
   const folders = foldersOf(place);
   const ownFolders = foldersOf(own);
-  const name = ownFolders.findLast((one) => !/^(apps?|bases?|manifests|resources)$/.test(one));
-  return folders.every((one, index) => one === ownFolders[index]) || folders.includes(name ?? '');
+  const name = ownFolders.findLast(
+    (folder) => !/^(apps?|bases?|manifests|resources)$/.test(folder),
+  );
+  return (
+    folders.every((folder, index) => folder === ownFolders[index]) || folders.includes(name ?? '')
+  );
 }
 
 /**
@@ -164,7 +172,7 @@ function changedCause(found: FindingContext): SourceLocation | undefined {
   const changes = changesOf(pair);
   if (!own) return withValue ?? changes[0] ?? firstOfParent(pair);
   const [near] = changes
-    .filter((one) => concerns(one, own))
+    .filter((line) => concerns(line, own))
     .toSorted((left, right) => nearness(right, own) - nearness(left, own));
   // For a removal, the line is found by the object's kind, which also occurs in the files of other
   // objects. It must therefore be near the object.

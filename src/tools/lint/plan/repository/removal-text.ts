@@ -50,7 +50,8 @@ function endingText({ pair, reason }: Removal): string {
 
 function lateSetting({ pair: { old, next } }: Removal): string {
   const [pruned, prunes] = [old, next].map(
-    (one) => prunesAutomatically(one?.declaration) || fluxPrunes(one?.declaration),
+    (application) =>
+      prunesAutomatically(application?.declaration) || fluxPrunes(application?.declaration),
   );
   return pruned && !prunes ? ', which may see this commit before it stops pruning' : '';
 }

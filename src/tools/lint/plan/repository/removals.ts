@@ -102,15 +102,19 @@ export class Removals {
    */
   #amongOthers(removal: Removal, old: RenderedApplication): Removal | undefined {
     const { object, pair, reason } = removal;
-    const others = (this.#holders.get(identityOf(object)) ?? []).filter((one) => one !== pair);
-    const newOwners = others.filter((one) => !has(one.old?.objects, object));
+    const others = (this.#holders.get(identityOf(object)) ?? []).filter((other) => other !== pair);
+    const newOwners = others.filter(
+      (applicationPair) => !has(applicationPair.old?.objects, object),
+    );
     // For an application without a declaration, a moved folder is still the same application, so
     // nothing is deleted if another application now has the object.
     if (!old.declaration && reason.is === 'ended')
       return newOwners.length > 0 ? undefined : removal;
     const isNear = ({ application }: RenderedApplicationPair) =>
       application.cluster === old.cluster;
-    const sharer = others.find((one) => isNear(one) && !newOwners.includes(one));
+    const sharer = others.find(
+      (applicationPair) => isNear(applicationPair) && !newOwners.includes(applicationPair),
+    );
     // Argo CD and Flux delete only what has their own mark of ownership, but Helm does not check.
     if (sharer && /argocd|flux/.test(applyingToolOf(old))) {
       const condition = `unless ${declarationTitleOf(sharer.application)}, which has it too, was the last to apply it`;
@@ -136,14 +140,18 @@ export class Removals {
     if (!declaration) return next ? undefined : ended;
     // A root application that no longer has its own declaration among its objects prunes itself.
     const parent = old.parent === undefined && next ? pair : this.#pairs.get(old.parent ?? '');
-    const written = [declaration, generator].find((one) => one && has(parent?.old?.objects, one));
+    const written = [declaration, generator].find(
+      (object) => object && has(parent?.old?.objects, object),
+    );
     const through = parent && written && this.#removalOf(written, parent);
     if (through) return { reason: { is: 'ended', through }, condition: through.condition };
     if (written === declaration) return undefined;
     // The successor is also looked up by its declaration, because a changed destination changes the
     // `id`.
     const alike = (object: KubernetesObject) =>
-      this.#declared.get(identityOf(object))?.find((one) => one.parent === old.parent);
+      this.#declared
+        .get(identityOf(object))
+        ?.find((application) => application.parent === old.parent);
     const successor = next ?? alike(declaration);
     if (!generator) return successor ? undefined : ended;
     // The application survives only if the same generator still generates it. A generator deletes
@@ -158,9 +166,9 @@ export class Removals {
 }
 
 function retargetingOf({ old, next }: RenderedApplicationPair): TargetChange | undefined {
-  const [from, to] = [old, next].map((one) =>
-    one?.declaration?.kind === 'HelmRelease' && one.chart
-      ? { ...one.chart, declaration: one.declaration }
+  const [from, to] = [old, next].map((application) =>
+    application?.declaration?.kind === 'HelmRelease' && application.chart
+      ? { ...application.chart, declaration: application.declaration }
       : undefined,
   );
   return from && to && targetChangeOf(from, to);

@@ -72,8 +72,8 @@ export function repositoryDeployer(
           const rejected = rejectedInUpgrade(cluster, pair, old, next);
           const uninstalled = rejected.length > 0 ? remediationOf(pair, next) : [];
           for (const removal of uninstalled) remove(cluster, removal);
-          for (const one of rejected)
-            if (!cluster.find(one.object)) cluster.overcome(one, REINSTALLED);
+          for (const refusal of rejected)
+            if (!cluster.find(refusal.object)) cluster.overcome(refusal, REINSTALLED);
           if (uninstalled.length > 0) install(cluster, next);
         }
       }
@@ -100,7 +100,7 @@ const rankOf = ({ object }: Removal) =>
  */
 function addDeletions(cluster: ClusterModel, other: ClusterModel, wanted: Application): void {
   if (other.outcomes.size === 0) return;
-  const staying = [...wanted.objects.values()].flatMap((one) => cluster.find(one) ?? []);
+  const staying = [...wanted.objects.values()].flatMap((object) => cluster.find(object) ?? []);
   for (const { object, cause } of other.outcomes.values()) if (cause) cluster.delete(object, cause);
   for (const object of staying) if (!cluster.find(object)) cluster.apply(object);
 }
@@ -136,14 +136,14 @@ function sync(cluster: ClusterModel, next: RenderedApplication, { from, own }: A
   if (deployer === 'argocd') {
     // An object that comes from another Application is out of sync too, because its tracking
     // annotation differs.
-    const isOutOfSync = (one: KubernetesObject) =>
-      !jsonEqual(one, own.objects.get(identityOf(one)));
+    const isOutOfSync = (object: KubernetesObject) =>
+      !jsonEqual(object, own.objects.get(identityOf(object)));
     argoSync(cluster, { from, to, application: declaration, isOutOfSync });
   } else if (deployer === 'flux') {
     for (const [identity, wanted] of to.objects) {
       const original = from.objects.get(identity);
-      syncObject(cluster, { wanted, original }, (one, stored) =>
-        fluxUpdateMethod(one, stored, declaration),
+      syncObject(cluster, { wanted, original }, (object, stored) =>
+        fluxUpdateMethod(object, stored, declaration),
       );
     }
   } else applyWithAnyTool(cluster, from, to);
@@ -160,7 +160,7 @@ function rejectedInUpgrade(
   if (applyingToolOf(next) === 'helm') {
     const crds = next.chart?.crds ?? [];
     const to: ApplicationVersion = { application: applicationOf(upgradedObjects(pair)), crds };
-    const staying = old.objects.filter((one) => to.application.objects.has(identityOf(one)));
+    const staying = old.objects.filter((object) => to.application.objects.has(identityOf(object)));
     const from = { application: applicationOf(staying), crds: old.chart?.crds ?? [] };
     if (String(fieldOf(next.declaration, 'spec.upgrade.crds')).startsWith('Create')) {
       for (const crd of crds) cluster.apply(crd);

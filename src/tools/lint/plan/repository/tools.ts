@@ -51,10 +51,12 @@ export function fateOnPrune(
   const declarations = [old.declaration, next.declaration];
   switch (applyingToolOf(old)) {
     case 'argocd': {
-      const fates = declarations.map((one) => argoFateOnPrune(object, one));
+      const fates = declarations.map((other) => argoFateOnPrune(object, other));
       const isSpared =
         next.objects.length === 0 &&
-        !declarations.some((one) => fieldOf(one, 'spec.syncPolicy.automated.allowEmpty') === true);
+        !declarations.some(
+          (declaration) => fieldOf(declaration, 'spec.syncPolicy.automated.allowEmpty') === true,
+        );
       const isManual = isSpared || !declarations.some(prunesAutomatically);
       const fate = fates.find(({ is }) => is === 'deleted') ?? KEPT;
       const why = isSpared ? ', because the Application becomes empty and lacks allowEmpty' : '';

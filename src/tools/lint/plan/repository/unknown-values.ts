@@ -39,18 +39,18 @@ function repair(object: KubernetesObject, unknown: readonly UnknownValue[]): Kub
   // be decoded on its own.
   const visit = (value: unknown, path: string, alone: (value: unknown) => unknown): unknown => {
     if (Array.isArray(value)) {
-      const items = value.map((item) => visit(item, path, (one) => alone([one])));
+      const items = value.map((item) => visit(item, path, (inner) => alone([inner])));
       return items.filter((item) => item !== undefined);
     }
     if (isJsonObject(value)) {
       const members = Object.entries(value).map(([key, member]) => [
         key,
-        visit(member, `${path}.${key}`, (one) => alone({ [key]: one })),
+        visit(member, `${path}.${key}`, (inner) => alone({ [key]: inner })),
       ]);
       return Object.fromEntries(members.filter(([, member]) => member !== undefined));
     }
     const isUnknown =
-      typeof value === 'string' && unknown.some((one) => containsPlaceholder(one, value));
+      typeof value === 'string' && unknown.some((other) => containsPlaceholder(other, value));
     if (!isUnknown || isReadable(alone(value))) return value;
     dropped.push([path, value]);
     return undefined;
@@ -79,4 +79,6 @@ export function textOfObject(manifest: KubernetesObject): string {
 }
 
 const jsonText = (value: unknown) =>
-  JSON.stringify(value, (_, one: unknown) => (typeof one === 'bigint' ? String(one) : one));
+  JSON.stringify(value, (_, member: unknown) =>
+    typeof member === 'bigint' ? String(member) : member,
+  );

@@ -12,7 +12,12 @@ export function possibleLossFinder({
   current,
 }: ApplicationsByRevision): (id: string) => boolean {
   const byId = (list: readonly RenderedApplication[]) =>
-    new Map(list.map((one) => [one.id, { ...one, objects: [...one.objects, claimOf(one)] }]));
+    new Map(
+      list.map((application) => [
+        application.id,
+        { ...application, objects: [...application.objects, claimOf(application)] },
+      ]),
+    );
   const olds = byId(previous);
   const news = byId(current);
   const pairs = new Map<string, RenderedApplicationPair>();
@@ -45,7 +50,7 @@ function losesTarget(old: RenderedApplication, next: RenderedApplication): boole
   const before = old.targets?.() ?? [];
   const after = next.targets?.() ?? [];
   const count = (target: string, list: readonly string[]) =>
-    list.filter((one) => one === target).length;
+    list.filter((item) => item === target).length;
   return before.some((target) => count(target, after) < count(target, before));
 }
 

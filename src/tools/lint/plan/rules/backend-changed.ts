@@ -30,7 +30,7 @@ export const backendChanged: Rule = ({ before, after }) =>
 
 function otherBackend(old: DatabaseContainer, next: DatabaseContainer): Problem | undefined {
   const { name, backends } = next.database;
-  const [from, to] = [old, next].map((one) => backendOf(one, 'setting'));
+  const [from, to] = [old, next].map((container) => backendOf(container, 'setting'));
   if (!backends || !from || !to || from === to || from === backends.inMemory) return undefined;
   const migrator = allContainers(next.workload).find((container) =>
     backends.migration.test(settingsText({ ...next, container })),
@@ -50,7 +50,7 @@ function otherBackend(old: DatabaseContainer, next: DatabaseContainer): Problem 
  * read this setting.
  */
 function otherDirectory(old: DatabaseContainer, next: DatabaseContainer): Problem | undefined {
-  const [from, to] = [old, next].map((one) => backendOf(one, 'directory'));
+  const [from, to] = [old, next].map((container) => backendOf(container, 'directory'));
   if (!from || !to || from === to) return undefined;
   const before = locateContainerPath(from, old);
   const after = locateContainerPath(to, next);

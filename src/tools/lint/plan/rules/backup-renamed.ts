@@ -22,7 +22,9 @@ export const backupRenamed: Rule = ({ before, after }) => {
   const olds = sourcesIn(before);
   const news = sourcesIn(after);
   const ofSameClaim = (sources: readonly Source[], { object, claim }: Source) =>
-    sources.filter((one) => one.claim === claim && namespaceOf(one.object) === namespaceOf(object));
+    sources.filter(
+      (source) => source.claim === claim && namespaceOf(source.object) === namespaceOf(object),
+    );
   const isIn = (sources: readonly Source[], source: Source) =>
     ofSameClaim(sources, source).some(({ series }) => series === source.series);
   return news.flatMap((next): Problem | never[] => {

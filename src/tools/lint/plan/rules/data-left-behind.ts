@@ -54,10 +54,10 @@ const isInCluster = ({ namespace }: Workload, { claims }: PvcVolume, { renders }
 function problemOf(found: Case): Problem | undefined {
   const { old, next, disk, change } = found;
   const claims = new Set(old.namespace === next.namespace ? disk.claims : []);
-  const kept = next.disks.find((one) => one.claims.some((claim) => claims.has(claim)));
+  const kept = next.disks.find((volume) => volume.claims.some((claim) => claims.has(claim)));
   if (kept) {
     const problems = [movedOnDisk(found, kept), renumbered(found, kept)];
-    return problems.find((one) => one?.severity === 'error') ?? problems.find(Boolean);
+    return problems.find((problem) => problem?.severity === 'error') ?? problems.find(Boolean);
   }
   const replacement = replacementOf(found, disk, change);
   if (replacement) return replaced(found, replacement);

@@ -45,7 +45,7 @@ export const databaseRemoved: Rule = (change) => {
       .filter((user) => user !== old);
   return [
     ...workloads.flatMap((old) => removedWorkload(old, usersOf(old), change) ?? []),
-    ...resources.map((one) => removedResource(one, clients, change)),
+    ...resources.map((resource) => removedResource(resource, clients, change)),
   ];
 };
 
@@ -57,11 +57,13 @@ function removedWorkload(
   users: readonly Workload[],
   change: Change,
 ): Problem | undefined {
-  const [database] = containersOn(old, old.disks).flatMap((one) => databaseOf(one) ?? []);
+  const [database] = containersOn(old, old.disks).flatMap(
+    (container) => databaseOf(container) ?? [],
+  );
   if (!database || users.length === 0) return undefined;
   const claims = listText(old.disks.flatMap((disk) => disk.claims));
   const hasPeer = users.every((user) =>
-    user.pod.containers?.some((one) => databaseOf(one) === database),
+    user.pod.containers?.some((container) => databaseOf(container) === database),
   );
   const outcome = change.effect.outcomeOf(old.object);
   const mayStay = outcome !== undefined && isConditional(outcome, change);

@@ -8,10 +8,10 @@ import { kindAndNameOf, listText } from '../object-names.ts';
 export const evictionBlocked: Rule = ({ after }) =>
   budgetedWorkloads(after).flatMap(([object, covered]): Problem[] => {
     // The manifests do not show how many pods a DaemonSet has.
-    if (covered.some((one) => one.object.kind === 'DaemonSet')) return [];
+    if (covered.some((workload) => workload.object.kind === 'DaemonSet')) return [];
     const pods = covered.reduce((sum, { replicas }) => sum + replicas, 0);
     if (pods === 0 || requiredReadyCount(object, pods) < pods) return [];
-    const whose = listText(covered.map((one) => kindAndNameOf(one.object)));
+    const whose = listText(covered.map((workload) => kindAndNameOf(workload.object)));
     const message = `It allows no eviction of ${pods === 1 ? 'the only pod' : `the ${pods} pods`} of ${whose}, so a node drain never finishes.`;
     const how =
       'Allow one disruption with maxUnavailable: 1. A single replica needs no PodDisruptionBudget.';

@@ -44,20 +44,22 @@ function deletionsIn(pod: ContainerInVersion) {
       ? `${place.volume}:${place.path.replace(/\/?$/, '/')}`
       : [];
   };
-  const directories = containers.flatMap((one) => {
-    const settings = [...dataPathsOf(one.container, one.workload, one.application)];
+  const directories = containers.flatMap((container) => {
+    const settings = [
+      ...dataPathsOf(container.container, container.workload, container.application),
+    ];
     const paths = [
       ...settings.flatMap(([name, path]) => (isDataSetting(name) ? path : [])),
-      ...(one.container.volumeMounts ?? []).map(({ mountPath }) => mountPath),
+      ...(container.container.volumeMounts ?? []).map(({ mountPath }) => mountPath),
     ];
-    return paths.flatMap((path) => placeOn(one, path));
+    return paths.flatMap((path) => placeOn(container, path));
   });
-  return containers.flatMap((one) =>
-    removedPaths(one).flatMap((path) =>
-      [placeOn(one, path)]
+  return containers.flatMap((container) =>
+    removedPaths(container).flatMap((path) =>
+      [placeOn(container, path)]
         .flat()
         .filter((place) => directories.some((directory) => directory.startsWith(place)))
-        .map((place) => ({ place, path, container: one.container.name })),
+        .map((place) => ({ place, path, container: container.container.name })),
     ),
   );
 }

@@ -62,7 +62,7 @@ function otherFamily(pair: ContainerPair, database: Database): Danger | undefine
   const isCopy = imageNameOf(old.container) === imageNameOf(next.container);
   if (from === to || ((!from || !to) && isCopy) || (from ?? 'official') === (to ?? 'official'))
     return undefined;
-  const isAdapted = containersWithFiles(next).some((one) => isNewScript(one, old));
+  const isAdapted = containersWithFiles(next).some((container) => isNewScript(container, old));
   const bound = from && database.files?.boundTo?.[from];
   if (bound && !bound.unless.test(settingsText(next))) {
     return { why: `${bound.why}.`, isCertain: to !== undefined && !isAdapted };
@@ -85,8 +85,8 @@ const familyText = (family: ImageFamily | undefined) => family ?? 'other';
  * did not have.
  */
 function isNewScript(running: ContainerInVersion, old: ContainerInVersion): boolean {
-  const linesOf = (one: ContainerInVersion) =>
-    settingsText(one).match(/^.*\b(mv|cp|rsync|touch)\s.*$/gm) ?? [];
+  const linesOf = (container: ContainerInVersion) =>
+    settingsText(container).match(/^.*\b(mv|cp|rsync|touch)\s.*$/gm) ?? [];
   const known = new Set(containersWithFiles(old).flatMap(linesOf));
   return linesOf(running).some((line) => !known.has(line));
 }

@@ -33,9 +33,9 @@ export const dataLeftWithOperator: Rule = (change) =>
 /** A new custom resource that differs from the old one in its name or in its namespace. */
 export const successorOf = (old: KubernetesObject, { before, after }: Change) =>
   [...after.objects.values()].find(
-    (one) =>
-      one.kind === old.kind &&
-      operatedStoreOf(one)?.database === operatedStoreOf(old)?.database &&
-      (namespaceOf(one) === namespaceOf(old) || nameOf(one) === nameOf(old)) &&
-      !before.objects.has(identityOf(one)),
+    (object) =>
+      object.kind === old.kind &&
+      operatedStoreOf(object)?.database === operatedStoreOf(old)?.database &&
+      (namespaceOf(object) === namespaceOf(old) || nameOf(object) === nameOf(old)) &&
+      !before.objects.has(identityOf(object)),
   );

@@ -25,7 +25,7 @@ export const membersRemoved: Rule = (change) => {
 const autoscaledIn = (application: Application) =>
   new Set(
     objectsOfKind<HorizontalPodAutoscaler>(application, 'HorizontalPodAutoscaler').map(
-      (one) => `${namespaceOf(one)}/${one.spec?.scaleTargetRef.name}`,
+      (autoscaler) => `${namespaceOf(autoscaler)}/${autoscaler.spec?.scaleTargetRef.name}`,
     ),
   );
 
@@ -36,7 +36,7 @@ function problemOf(old: Workload, next: Workload, change: Change): Problem | und
     (manifests.get(identityOf(next.object)) as AnySet | undefined)?.spec;
   // If neither manifest sets `replicas`, the cluster keeps its current value.
   const isLeftAlone = [change.applied, change.after].every(
-    (one) => typeof specIn(one)?.replicas !== 'number',
+    (application) => typeof specIn(application)?.replicas !== 'number',
   );
   // Scaling to zero only pauses a database, and an OrdinalSet's `leave` hook removes each member
   // properly.
@@ -85,6 +85,6 @@ function leavingHelperOf(running: ContainerInVersion, { after }: Change): string
   const preStop = running.container.lifecycle?.preStop;
   const script = `${preStop?.exec?.command?.join(' ')}\n${settingsText(running)}`;
   if (preStop && LEAVING.test(script)) return 'its preStop hook';
-  const job = objectsOfKind(after, 'Job').find((one) => LEAVING.test(JSON.stringify(one)));
+  const job = objectsOfKind(after, 'Job').find((object) => LEAVING.test(JSON.stringify(object)));
   return job && `job/${nameOf(job)}`;
 }

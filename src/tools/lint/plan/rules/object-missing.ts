@@ -109,8 +109,8 @@ const missingKeys: Rule = ({ before, after }) => {
   for (const workload of after.workloads.values()) {
     for (const { valueFrom } of allContainers(workload).flatMap(({ env = [] }) => env)) {
       const { name, key = '', optional } = valueFrom?.secretKeyRef ?? {};
-      const secretIn = (one: Application) =>
-        objectInNamespaceOf<Secret>(one, workload, ['Secret', name]);
+      const secretIn = (application: Application) =>
+        objectInNamespaceOf<Secret>(application, workload, ['Secret', name]);
       const [old, object] = name && !optional ? [secretIn(before), secretIn(after)] : [];
       if (!old || !object || !valuesOf(old).has(key) || valuesOf(object).has(key)) continue;
       // Some tools leave a key in the cluster when it is removed from `stringData`.

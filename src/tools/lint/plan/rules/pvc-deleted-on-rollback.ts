@@ -14,7 +14,8 @@ export const pvcDeletedOnRollback: Rule = (change) => {
   // already protects them.
   const adopted = new Set(effect.refusals.map(({ object }) => effect.outcomeOf(object)));
   const survivors = [...effect.outcomes.values()].filter(
-    (one) => one.object.kind === 'PersistentVolumeClaim' && /^(update|leave)$/.test(one.action),
+    (outcome) =>
+      outcome.object.kind === 'PersistentVolumeClaim' && /^(update|leave)$/.test(outcome.action),
   );
   const ofSurvivors = survivors.flatMap((survivor): Problem[] => {
     const { object } = survivor;

@@ -11,7 +11,9 @@ import { identityOf } from '../object-names.ts';
 export const pvcDeletedOnUninstall: Rule = (change) => {
   if (change.renders.release === undefined) return [];
   const isKept = (object: KubernetesObject) =>
-    [object, change.live.get(identityOf(object))].some((one) => one && helmKeepsOnUninstall(one));
+    [object, change.live.get(identityOf(object))].some(
+      (candidate) => candidate && helmKeepsOnUninstall(candidate),
+    );
   const claims = unretainedClaimsOf(change.after)
     .filter((claim) => !isKept(claim) && !isHook(claim))
     .map((object): Problem => ({

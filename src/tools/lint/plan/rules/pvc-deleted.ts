@@ -35,7 +35,7 @@ export const pvcDeleted: Rule = (change) => {
     return old ? deletedByPolicy(old, outcomes, change) : [];
   });
   return [
-    ...single.map((one) => deletedClaim(one, change)),
+    ...single.map((outcome) => deletedClaim(outcome, change)),
     ...sets,
     ...deletedByOperators(change),
   ];
@@ -81,7 +81,8 @@ function deletedClaim(outcome: ObjectOutcome, change: Change): Problem {
   const severity = isScratch || retained ? 'warning' : severityOf(outcome, change);
   const owner = usersOf(object, change.after).find(
     ({ deletesClaims, disks }) =>
-      deletesClaims && disks.some((one) => one.template && one.claims.includes(nameOf(object))),
+      deletesClaims &&
+      disks.some((volume) => volume.template && volume.claims.includes(nameOf(object))),
   );
   const remedy = preventionSteps(outcome, change);
   if (!owner) return { severity, object, message, ...remedy };

@@ -52,7 +52,7 @@ function isWrittenByAll(disk: PvcVolume, { pod, object }: Workload): boolean {
   return (pod.containers ?? []).some(
     (container) =>
       container.volumeDevices?.some(named) ||
-      mountsOf(container, disk).some((one) => !one.readOnly && !isForEachPod(one, container)),
+      mountsOf(container, disk).some((mount) => !mount.readOnly && !isForEachPod(mount, container)),
   );
 }
 
@@ -62,7 +62,7 @@ const COMMON_FIELD = /^(metadata\.namespace|spec\.|status\.hostIP)/;
 /** A variable counts as unique if it is built from others, or may come from a mutating webhook. */
 function isForEachPod({ subPathExpr = '' }: VolumeMount, { env = [] }: Container): boolean {
   return (subPathExpr.match(/(?<=\$\()[\w.-]+(?=\))/g) ?? []).some((name) => {
-    const variable = env.findLast((one) => one.name === name);
+    const variable = env.findLast((candidate) => candidate.name === name);
     const field = variable?.valueFrom?.fieldRef?.fieldPath;
     if (field !== undefined) return !COMMON_FIELD.test(field);
     return !variable || variable.value?.includes('$(') === true;

@@ -27,8 +27,8 @@ export const replicasUnrelated: Rule = (change) =>
       .filter(hasKnownImage)
       .find((candidate) => !mayBeJoined(candidate, change.after));
     if (!server) return [];
-    const service = objectsOfKind<Service>(change.after, 'Service').find((one) =>
-      spreadsClientsOver(workload, one),
+    const service = objectsOfKind<Service>(change.after, 'Service').find((object) =>
+      spreadsClientsOver(workload, object),
     );
     if (!service) return [];
     const { name } = server.database;
@@ -60,7 +60,7 @@ function mayBeJoined(server: DatabaseContainer, application: Application): boole
   if (container.command || container.lifecycle?.postStart || !startsServerDirectly(server))
     return true;
   const { containers = [], initContainers = [], volumes = [] } = workload.pod;
-  const others = [...containers, ...initContainers].filter((one) => one !== container);
+  const others = [...containers, ...initContainers].filter((other) => other !== container);
   if (!others.every(isBystander) || isManaged(workload.object)) return true;
   const hasUnreadFiles = (container.volumeMounts ?? []).some(({ name, mountPath }) => {
     const source = volumes.find((volume) => volume.name === name)?.configMap?.name;

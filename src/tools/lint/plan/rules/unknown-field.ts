@@ -51,7 +51,7 @@ const keyOf = ({ path }: FieldMistake) => path.filter((key) => typeof key === 's
 
 function slipsIn(object: KubernetesObject): FieldMistake[] {
   if (!isBuiltIn(object)) return [];
-  const served = RESOURCES.filter((one) => groupVersion(one) === object.apiVersion);
+  const served = RESOURCES.filter((definition) => groupVersion(definition) === object.apiVersion);
   const resource = served.find(({ kind }) => kind === object.kind);
   if (!resource)
     return kindSlips(

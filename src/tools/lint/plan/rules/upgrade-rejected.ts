@@ -205,8 +205,8 @@ function wayThrough(
   if (old && next && object.kind === 'StatefulSet') {
     const from = old.object as AnySet;
     const to = next.object as AnySet;
-    const stops = (one: AnySet, wanted: AnySet) =>
-      needsNewPods({ old: one, wanted, allowsLaterSteps: false });
+    const stops = (set: AnySet, wanted: AnySet) =>
+      needsNewPods({ old: set, wanted, allowsLaterSteps: false });
     // After a failed upgrade, the pods may be those of either version, or may not exist.
     const keepsPods =
       jsonEqual(old.selector, next.selector) && !stops(from, to) && !stops(to, from);

@@ -34,7 +34,7 @@ export async function workingTree(git: Git): Promise<FileTree> {
     const [, mode = '', id = '', path = ''] = /^(\d+) (\w+) \d\t(.*)$/s.exec(record) ?? [];
     entries.set(path, { id, type: TYPES[mode] ?? 'file', isExecutable: mode === EXECUTABLE });
   }
-  for (const record of recordsOf(changes).filter((one) => one[1] !== ' ')) {
+  for (const record of recordsOf(changes).filter((candidate) => candidate[1] !== ' ')) {
     const path = record.slice(3);
     const isDeleted = record[1] === 'D' && record[0] !== 'U';
     const stats = isDeleted ? undefined : lstatSync(join(git.cwd, path), { throwIfNoEntry: false });

@@ -61,7 +61,7 @@ export function chartInputs(tree: FileTree, path: string, parents: string[] = []
   });
   return [
     ...files.filter(
-      (one) => readsFiles || OF_CHART.test(inner(one)) || !BESIDE_CHART.test(inner(one)),
+      (file) => readsFiles || OF_CHART.test(inner(file)) || !BESIDE_CHART.test(inner(file)),
     ),
     ...local.flatMap((place) => chartInputs(tree, pathFrom(path, place), [...parents, path])),
   ];
@@ -168,11 +168,11 @@ function missingDependencies(files: ChartFiles, path: string, rebuilds: boolean)
   const listed = (...names: string[]) =>
     names.flatMap((name) => mappingsAt(mapping(name), 'dependencies'));
   const present = [...files.keys()]
-    .filter((one) => /^charts\/[^/]+\/Chart\.yaml$/.test(one))
+    .filter((key) => /^charts\/[^/]+\/Chart\.yaml$/.test(key))
     .map(mapping);
   const wanted = listed('Chart.yaml', 'requirements.yaml');
   // Helm renders what is in charts/, whatever its version.
-  const isPresent = ({ name }: JsonObject) => present.some((one) => one['name'] === name);
+  const isPresent = ({ name }: JsonObject) => present.some((object) => object['name'] === name);
   if (!rebuilds && wanted.every(isPresent)) return [];
   const locked = listed('Chart.lock', 'requirements.lock');
   return wanted.flatMap((dependency) => {

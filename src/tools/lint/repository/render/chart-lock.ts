@@ -14,5 +14,5 @@ export function isInRange(version: string, range: string): boolean {
 /** The version of the first entry with this name that is in the range. */
 export const lockedVersion = (entries: readonly JsonObject[], name: string, range = '*') =>
   entries
-    .flatMap((one) => (one['name'] === name ? (textAt(one, 'version') ?? []) : []))
+    .flatMap((object) => (object['name'] === name ? (textAt(object, 'version') ?? []) : []))
     .find((version) => isInRange(version, range));

@@ -67,7 +67,7 @@ export async function copyKustomization(kustomization: Kustomization, step: Step
   const { copy, prefix, parents } = step;
   const { tree, folder } = kustomization;
   if (
-    parents.some((one) => one.tree === tree && one.folder === folder) ||
+    parents.some((parent) => parent.tree === tree && parent.folder === folder) ||
     parents.length > DEPTH_MAX
   ) {
     throw buildError(`the kustomization in ${folder} includes itself`);
@@ -98,12 +98,18 @@ export async function copyKustomization(kustomization: Kustomization, step: Step
     helmGlobals: __,
     ...content
   } = mapReferences(joined(own, kustomization), replace);
-  for (const field of PLUGIN_FIELDS.filter((one) => one in content)) {
+  for (const field of PLUGIN_FIELDS.filter((candidate) => candidate in content)) {
     const found = await configurationsOf(textsAt(content, field), kustomization, inner);
-    const usable = found.flatMap((one) => usablePlugin(one, { kustomization, replace, step }));
-    content[field] = usable.map((one) => addText(`the ${field} of ${folder}`, () => jsonText(one)));
+    const usable = found.flatMap((plugin) =>
+      usablePlugin(plugin, { kustomization, replace, step }),
+    );
+    content[field] = usable.map((plugin) =>
+      addText(`the ${field} of ${folder}`, () => jsonText(plugin)),
+    );
   }
-  const namespace = inner.parents.map((one) => textAt(one.content, 'namespace')).findLast(Boolean);
+  const namespace = inner.parents
+    .map((parent) => textAt(parent.content, 'namespace'))
+    .findLast(Boolean);
   const charts = mappingsAt(own, 'helmCharts').map((entry) =>
     add(`the chart ${textAt(entry, 'name')}`, async (path) => {
       const text = await inflateChart(entry, { ...kustomization, namespace }, step.revision);
@@ -127,7 +133,10 @@ function joined(content: JsonObject, { tree, folder }: Kustomization): JsonObjec
   const files = resources.filter(isFile);
   if (files.length < JOINED_MIN) return content;
   const text = files.map((file) => tree.text(pathFrom(folder, file))).join('\n---\n');
-  return { ...content, resources: [`---\n${text}`, ...resources.filter((one) => !isFile(one))] };
+  return {
+    ...content,
+    resources: [`---\n${text}`, ...resources.filter((resource) => !isFile(resource))],
+  };
 }
 
 function withoutRemote(kustomization: Kustomization, revision: Revision): JsonObject {
@@ -139,8 +148,8 @@ function withoutRemote(kustomization: Kustomization, revision: Revision): JsonOb
   return {
     ...content,
     resources: textsAt(content, 'resources').filter(isOwn),
-    helmCharts: mappingsAt(content, 'helmCharts').filter((one) =>
-      tree.isFolder(chartHomeOf(kustomization, one)),
+    helmCharts: mappingsAt(content, 'helmCharts').filter((object) =>
+      tree.isFolder(chartHomeOf(kustomization, object)),
     ),
   };
 }
@@ -166,7 +175,7 @@ async function configurationsOf(entries: readonly string[], from: Kustomization,
   for (const entry of entries) {
     const found = isInline(entry) ? Buffer.from(entry) : await locate(entry, from, step.revision);
     const text = Buffer.isBuffer(found) ? found.toString() : await step.build(found, step.parents);
-    configurations.push(...documentsIn(text, entry).filter((one) => one !== null));
+    configurations.push(...documentsIn(text, entry).filter((document) => document !== null));
   }
   return configurations;
 }
@@ -195,7 +204,7 @@ function usablePlugin(
   }
   step.copy.hasPlugins = true;
   // Nothing says which files a plugin reads, so it gets those of its folder.
-  for (const file of tree.filesUnder(folder).filter((one) => tree.isFile(one))) {
+  for (const file of tree.filesUnder(folder).filter((path) => tree.isFile(path))) {
     const path = `${step.prefix}${posix.relative(`/${folder}`, `/${file}`)}`;
     if (/\/?[Kk]ustomization(\.ya?ml)?$/.test(path)) continue;
     step.copy.files.set(path, tree.read(file));

@@ -84,8 +84,10 @@ async function pull({ repository, name, version }: RemoteChart, workspace: Works
 function loginFor(repository: string, workspace: Workspace) {
   return computeOnce(workspace, `login ${repository}`, async () => {
     const added = await computeOnce(workspace, 'repositories', () => addedRepositories(workspace));
-    const known = added.find((one) =>
-      [`@${textAt(one, 'name')}`, textAt(one, 'url')?.replace(/\/+$/, '')].includes(repository),
+    const known = added.find((object) =>
+      [`@${textAt(object, 'name')}`, textAt(object, 'url')?.replace(/\/+$/, '')].includes(
+        repository,
+      ),
     );
     if (!known && !repository.startsWith('@')) return undefined;
     if (!known) throw inputError(`the repository ${repository} has not been added to Helm`);

@@ -62,7 +62,7 @@ export async function evaluateHelmfileTemplate(template: HelmfileTemplate, revis
 /** helmfile loads the files `_*.tpl` beside a template. */
 function helpersFor({ text, file }: HelmfileTemplate, { tree }: Revision): string {
   if (!/\b(include|template) +"/.test(text)) return '';
-  const files = tree.list(posix.dirname(file)).filter((one) => /(^|\/)_[^/]*\.tpl$/.test(one));
+  const files = tree.list(posix.dirname(file)).filter((path) => /(^|\/)_[^/]*\.tpl$/.test(path));
   return files.map((one) => `${tree.text(one)}\n`).join('');
 }
 

@@ -36,7 +36,7 @@ const folded = (name: string) => name.toUpperCase().toLowerCase();
 const FIELDS = new Map(
   [RESOURCE_FIELDS, OBJECT_FIELDS, PLUGIN_FIELDS, OTHER_FIELDS]
     .flat()
-    .map((one) => [folded(one), one]),
+    .map((field) => [folded(field), field]),
 );
 
 const FILES = new WeakMap<FileTree, Map<string, readonly string[]>>();
@@ -97,7 +97,9 @@ export const isInline = (entry: string) => /\n|^\s*\{/.test(entry);
 type Replace = (reference: string) => string;
 
 const mapEntries = (list: Json, replace: Replace): Json =>
-  Array.isArray(list) ? list.map((one) => (typeof one === 'string' ? replace(one) : one)) : list;
+  Array.isArray(list)
+    ? list.map((item) => (typeof item === 'string' ? replace(item) : item))
+    : list;
 
 /** Replaces the references in all fields but those of plugins and charts. */
 export function mapReferences(content: JsonObject, replace: Replace): JsonObject {
@@ -106,7 +108,7 @@ export function mapReferences(content: JsonObject, replace: Replace): JsonObject
       return mapEntries(value, replace);
     }
     if (!OBJECT_FIELDS.includes(field)) return value;
-    const mapOne = (one: Json) => mapPaths(one, replace);
+    const mapOne = (item: Json) => mapPaths(item, replace);
     return Array.isArray(value) ? value.map(mapOne) : mapOne(value);
   };
   return Object.fromEntries(Object.entries(content).map(([f, value]) => [f, mapField(f, value)]));
@@ -124,7 +126,7 @@ export function mapPaths(object: Json, replace: Replace): Json {
       return typeof value === 'string' && value !== '' ? replace(value) : value;
     }
     if (field === 'replacements' && Array.isArray(value)) {
-      return value.map((one) => mapPaths(one, replace));
+      return value.map((item) => mapPaths(item, replace));
     }
     if (field === 'files') return mapEntries(value, withKey);
     return ['envs', 'paths'].includes(field) ? mapEntries(value, replace) : value;
@@ -157,7 +159,9 @@ export function remoteOf(reference: string): string | GitLocation | undefined {
 /** Where the chart of an entry of `helmCharts` is if the repository has it. */
 export function chartHomeOf({ folder, content }: Kustomization, chart: JsonObject): string {
   const home = pathFrom(folder, textAt(content, 'helmGlobals', 'chartHome') ?? 'charts');
-  const [name = '', repo, version] = ['name', 'repo', 'version'].map((one) => textAt(chart, one));
+  const [name = '', repo, version] = ['name', 'repo', 'version'].map((field) =>
+    textAt(chart, field),
+  );
   return pathFrom(home, repo && version ? `${name}-${version}/${name}` : name);
 }
 
@@ -220,7 +224,7 @@ export function editKustomization(
     if (Array.isArray(value)) {
       const isKept = (old: Json) =>
         !['images', 'replicas'].includes(field) ||
-        !value.some((one) => textAt(one, 'name') === textAt(old, 'name'));
+        !value.some((item) => textAt(item, 'name') === textAt(old, 'name'));
       if (value.length > 0) content[field] = [...listAt(content, field).filter(isKept), ...value];
     } else if (value !== undefined) content[field] = value;
   }

@@ -32,8 +32,8 @@ export async function buildKustomization(
   const { workspace } = revision;
   const { text, key } = await buildText(kustomization, revision, []);
   return computeOnce(workspace, `objects ${key}`, () =>
-    objectsIn(text, kustomization.folder).map((one) =>
-      withPlaceholdersForEncrypted(unmarked(one), workspace),
+    objectsIn(text, kustomization.folder).map((object) =>
+      withPlaceholdersForEncrypted(unmarked(object), workspace),
     ),
   );
 }

@@ -89,7 +89,7 @@ function applied(operator: string, value: string, given: readonly string[]): str
     const start = value.slice(0, count);
     return (operator[0] === '^' ? start.toUpperCase() : start.toLowerCase()) + value.slice(count);
   }
-  if (operator === ':' && given.every((one) => /^[-+]?\d+$/.test(one))) {
+  if (operator === ':' && given.every((operand) => /^[-+]?\d+$/.test(operand))) {
     return value.slice(Number(first)).slice(0, Number(second ?? Infinity));
   }
   if (operator === '/' || operator === '//') {

@@ -62,7 +62,7 @@ async function applications(set: KubernetesObject, scope: RenderScope): Promise<
   // has no declaration, so it is reported only for a changed file that nothing else declares. If
   // the generated Applications are for an assumed cluster, it also changes whenever they do.
   const { key, name, deployer } = declaredFields(set, 'argocd');
-  const ids = () => found.flatMap(({ inputs }) => inputs.map((one) => scope.tree.idOf(one)));
+  const ids = () => found.flatMap(({ inputs }) => inputs.map((input) => scope.tree.idOf(input)));
   const ofStandIns = () => Promise.resolve(assumesCluster ? [spec, ids()] : undefined);
   const rest = [...gaps].map((reason) =>
     unreadableApplication(
@@ -70,17 +70,19 @@ async function applications(set: KubernetesObject, scope: RenderScope): Promise<
       inputError(reason),
     ),
   );
-  const last = new Map(found.map((one) => [one.key, one]));
+  const last = new Map(found.map((application) => [application.key, application]));
   // Duplicate names are an error only if nothing is unknown, because clusters of the same name may
   // belong to different Argo CD installations.
-  const repeated = found.filter((one) => gaps.size === 0 && last.get(one.key) !== one);
-  const repeatedKeys = new Set(repeated.map((one) => one.key));
-  const checked = found.map((one) => {
-    const { declaration, inputs } = one;
-    const problem = repeatedKeys.has(one.key)
+  const repeated = found.filter(
+    (application) => gaps.size === 0 && last.get(application.key) !== application,
+  );
+  const repeatedKeys = new Set(repeated.map((application) => application.key));
+  const checked = found.map((application) => {
+    const { declaration, inputs } = application;
+    const problem = repeatedKeys.has(application.key)
       ? 'its ApplicationSet generates several Applications with this name'
       : !isValidName(nameOf(declaration)) && 'its name is not valid in Kubernetes';
-    if (!problem) return one;
+    if (!problem) return application;
     const fields = { ...declaredFields(declaration, 'argocd'), inputs, generator: set };
     return unreadableApplication(
       fields,
@@ -101,7 +103,8 @@ function withoutApplications(
   error: unknown,
 ): Application {
   const template = { ...set, spec: mappingAt(set, 'spec', 'template', 'spec') };
-  const ids = () => argoApplicationOf(template, scope).inputs.map((one) => scope.tree.idOf(one));
+  const ids = () =>
+    argoApplicationOf(template, scope).inputs.map((input) => scope.tree.idOf(input));
   const settings = () => Promise.resolve().then(ids);
   const targets = () => argoApplicationOf(template, scope).targets?.() ?? [];
   return unreadableApplication(

@@ -49,12 +49,13 @@ export function argoApplicationOf(declaration: KubernetesObject, scope: RenderSc
   const cluster = textAt(spec, 'destination', 'name') ?? textAt(spec, 'destination', 'server');
   // A source with only a `ref` provides values for the others.
   const sources = all
-    .filter((one) => textAt(one, 'path') ?? textAt(one, 'chart') ?? several.length === 0)
+    .filter((object) => textAt(object, 'path') ?? textAt(object, 'chart') ?? several.length === 0)
     .map((fields): ArgoSource => ({ fields, all, application: declaration, namespace, scope }));
   const planned = sources.map(planOf);
   const places = all.map(gitLocationOf).filter((place) => scope.isHere(place));
   const renderAgain = async (mode: RenderMode = {}) => {
-    const isOwn = (one: ArgoSource) => !isPackaged(one) && scope.isHere(gitLocationOf(one.fields));
+    const isOwn = (source: ArgoSource) =>
+      !isPackaged(source) && scope.isHere(gitLocationOf(source.fields));
     const outputs = [];
     for (const source of mode.isPartial ? sources.filter(isOwn) : sources) {
       outputs.push(await renderSource({ ...source, scope: { ...scope, ...mode } }));
@@ -63,15 +64,17 @@ export function argoApplicationOf(declaration: KubernetesObject, scope: RenderSc
     for (const object of objects) checkAnnotations(object);
     // Of objects with the same name, the last counts.
     const distinct = new Map(
-      objects.map((one, index) => [nameOf(one) ? identityOf(one) : index, one]),
+      objects.map((object, index) => [nameOf(object) ? identityOf(object) : index, object]),
     );
-    const shadowed = objects.filter((one) => nameOf(one) && distinct.get(identityOf(one)) !== one);
+    const shadowed = objects.filter(
+      (object) => nameOf(object) && distinct.get(identityOf(object)) !== object,
+    );
     return { objects: [...distinct.values()], shadowed };
   };
   return {
     destination: OWN_CLUSTER.test(cluster ?? '') ? undefined : cluster,
     inputs: planned.flatMap(({ inputs }) => inputs),
-    kustomization: planned.find((one) => one.kustomization)?.kustomization,
+    kustomization: planned.find((plan) => plan.kustomization)?.kustomization,
     branches: places.map(branchOf),
     repositories: places.flatMap(({ url }) => url ?? []).map(repositoryName),
     folders: planned.flatMap(({ folder }) => folder ?? []),

@@ -18,7 +18,9 @@ export const argoDirectory: SourceTool = {
       return manifestsInFile(tree.text(file), file);
     });
     const { workspace } = source.scope;
-    return Promise.resolve(objects.map((one) => withPlaceholdersForEncrypted(one, workspace)));
+    return Promise.resolve(
+      objects.map((object) => withPlaceholdersForEncrypted(object, workspace)),
+    );
   },
 };
 

@@ -48,9 +48,10 @@ export function generatedApplication(filled: Json, set: KubernetesObject): Kuber
 
 /** A strategic merge patch: of the lists only the finalizers are merged. The project stays. */
 function patched(application: JsonObject, patch: JsonObject): JsonObject {
-  const valuesOf = (one: JsonObject) => mappingAt(one, 'spec', 'source', 'helm', 'valuesObject');
+  const valuesOf = (object: JsonObject) =>
+    mappingAt(object, 'spec', 'source', 'helm', 'valuesObject');
   const nested = Object.keys(valuesOf(patch)).find((name) =>
-    [application, patch].map((one) => jsonValueAt(valuesOf(one), name)).every(isCollection),
+    [application, patch].map((object) => jsonValueAt(valuesOf(object), name)).every(isCollection),
   );
   if (nested !== undefined) {
     throw buildError(
@@ -58,7 +59,9 @@ function patched(application: JsonObject, patch: JsonObject): JsonObject {
     );
   }
   const result = mappingAt(applyMergePatch(application, patch));
-  const finalizers = [patch, application].flatMap((one) => textsAt(one, 'metadata', 'finalizers'));
+  const finalizers = [patch, application].flatMap((object) =>
+    textsAt(object, 'metadata', 'finalizers'),
+  );
   const project = jsonValueAt(application, 'spec', 'project');
   return mergeHelmValues(
     result,

@@ -49,7 +49,7 @@ const APPLICATIONS_MAX = 20_000;
 const GENERATORS: Readonly<Record<string, Generator>> = { list, git, matrix, merge, clusters };
 
 export const nameOfGenerator = (generator: JsonObject) =>
-  Object.keys(generator).find((one) => one !== 'selector') ?? '';
+  Object.keys(generator).find((key) => key !== 'selector') ?? '';
 
 export async function runGenerator(generator: JsonObject, context: GeneratorContext) {
   const name = nameOfGenerator(generator);
@@ -63,12 +63,12 @@ export async function runGenerator(generator: JsonObject, context: GeneratorCont
     Object.keys(mappingAt(fields, 'values')).length > 0 &&
     (await context.fill(
       { values: mappingAt(fields, 'values') },
-      generated.map((one) => mergeHelmValues(one.parameters, context.outer ?? {})),
+      generated.map((parameters) => mergeHelmValues(parameters.parameters, context.outer ?? {})),
     ));
   return generated
-    .map((one, index) => {
+    .map((parameters, index) => {
       const own = values && asParameters(mappingAt(values[index]), context);
-      return { ...one, parameters: { ...one.parameters, ...own } };
+      return { ...parameters, parameters: { ...parameters.parameters, ...own } };
     })
     .filter(({ parameters }) => selects(generator['selector'], flattened(parameters)));
 }
@@ -80,7 +80,9 @@ export async function runGenerator(generator: JsonObject, context: GeneratorCont
 function selects(selector: Json | undefined, labels: Record<string, string>): boolean {
   const isMet = (expression: JsonObject) => {
     const value = jsonValueAt(labels, textAt(expression, 'key') ?? '');
-    const isListed = listAt(expression, 'values').some((one) => (textAt(one) ?? '') === value);
+    const isListed = listAt(expression, 'values').some(
+      (listed) => (textAt(listed) ?? '') === value,
+    );
     const exists = value !== undefined;
     const results = { In: isListed, NotIn: !isListed, Exists: exists, DoesNotExist: !exists };
     const operator = textAt(expression, 'operator') ?? '';
@@ -102,7 +104,7 @@ function flattened(value: Json, prefix = ''): Record<string, string> {
   const inner = Object.entries(value).map(([name, one]) =>
     flattened(one, prefix ? `${prefix}.${name}` : name),
   );
-  return Object.fromEntries(inner.flatMap((one) => Object.entries(one)));
+  return Object.fromEntries(inner.flatMap((entry) => Object.entries(entry)));
 }
 
 /**
@@ -126,7 +128,7 @@ function list(fields: JsonObject, context: GeneratorContext): Promise<GeneratedP
     const { values: _, ...rest } = element;
     const [name] =
       [rest, mappingAt(element, 'values')]
-        .flatMap((one) => Object.entries(one))
+        .flatMap((object) => Object.entries(object))
         .find(([, value]) => typeof value !== 'string') ?? [];
     if (context.isGoTemplate || name === undefined) return asParameters(element, context);
     throw buildError(`${name} in its list is no string, which Argo CD refuses without goTemplate`);
@@ -154,9 +156,11 @@ const matchesFolder = (path: string, pattern: string) =>
 
 /** A file has one mapping of parameters, or a list of them. */
 function mappingsIn(file: string, tree: FileTree): JsonObject[] {
-  const all = [documentsIn(tree.text(file), file).find((one) => one !== null) ?? {}].flat();
-  if (all.every((one) => one === null || isJsonObject(one)))
-    return all.map((one) => mappingAt(one));
+  const all = [
+    documentsIn(tree.text(file), file).find((document) => document !== null) ?? {},
+  ].flat();
+  if (all.every((item) => item === null || isJsonObject(item)))
+    return all.map((item) => mappingAt(item));
   throw buildError(`${file} has neither a mapping of parameters nor a list of them`);
 }
 
@@ -165,8 +169,8 @@ async function git(fields: JsonObject, context: GeneratorContext) {
   const entries = [...mappingsAt(fields, 'directories'), ...mappingsAt(fields, 'files')];
   const patterns = (isExcluded: boolean) =>
     entries
-      .filter((one) => (one['exclude'] === true) === isExcluded)
-      .map((one) => textAt(one, 'path') ?? '');
+      .filter((object) => (object['exclude'] === true) === isExcluded)
+      .map((object) => textAt(object, 'path') ?? '');
   const ofFiles = mappingsAt(fields, 'directories').length === 0;
   const selected = (tree: FileTree) => {
     const matches = ofFiles ? matchesFile : matchesFolder;
@@ -199,8 +203,8 @@ async function git(fields: JsonObject, context: GeneratorContext) {
 const foldersOf = (tree: FileTree, folder: string): string[] =>
   tree
     .list(folder)
-    .filter((one) => !tree.entries.has(one) && !posix.basename(one).startsWith('.'))
-    .flatMap((one) => [one, ...foldersOf(tree, one)]);
+    .filter((path) => !tree.entries.has(path) && !posix.basename(path).startsWith('.'))
+    .flatMap((path) => [path, ...foldersOf(tree, path)]);
 
 function pathParameters(
   folder: string,
@@ -241,7 +245,7 @@ async function matrix(fields: JsonObject, context: GeneratorContext) {
   const { values = {}, ...rest } = mappingAt(second, name);
   const filled = await context.fill(
     rest,
-    outer.map((one) => one.parameters),
+    outer.map((entry) => entry.parameters),
   );
   for (const [index, left] of outer.entries()) {
     const inner = await runGenerator(
@@ -278,13 +282,13 @@ async function merge(fields: JsonObject, context: GeneratorContext) {
   // nothing.
   const keyOf = ({ parameters }: GeneratedParameters) =>
     jsonText(keys.map((key) => jsonValueAt(parameters, key)));
-  const lists = await Promise.all(generators.map((one) => runGenerator(one, context)));
+  const lists = await Promise.all(generators.map((object) => runGenerator(object, context)));
   if (lists.some((all) => new Set(all.map(keyOf)).size < all.length)) {
     refuse(`its mergeKeys ${keys.join(', ')} have the same values in several elements`, context);
   }
   const [base = [], ...others] = lists;
-  return base.map((one) => {
-    const all = [one, ...others.flat().filter((other) => keyOf(other) === keyOf(one))];
+  return base.map((entry) => {
+    const all = [entry, ...others.flat().filter((other) => keyOf(other) === keyOf(entry))];
     return {
       parameters: mergeHelmValues(...all.map(({ parameters }) => parameters)),
       files: all.flatMap(({ files }) => files),

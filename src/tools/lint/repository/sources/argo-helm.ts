@@ -31,9 +31,9 @@ export const argoHelm: SourceTool<FileTree | undefined> = {
     const files = await readValueFiles(source, tree ?? unchecked);
     const inline =
       jsonValueAt(fields, 'helm', 'valuesObject') ?? jsonValueAt(fields, 'helm', 'values') ?? '';
-    const setFile = mappingsAt(fields, 'helm', 'fileParameters').map(async (one) => {
-      const text = await readFileParameter(textAt(one, 'path') ?? '', source, tree ?? unchecked);
-      return `${settingName(one)}=${valuesPath(text, workspace)}`;
+    const setFile = mappingsAt(fields, 'helm', 'fileParameters').map(async (object) => {
+      const text = await readFileParameter(textAt(object, 'path') ?? '', source, tree ?? unchecked);
+      return `${settingName(object)}=${valuesPath(text, workspace)}`;
     });
     const settings = {
       release: textAt(fields, 'helm', 'releaseName') ?? nameOf(application),
@@ -79,8 +79,8 @@ function settingName(parameter: unknown): string {
 
 const settingsOf = (source: ArgoSource, isText: boolean) =>
   mappingsAt(source.fields, 'helm', 'parameters')
-    .filter((one) => (one['forceString'] === true) === isText)
-    .map((one) => {
-      const value = withEnvironment(textAt(one, 'value') ?? '', source);
-      return `${textAt(one, 'name')}=${/^\{.*\}$/s.test(value) ? value : escaped(value)}`;
+    .filter((object) => (object['forceString'] === true) === isText)
+    .map((object) => {
+      const value = withEnvironment(textAt(object, 'value') ?? '', source);
+      return `${textAt(object, 'name')}=${/^\{.*\}$/s.test(value) ? value : escaped(value)}`;
     });

@@ -113,13 +113,14 @@ function withLabels(content: JsonObject, options: JsonObject, expand: Expand): J
   }
   const labels = mappingsAt(content, 'labels');
   const alike = labels.find(
-    (one) =>
-      one['includeSelectors'] !== true && (one['includeTemplates'] === true) === includeTemplates,
+    (object) =>
+      object['includeSelectors'] !== true &&
+      (object['includeTemplates'] === true) === includeTemplates,
   );
   const pairs = withPairs(mappingAt(alike, 'pairs'), options, 'Labels', expand);
   return {
     labels: alike
-      ? labels.map((one) => (one === alike ? { ...one, pairs } : one))
+      ? labels.map((object) => (object === alike ? { ...object, pairs } : object))
       : [...labels, { pairs, includeTemplates }],
   };
 }
@@ -130,7 +131,9 @@ function withLabels(content: JsonObject, options: JsonObject, expand: Expand): J
  */
 function withImages(content: JsonObject, texts: readonly string[]): JsonObject {
   if (texts.length === 0) return {};
-  const old = new Map(mappingsAt(content, 'images').map((one) => [textAt(one, 'name') ?? '', one]));
+  const old = new Map(
+    mappingsAt(content, 'images').map((object) => [textAt(object, 'name') ?? '', object]),
+  );
   const images = new Map(old);
   for (const image of texts.map(imageOf)) {
     const name = textAt(image, 'name') ?? '';

@@ -14,7 +14,7 @@ const hasKind = (document: Json) =>
 
 export function manifestsIn(text: string, origin: string): KubernetesObject[] {
   const documents = documentsIn(text, origin);
-  if (documents.some((one) => one !== null && !hasKind(one))) {
+  if (documents.some((document) => document !== null && !hasKind(document))) {
     throw buildError(`${origin} has a document without a kind, which Argo CD refuses`);
   }
   return objectsAmong(documents);
@@ -33,7 +33,7 @@ export function manifestsInFile(text: string, file: string): KubernetesObject[] 
 function beginsWithObject(text: string, file: string): boolean {
   try {
     for (const part of text.split(/^(?=---(?:\s|$))/m)) {
-      const document = documentsIn(part, file).find((one) => one !== null);
+      const document = documentsIn(part, file).find((candidate) => candidate !== null);
       if (document !== undefined) return hasKind(document);
     }
   } catch {

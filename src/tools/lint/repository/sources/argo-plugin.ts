@@ -39,7 +39,9 @@ export function behaviourOfPlugin(
       .flatMap((file) => definitionsInText(index.readText(file))),
   );
   const works = definitions
-    .filter((one) => [one.name, `${one.name}-${textAt(one.spec, 'version')}`].includes(name))
+    .filter((definition) =>
+      [definition.name, `${definition.name}-${textAt(definition.spec, 'version')}`].includes(name),
+    )
     .map(({ spec }) => workOf(spec));
   return new Set(works).size === 1 ? works[0] : undefined;
 }
@@ -72,10 +74,10 @@ function definitionsIn(value: Json, outerName: string | undefined): Definition[]
 function workOf(spec: JsonObject): PluginBehaviour | undefined {
   const [build = '', ...filters] = scriptOf(spec['generate'])
     .split('|')
-    .map((one) => one.trim());
+    .map((part) => part.trim());
   if (!BUILD.test(build) || !HARMLESS_INIT.test(scriptOf(spec['init']))) return undefined;
   if (filters.length === 0) return 'builds';
-  return filters.every((one) => FILL.test(one)) ? 'fills-secrets' : undefined;
+  return filters.every((filter) => FILL.test(filter)) ? 'fills-secrets' : undefined;
 }
 
 const scriptOf = (step: unknown) =>

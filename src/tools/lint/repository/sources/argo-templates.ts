@@ -17,13 +17,13 @@ export function templateFillerOf(
   workspace: Workspace,
   isComplete: () => boolean,
 ): FillTemplates {
-  const option = textsAt(spec, 'goTemplateOptions').findLast((one) =>
-    one.startsWith('missingkey='),
+  const option = textsAt(spec, 'goTemplateOptions').findLast((text) =>
+    text.startsWith('missingkey='),
   );
   const isStrict = () => option === 'missingkey=error' && isComplete();
   return spec['goTemplate'] === true
     ? (template, all) => fillGo(template, all, { isStrict: isStrict(), workspace })
-    : (template, all) => Promise.resolve(all.map((one) => fillPlain(template, one)));
+    : (template, all) => Promise.resolve(all.map((object) => fillPlain(template, object)));
 }
 
 const fillPlain = (template: Json, parameters: JsonObject) =>
@@ -49,7 +49,9 @@ async function fillGo(
       const value = jsonValueAt(parameters, ...path.split('.').slice(1));
       return typeof value === 'string' ? value : action;
     });
-  const complex = [...texts].filter((text) => all.some((one) => simple(text, one).includes('{{')));
+  const complex = [...texts].filter((text) =>
+    all.some((object) => simple(text, object).includes('{{')),
+  );
   const functions: Record<string, string> = { normalize: `{{ ${NORMALIZED} }}` };
   const forHelm = (code: string) => withFields(withSlugs(checked(code), functions), isStrict);
   const converted = complex.map((text) => mapActions(text, (action) => mapCode(action, forHelm)));

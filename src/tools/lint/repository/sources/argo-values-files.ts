@@ -29,7 +29,7 @@ const isGlob = (path: string) => /[*?[]/.test(path);
 function fileOf(given: string, source: ArgoSource): string | (GitLocation & { isOfRef?: true }) {
   const named = given.replace(/^secrets(\+[\w-]+)?:\/\/(.*\?)?/, '');
   const [, ref, inner = ''] = /^\$([^/]+)\/(.*)$/.exec(named) ?? [];
-  const other = ref === undefined ? undefined : source.all.find((one) => one['ref'] === ref);
+  const other = ref === undefined ? undefined : source.all.find((object) => object['ref'] === ref);
   const file = withEnvironment(other ? inner : named, source);
   if (other) return { ...gitLocationOf(other), path: rootedPath(file), isOfRef: true };
   if (file.includes('://')) return file;
@@ -44,7 +44,7 @@ function matching(pattern: string, files: Own): string[] {
   const keyOf = (path: string) =>
     `${posix.dirname(`/${path}`).replace(/\/?$/, '/').replaceAll('/', '\u0001')}\0${path}`;
   return [...('entries' in files ? files.entries.keys() : files.paths)]
-    .filter((one) => matchesGlob(one, pattern))
+    .filter((entry) => matchesGlob(entry, pattern))
     .sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1));
 }
 
@@ -52,7 +52,7 @@ function matching(pattern: string, files: Own): string[] {
 export function valuesInputs(source: ArgoSource, { isChartHere }: { isChartHere: boolean }) {
   const { fields, scope } = source;
   const parameters = mappingsAt(fields, 'helm', 'fileParameters').map(
-    (one) => textAt(one, 'path') ?? '',
+    (object) => textAt(object, 'path') ?? '',
   );
   return [...textsAt(fields, 'helm', 'valueFiles'), ...parameters].flatMap((file) => {
     const place = fileOf(file, source);
@@ -104,10 +104,10 @@ export async function readValueFiles(source: ArgoSource, own: Own): Promise<stri
     if (!isGlob(pattern)) return [{ files, path: pattern }];
     const found = matching(pattern, files).map((path) => ({ files, path }));
     if (found.length === 0 && !isOptional) throw buildError(`no values file matches ${pattern}`);
-    return found.filter((one) => !named.some(sameAs(one)));
+    return found.filter((file) => !named.some(sameAs(file)));
   });
   const used = all.filter(
-    (one, index) => all.findIndex(sameAs(one)) === index && (!isOptional || exists(one)),
+    (file, index) => all.findIndex(sameAs(file)) === index && (!isOptional || exists(file)),
   );
-  return await Promise.all(used.map((one) => read(one, source)));
+  return await Promise.all(used.map((file) => read(file, source)));
 }

@@ -103,7 +103,7 @@ async function postRendered(
   const skipsHooks =
     spec['postRenderStrategy'] === 'nohooks' || new Set(all.map(identityOf)).size < all.length;
   const isSkipped = (object: KubernetesObject) => skipsHooks && hookEventsOf(object).length > 0;
-  let objects: readonly KubernetesObject[] = all.filter((one) => !isSkipped(one));
+  let objects: readonly KubernetesObject[] = all.filter((object) => !isSkipped(object));
   for (const renderer of mappingsAt(spec, 'postRenderers')) {
     const { patches, images } = kustomizeFields(renderer['kustomize']);
     const targeted = patches.flatMap((patch) => withTargets(patch, objects));
@@ -120,16 +120,18 @@ async function postRendered(
 function withTargets(patch: JsonObject, objects: readonly KubernetesObject[]): JsonObject[] {
   if ('target' in patch) return [patch];
   return documentsIn(textAt(patch, 'patch') ?? '', 'a patch of a post-renderer')
-    .filter((one) => one !== null)
-    .map((one) => {
+    .filter((document) => document !== null)
+    .map((document) => {
       const target = {
-        kind: textAt(one, 'kind') ?? '',
-        name: textAt(one, 'metadata', 'name') ?? '',
+        kind: textAt(document, 'kind') ?? '',
+        name: textAt(document, 'metadata', 'name') ?? '',
       };
       const hasObject = objects.some((it) => it.kind === target.kind && nameOf(it) === target.name);
       // A patch for a missing Pod is tolerated, because it may be for one of the chart's tests,
       // which are not among the objects.
-      const needsTarget = hasObject ? !textAt(one, 'metadata', 'namespace') : target.kind === 'Pod';
-      return { patch: jsonText(one), ...(needsTarget && { target }) };
+      const needsTarget = hasObject
+        ? !textAt(document, 'metadata', 'namespace')
+        : target.kind === 'Pod';
+      return { patch: jsonText(document), ...(needsTarget && { target }) };
     });
 }

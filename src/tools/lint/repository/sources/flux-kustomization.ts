@@ -100,7 +100,7 @@ function applicationOf(declaration: KubernetesObject, scope: RenderScope): Appli
  */
 const submodulesIn = (path: string, tree: FileTree) =>
   kustomizationFileIn(tree, path) === undefined
-    ? tree.filesUnder(path).filter((one) => tree.submoduleOf(one))
+    ? tree.filesUnder(path).filter((file) => tree.submoduleOf(file))
     : [];
 
 function planOf(path: string, read: (tree: FileTree) => Kustomization, scope: RenderScope) {
@@ -116,12 +116,12 @@ function planOf(path: string, read: (tree: FileTree) => Kustomization, scope: Re
 
 function withSpec(kustomization: Kustomization, spec: Json): Kustomization {
   const { tree, folder, content } = kustomization;
-  const components = textsAt(spec, 'components').filter((one) => {
-    if (remoteOf(one) || one.startsWith('/')) {
-      throw buildError(`Flux refuses the component ${one}, because it is no relative path`);
+  const components = textsAt(spec, 'components').filter((text) => {
+    if (remoteOf(text) || text.startsWith('/')) {
+      throw buildError(`Flux refuses the component ${text}, because it is no relative path`);
     }
     return (
-      jsonValueAt(spec, 'ignoreMissingComponents') !== true || tree.isFolder(pathFrom(folder, one))
+      jsonValueAt(spec, 'ignoreMissingComponents') !== true || tree.isFolder(pathFrom(folder, text))
     );
   });
   const { patches, images } = kustomizeFields(spec);
@@ -154,7 +154,7 @@ function kustomizationAt(tree: FileTree, path: string, ignore: string | undefine
   const isKept = (file: string) => !isLeftOut(file, tree, ignore);
   const folder = tree.realPath(path) ?? path;
   const resources = resourcesIn(folder).map(
-    (one) => `./${posix.relative(`/${folder}`, `/${one}`)}`,
+    (resource) => `./${posix.relative(`/${folder}`, `/${resource}`)}`,
   );
   return { tree, folder, content: { resources } };
 }
@@ -168,7 +168,7 @@ const HAS_RULES = new WeakMap<FileTree, boolean>();
 function isLeftOut(file: string, tree: FileTree, ignore: string | undefined): boolean {
   const names = file.split('/');
   const hasRules = cached(HAS_RULES, tree, () =>
-    [...tree.entries.keys()].some((one) => one.endsWith('.sourceignore')),
+    [...tree.entries.keys()].some((key) => key.endsWith('.sourceignore')),
   );
   const verdicts = (hasRules ? names : []).map((_, depth) => {
     const rules = [...names.slice(0, depth), '.sourceignore'].join('/');
@@ -179,7 +179,7 @@ function isLeftOut(file: string, tree: FileTree, ignore: string | undefined): bo
   const own = ignore === undefined ? undefined : isIgnored(file, ignore);
   return (
     own ??
-    verdicts.findLast((one) => one !== undefined) ??
+    verdicts.findLast((verdict) => verdict !== undefined) ??
     names.some((name) => ALWAYS_IGNORED.has(name))
   );
 }

@@ -18,10 +18,10 @@ export function kustomizeFields(spec: Json | undefined): { patches: JsonObject[]
   };
   return {
     patches: [
-      ...mappingsAt(spec, 'patches').map((one) => targeted(one, textAt(one, 'patch'))),
-      ...mappingsAt(spec, 'patchesStrategicMerge').map((one) => ({ patch: jsonText(one) })),
-      ...mappingsAt(spec, 'patchesJson6902').map((one) =>
-        targeted(one, jsonText(jsonValueAt(one, 'patch'))),
+      ...mappingsAt(spec, 'patches').map((object) => targeted(object, textAt(object, 'patch'))),
+      ...mappingsAt(spec, 'patchesStrategicMerge').map((object) => ({ patch: jsonText(object) })),
+      ...mappingsAt(spec, 'patchesJson6902').map((object) =>
+        targeted(object, jsonText(jsonValueAt(object, 'patch'))),
       ),
     ],
     images: listAt(spec, 'images'),
@@ -35,7 +35,7 @@ export function kustomizeFields(spec: Json | undefined): { patches: JsonObject[]
 export function mergedImages(own: readonly Json[], added: readonly Json[]): Json[] {
   const images = [...own];
   for (const image of added) {
-    const index = images.findIndex((one) => textAt(one, 'name') === textAt(image, 'name'));
+    const index = images.findIndex((other) => textAt(other, 'name') === textAt(image, 'name'));
     const { newTag, digest, ...old } = mappingAt(images[index]);
     const hasVersion = (textAt(image, 'newTag') ?? textAt(image, 'digest')) !== undefined;
     const version = hasVersion ? {} : { ...(newTag && { newTag }), ...(digest && { digest }) };
@@ -47,8 +47,8 @@ export function mergedImages(own: readonly Json[], added: readonly Json[]): Json
 export function withCommonMetadata(objects: readonly KubernetesObject[], spec: Json) {
   const metadata = mappingAt(spec, 'commonMetadata');
   if (Object.keys(metadata).length === 0) return objects;
-  return objects.map((one) => ({
-    ...one,
-    metadata: mergeHelmValues(mappingAt(one, 'metadata'), metadata),
+  return objects.map((object) => ({
+    ...object,
+    metadata: mergeHelmValues(mappingAt(object, 'metadata'), metadata),
   }));
 }

@@ -49,7 +49,9 @@ async function inputsOf(declaration: KubernetesObject, scope: RenderScope): Prom
       provider: { apiVersion, kind, name: nameOf(source), namespace: namespaceOf(declaration) },
     };
   };
-  const inputs = mappingsAt(declaration, 'spec', 'inputs').map((one) => from(declaration, one));
+  const inputs = mappingsAt(declaration, 'spec', 'inputs').map((object) =>
+    from(declaration, object),
+  );
   for (const entry of mappingsAt(declaration, 'spec', 'inputsFrom')) {
     for (const provider of await providersOf(entry, declaration, scope)) {
       if (textAt(provider, 'spec', 'type') !== 'Static') {
@@ -71,8 +73,13 @@ async function providersOf(entry: JsonObject, set: KubernetesObject, scope: Rend
   const inFiles = scope.index.objectsOfKind(PROVIDER).map(([, one]) => one);
   const names = entry['selector']
     ? [...scope.siblings, ...inFiles]
-        .filter((one) => one.kind === PROVIDER && ['', namespaceOf(set)].includes(namespaceOf(one)))
-        .filter((one) => labels.every(([name, value]) => one.metadata.labels?.[name] === value))
+        .filter(
+          (object) =>
+            object.kind === PROVIDER && ['', namespaceOf(set)].includes(namespaceOf(object)),
+        )
+        .filter((object) =>
+          labels.every(([name, value]) => object.metadata.labels?.[name] === value),
+        )
         .map(nameOf)
     : [textAt(entry, 'name') ?? ''];
   return await Promise.all(
@@ -94,8 +101,8 @@ const asGoTemplate = (template: string) =>
 async function objectsOf(set: KubernetesObject, inputs: readonly JsonObject[], scope: RenderScope) {
   const spec = mappingAt(set, 'spec');
   const templates = [
-    ...mappingsAt(spec, 'resources').map((one) =>
-      stringify(one, {
+    ...mappingsAt(spec, 'resources').map((object) =>
+      stringify(object, {
         lineWidth: 0,
         singleQuote: true,
         version: '1.1',
@@ -105,7 +112,7 @@ async function objectsOf(set: KubernetesObject, inputs: readonly JsonObject[], s
     textAt(spec, 'resourcesTemplate') ?? '',
   ];
   const hasInputs = inputs.length > 0 || 'inputsFrom' in spec;
-  const contexts = (hasInputs ? inputs : [{}]).map((one) => ({ inputs: one }));
+  const contexts = (hasInputs ? inputs : [{}]).map((object) => ({ inputs: object }));
   const texts = await evaluateTemplates(templates.map(asGoTemplate), contexts, scope.workspace);
   const objects = withNamespaces(
     texts.flat().flatMap((text) => objectsIn(text, `the ResourceSet ${nameOf(set)}`)),
@@ -114,6 +121,6 @@ async function objectsOf(set: KubernetesObject, inputs: readonly JsonObject[], s
     ({ metadata }) => metadata.annotations?.['fluxcd.controlplane.io/reconcile'] !== 'disabled',
   );
   // Of objects with the same name, the first counts.
-  const distinct = new Map(objects.toReversed().map((one) => [identityOf(one), one]));
+  const distinct = new Map(objects.toReversed().map((object) => [identityOf(object), object]));
   return withCommonMetadata([...distinct.values()].toReversed(), spec);
 }

@@ -14,7 +14,8 @@ import { mergedImages } from './flux-patches.ts';
 
 async function rendered(context: TestContext, files: Contents) {
   const { revisions } = await createRepositoryFixture(context, files).lint({ since: 'HEAD' });
-  return (name: string) => revisions.current.find((one) => one.name.endsWith(`/${name}`));
+  return (name: string) =>
+    revisions.current.find((application) => application.name.endsWith(`/${name}`));
 }
 
 test('an images entry of a Kustomization overrides only the fields that it sets', () => {
@@ -147,7 +148,7 @@ test('a post-renderer also patches hooks, and fails if a patch matches no object
   });
   const size = (name: string) =>
     jsonValueAt(
-      find(name)?.objects.find((one) => nameOf(one) === 'hook'),
+      find(name)?.objects.find((object) => nameOf(object) === 'hook'),
       ...'spec.resources.requests.storage'.split('.'),
     );
   expect(size('with')).toBe('9Gi');

@@ -38,7 +38,7 @@ export function originOf(reference: Reference, path: string, { index, tree }: Re
           /^@([^/]+)\/((?:[^*]*\/)?)(?:\*\*)?$/.exec(textAt(copy, 'from') ?? '') ?? [];
         const to = rootedPath(textAt(copy, 'to')?.replace(/^@artifact/, '') || '.');
         const source = mappingsAt(generator, 'spec', 'sources').find(
-          (one) => one['alias'] === alias,
+          (object) => object['alias'] === alias,
         );
         if (from === undefined || !source || !isWithin(path, to)) return [];
         const namespace = textAt(source, 'namespace') ?? reference.namespace;
@@ -53,7 +53,7 @@ export function originOf(reference: Reference, path: string, { index, tree }: Re
   const [inner, ...others] = tree
     .list('.')
     .map((top) => `${top}/${origin.path}`)
-    .filter((one) => tree.isFolder(one));
+    .filter((folder) => tree.isFolder(folder));
   return inner === undefined || others.length > 0 ? origin : { ...origin, path: inner };
 }
 

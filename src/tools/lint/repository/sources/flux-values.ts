@@ -67,7 +67,7 @@ export async function valuesOf(declaration: KubernetesObject, scope: RenderScope
   values = mergeHelmValues(values, inline);
   const kept = settings.filter(({ isKeptIn }) => isKeptIn(values));
   const texts = (isString: boolean) =>
-    kept.filter((one) => one.isString === isString).map(({ text }) => text);
+    kept.filter((setting) => setting.isString === isString).map(({ text }) => text);
   return { values, set: texts(false), setString: texts(true), unknown, sources };
 }
 

@@ -123,7 +123,9 @@ export async function substitutionOf(
     apply(objects) {
       if (!isActive || objects.every(isSwitchedOff)) return objects;
       checkVariables([...values.keys()], postBuild);
-      return objects.flatMap((one) => (isSwitchedOff(one) ? one : substituted(one, variables)));
+      return objects.flatMap((object) =>
+        isSwitchedOff(object) ? object : substituted(object, variables),
+      );
     },
   };
 }

@@ -94,7 +94,7 @@ async function withFile(first: HelmfileState, file: string, layering: Layering) 
     const head = part.includes('{{') ? (`${part}\n`.match(HEAD)?.join('') ?? '') : '';
     const before = state;
     const early = await read(head, before)
-      .then((one) => withPart(before, one, layering))
+      .then((object) => withPart(before, object, layering))
       .catch(() => before);
     const content = await read(part, early).catch((error: unknown) => {
       // Since helmfile 1, a file without `.gotmpl` is plain YAML in which only the fields of
@@ -153,7 +153,7 @@ function filesAt(
     throw inputError(`${state.file} refers to a remote file, which is not read`);
   const path = pathFrom(posix.dirname(state.file), pattern);
   if (!/[*?[]/.test(path)) return [path];
-  return [...tree.entries.keys()].filter((one) => matchesGlob(one, path)).sort();
+  return [...tree.entries.keys()].filter((key) => matchesGlob(key, path)).sort();
 }
 
 interface ValuesReading {
@@ -168,8 +168,8 @@ export const valuesFilesOf = (
   state: HelmfileState,
   reading: HelmfileReadContext,
 ) =>
-  entries.flatMap((one) =>
-    typeof one === 'string' && !/:\/\/|::/.test(one) ? filesAt(one, state, reading) : [],
+  entries.flatMap((entry) =>
+    typeof entry === 'string' && !/:\/\/|::/.test(entry) ? filesAt(entry, state, reading) : [],
   );
 
 /** Each entry is a mapping, or names files. Those that end with .gotmpl are templates. */
@@ -189,10 +189,10 @@ export async function readValues(
     );
   };
   const layers = await Promise.all(
-    entries.flatMap((one) =>
-      isJsonObject(one)
-        ? [Promise.resolve(one)]
-        : filesAt(textAt(one) ?? '', state, reading).map(read),
+    entries.flatMap((entry) =>
+      isJsonObject(entry)
+        ? [Promise.resolve(entry)]
+        : filesAt(textAt(entry) ?? '', state, reading).map(read),
     ),
   );
   const hidden = (text: string) =>
@@ -216,8 +216,8 @@ export function releasesOf({ content }: HelmfileState): JsonObject[] {
     });
     const all = [...inherited, release];
     const lists = ['values', 'valuesTemplate', 'secrets', 'set', 'setTemplate']
-      .filter((name) => all.some((one) => jsonValueAt(one, name)))
-      .map((name) => [name, all.flatMap((one) => listAt(one, name))]);
+      .filter((name) => all.some((object) => jsonValueAt(object, name)))
+      .map((name) => [name, all.flatMap((object) => listAt(object, name))]);
     return { ...mergeHelmValues(...all), ...Object.fromEntries(lists) } as JsonObject;
   };
   return mappingsAt(content, 'releases').map((release) => complete(release, 0));

@@ -90,7 +90,7 @@ async function variantOf(file: string, reading: HelmfileReadContext): Promise<In
     const beside = reading.revision.tree.filesUnder(posix.dirname(file));
     const inputs = [
       ...[...reading.files].sort(),
-      ...beside.filter((one) => /\.gotmpl$|values/.test(one)),
+      ...beside.filter((path) => /\.gotmpl$|values/.test(path)),
     ];
     const fields = {
       key: `file ${file}`,
@@ -168,8 +168,8 @@ function applicationOf(release: JsonObject, surroundings: ReleaseContext): Appli
   const { tree, workspace } = reading.revision;
   const name = textAt(release, 'name') ?? '';
   const namespace = textAt(release, 'namespace') ?? textAt(state.content, 'namespace') ?? 'default';
-  const isInstalled = ![release['installed'], release['installedTemplate']].some((one) =>
-    /^(false|no)$/.test(textAt(one) ?? ''),
+  const isInstalled = ![release['installed'], release['installedTemplate']].some((setting) =>
+    /^(false|no)$/.test(textAt(setting) ?? ''),
   );
   const place = chartPlaceOf(release, surroundings, reading.revision);
   const locked = once(() => withLockedVersion(place, release, { state, tree }));
@@ -246,7 +246,7 @@ function chartPlaceOf(
     return { repository: first, name, version: tag ?? version };
   }
   const own = [...mappingsAt(state.content, 'repositories'), ...repositories].find(
-    (one) => one['name'] === first,
+    (object) => object['name'] === first,
   );
   const url = textAt(own, 'url') ?? `@${first}`;
   const isRegistry = jsonValueAt(own, 'oci') === true && !url.includes('://');
@@ -266,9 +266,10 @@ function settingsOf(release: JsonObject, { state, reading }: ReleaseContext) {
   };
   const set = [...mappingsAt(release, 'setTemplate'), ...mappingsAt(release, 'set')];
   return {
-    set: set.filter((one) => !('file' in one)).map(settingOf),
-    setString: [...set.filter((one) => 'file' in one), ...mappingsAt(release, 'setString')].map(
-      settingOf,
-    ),
+    set: set.filter((object) => !('file' in object)).map(settingOf),
+    setString: [
+      ...set.filter((object) => 'file' in object),
+      ...mappingsAt(release, 'setString'),
+    ].map(settingOf),
   };
 }

@@ -16,7 +16,7 @@ const hasApplication = (file: string, { index }: Revision) =>
   index.objectsIn(file).some(({ kind }) => KINDS.includes(kind));
 
 const inputs = (file: string, { tree, index }: Revision) =>
-  tree.list(posix.dirname(file)).filter((one) => index.kindsIn(one).length > 0);
+  tree.list(posix.dirname(file)).filter((path) => index.kindsIn(path).length > 0);
 
 export const plainFolder: FileSource = {
   matches: (file, revision) =>
@@ -33,10 +33,10 @@ export const plainFolder: FileSource = {
       // Each declaration is a root by itself.
       const objects = files
         .flatMap((one) => objectsIn(tree.text(one), one))
-        .filter((one) => !isDeclaration(one));
+        .filter((object) => !isDeclaration(object));
       return {
         objects: withNamespaces(
-          objects.map((one) => withPlaceholdersForEncrypted(one, workspace)),
+          objects.map((object) => withPlaceholdersForEncrypted(object, workspace)),
           'default',
         ),
       };
@@ -51,7 +51,10 @@ export const plainFolder: FileSource = {
     // A folder without a recognizable application is only a guess, because the templates of other
     // tools look like manifests.
     return [
-      { applications: [application], isGuess: !files.some((one) => hasApplication(one, revision)) },
+      {
+        applications: [application],
+        isGuess: !files.some((candidate) => hasApplication(candidate, revision)),
+      },
     ];
   },
 };

@@ -68,7 +68,11 @@ function accessTo(scope: string, user: string) {
   const [type = '', name = '', asked = ''] = scope.split(':');
   const actions = asked.split(',');
   const allowed = name.startsWith('public/') ? ['pull'] : [];
-  return { type, name, actions: user ? actions : actions.filter((one) => allowed.includes(one)) };
+  return {
+    type,
+    name,
+    actions: user ? actions : actions.filter((action) => allowed.includes(action)),
+  };
 }
 
 function signed(parts: readonly object[], key: string): string {

@@ -23,7 +23,7 @@ export const mariaDb = operatorSource({
   resources: BACKUPS,
   index(inventory) {
     const cronJobs = new Map(
-      listOf<CronJob>(inventory, 'cronjobs.batch').map((one) => [keyOf(one), one]),
+      listOf<CronJob>(inventory, 'cronjobs.batch').map((cronJob) => [keyOf(cronJob), cronJob]),
     );
     const traces = new EvidenceByClaim<DatabaseBackup | DoubtfulBackup>();
     const repositories = new Set<string>();

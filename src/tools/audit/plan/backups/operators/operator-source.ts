@@ -44,7 +44,7 @@ export function operatorSource(reader: Reader): BackupSource {
     resources: [],
     furtherResources(inventory) {
       const used = operatedKindsIn(inventory);
-      return kinds.filter((one) => used.has(one)).flatMap(resourcesOf);
+      return kinds.filter((kind) => used.has(kind)).flatMap(resourcesOf);
     },
     index(inventory, { volumes }) {
       const backups = reader.index(inventory);
@@ -77,7 +77,7 @@ export function operatorSource(reader: Reader): BackupSource {
         return databases.flatMap((database): BackupEvidence[] => [
           ...backups
             .of(database, volume)
-            .map((one) => ('doubt' in one ? one : traceOf(one, database, volume))),
+            .map((backup) => ('doubt' in backup ? backup : traceOf(backup, database, volume))),
           ...(isAnyUnread(inventory, resourcesOf(database.of))
             ? [{ doubt: `The objects of ${name} could not be read.`, proof: 'unread' as const }]
             : []),

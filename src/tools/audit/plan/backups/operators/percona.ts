@@ -35,7 +35,7 @@ export const percona = operatorSource({
       repositories,
       of(database, { claim }) {
         const all = byDatabase.of(namespaceOf(claim), keyOf(database.of, database.name));
-        const done = all.flatMap((one) => backupOf(one, database));
+        const done = all.flatMap((object) => backupOf(object, database));
         return all.length > 0 && done.length === 0
           ? [{ doubt: "No backup by Percona's operator has succeeded." }]
           : done;
@@ -57,7 +57,7 @@ function backupOf(
     return [{ atMs, isSnapshot, ...repositoryOf(object, fieldOf(backup, 'spec.repoName')) }];
   }
   const schedules = listAt(object, backups.schedules)
-    .filter((one) => fieldOf(one, 'enabled') !== false)
-    .map((one) => fieldOf(one, 'schedule'));
+    .filter((schedule) => fieldOf(schedule, 'enabled') !== false)
+    .map((schedule) => fieldOf(schedule, 'schedule'));
   return [{ atMs, isSnapshot, claim: claimOf(backup), intervalMs: intervalOf(...schedules) }];
 }

@@ -46,8 +46,8 @@ function backupsOf(cluster: KubernetesObject | undefined): (DatabaseBackup | Dou
   if (backups.length > 0) return backups;
   if (jobs.some(([job]) => fieldOf(job, 'failed')))
     return [{ doubt: 'The Jobs of pgBackRest have failed.' }];
-  const hasFirst = listAt(status, 'repos').some((one) =>
-    fieldOf(one, 'replicaCreateBackupComplete'),
+  const hasFirst = listAt(status, 'repos').some((repository) =>
+    fieldOf(repository, 'replicaCreateBackupComplete'),
   );
   return hasFirst ? [ONLY_FIRST] : [];
 }

@@ -29,13 +29,13 @@ export const zalando = operatorSource({
   kinds: [KIND],
   index(inventory) {
     const cronJobs = new EvidenceByClaim<CronJob>();
-    for (const one of listOf<CronJob>(inventory, 'cronjobs.batch')) {
-      const { name = '', labels } = one.metadata;
+    for (const cronJob of listOf<CronJob>(inventory, 'cronjobs.batch')) {
+      const { name = '', labels } = cronJob.metadata;
       const ofLabels = labels?.['application']?.startsWith('spilo')
         ? labels[KIND.nameLabel]
         : undefined;
       const database = ofLabels ?? /^logical-backup-(.+)/.exec(name)?.[1];
-      if (database !== undefined) cronJobs.add(namespaceOf(one), database, [one]);
+      if (database !== undefined) cronJobs.add(namespaceOf(cronJob), database, [cronJob]);
     }
     return {
       of: ({ name }, volume) => [

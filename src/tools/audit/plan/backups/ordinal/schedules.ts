@@ -177,5 +177,7 @@ function snapshotsSeparately(call: BackupCall, volume: Volume, inventory: Invent
   // `ordinal backup` also runs the hooks in Velero's annotations, so such a hook counts as
   // quiescing too.
   if (call.quiesces || hasHook({}, volume)) return false;
-  return !objectsOf(inventory, GROUP_CLASSES).some((one) => fieldOf(one, 'driver') === driver);
+  return !objectsOf(inventory, GROUP_CLASSES).some(
+    (object) => fieldOf(object, 'driver') === driver,
+  );
 }

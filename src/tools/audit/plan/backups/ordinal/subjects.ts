@@ -61,15 +61,15 @@ function releasesOf(object: KubernetesObject): string[] {
  */
 export function earlierMountChecker(inventory: Inventory) {
   const revisions = new Map<string, KubernetesObject[]>();
-  for (const one of objectsOf(inventory, ...REVISION_RESOURCES)) {
-    append(revisions, controllerOf(one)?.uid ?? '', one);
+  for (const object of objectsOf(inventory, ...REVISION_RESOURCES)) {
+    append(revisions, controllerOf(object)?.uid ?? '', object);
   }
   return (
     workload: KubernetesObject,
     { claim }: Volume,
     startMs: number,
   ): DoubtfulBackup | undefined => {
-    const existed = (one: KubernetesObject) => createdMsOf(one) <= startMs;
+    const existed = (object: KubernetesObject) => createdMsOf(object) <= startMs;
     if (existed(workload) && isUnchangedSince(workload, VOLUMES, startMs)) return undefined;
     const then = (revisions.get(uidOf(workload)) ?? [])
       .filter(existed)

@@ -94,7 +94,7 @@ function doubtOfDisks(
   if (!volume.persistent) return unreadDisks(writes);
   const own = machineOf(volume) ?? '';
   const both = [machine, own];
-  if (both.includes(SOME_NODE) && both.every((one) => /^(a node$|node )/.test(one))) {
+  if (both.includes(SOME_NODE) && both.every((place) => /^(a node$|node )/.test(place))) {
     return { doubt: `${writes}, which may be on the same node as this volume.`, proof: 'absent' };
   }
   return machine === own

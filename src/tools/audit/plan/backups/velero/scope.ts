@@ -33,7 +33,7 @@ function matchesName(pattern: string, name: string): boolean {
  * of one of its hooks.
  */
 export function includesNamespace(spec: unknown, namespace: string): boolean {
-  const has = (patterns: string[]) => patterns.some((one) => matchesName(one, namespace));
+  const has = (patterns: string[]) => patterns.some((pattern) => matchesName(pattern, namespace));
   const included = textsAt(spec, 'includedNamespaces');
   return (included.length === 0 || has(included)) && !has(textsAt(spec, 'excludedNamespaces'));
 }
@@ -42,7 +42,7 @@ function hasLabelsOf(spec: unknown, { metadata }: KubernetesObject): boolean {
   const selectors = [fieldOf(spec, 'labelSelector'), ...listAt(spec, 'orLabelSelectors')].filter(
     isJsonObject,
   );
-  return selectors.length === 0 || selectors.some((one) => selects(one, metadata.labels));
+  return selectors.length === 0 || selectors.some((object) => selects(object, metadata.labels));
 }
 
 /** Whether the Backup stores the PVC and its PersistentVolume. */
@@ -54,21 +54,24 @@ export function selectsVolume(spec: unknown, { claim, persistent, pods }: Volume
   const included = kinds('included');
   return (
     includesNamespace(spec, namespaceOf(claim)) &&
-    (included.length === 0 || included.some((one) => BRINGS_CLAIMS.test(one))) &&
-    !kinds('excluded').some((one) => CLAIMS.test(one) || VOLUMES.test(one)) &&
-    ![claim, persistent].some((one) => one?.metadata.labels?.[VELERO_EXCLUDE_LABEL] === 'true') &&
-    [claim, ...pods].some((one) => hasLabelsOf(spec, one))
+    (included.length === 0 || included.some((resource) => BRINGS_CLAIMS.test(resource))) &&
+    !kinds('excluded').some((kind) => CLAIMS.test(kind) || VOLUMES.test(kind)) &&
+    ![claim, persistent].some(
+      (object) => object?.metadata.labels?.[VELERO_EXCLUDE_LABEL] === 'true',
+    ) &&
+    [claim, ...pods].some((object) => hasLabelsOf(spec, object))
   );
 }
 
 /** Whether a command runs in a pod of the volume before its files are read. */
 export function hasHook(spec: unknown, { pods }: Volume): boolean {
-  const hooks = listAt(spec, 'hooks.resources').filter((one) => listAt(one, 'pre').length > 0);
+  const hooks = listAt(spec, 'hooks.resources').filter((hook) => listAt(hook, 'pre').length > 0);
   return pods.some(
     (pod) =>
       ['pre.', ''].some(
         (phase) => pod.metadata.annotations?.[`${phase}hook.backup.velero.io/command`],
-      ) || hooks.some((one) => includesNamespace(one, namespaceOf(pod)) && hasLabelsOf(one, pod)),
+      ) ||
+      hooks.some((hook) => includesNamespace(hook, namespaceOf(pod)) && hasLabelsOf(hook, pod)),
   );
 }
 

@@ -71,7 +71,7 @@ export const velero: BackupSource = {
     const copiesOf = ({ claim }: Volume) =>
       [claim.metadata.uid, nameOf(claim)].flatMap((key) => copies.of(namespaceOf(claim), key));
     const snapshotsOf = snapshotFinder(sound, volumes, (volume, backup) =>
-      copiesOf(volume).some((one) => one.backup === backup),
+      copiesOf(volume).some((copy) => copy.backup === backup),
     );
     return (volume) => {
       const found = copiesOf(volume).flatMap(({ copy, backup }): BackupEvidence[] => {
@@ -97,7 +97,10 @@ export const velero: BackupSource = {
 
 function backupsIn(inventory: Inventory, nowMs: number): Map<string, Backup> {
   const named = new Map(
-    objectsOf(inventory, SCHEDULES, LOCATIONS).map((one) => [`${one.kind}/${keyOf(one)}`, one]),
+    objectsOf(inventory, SCHEDULES, LOCATIONS).map((object) => [
+      `${object.kind}/${keyOf(object)}`,
+      object,
+    ]),
   );
   return new Map(
     objectsOf(inventory, BACKUPS).map((object) => {
@@ -148,7 +151,8 @@ function snapshotFinder(
 ) {
   // The data mover deletes its snapshots.
   const candidates = backups.filter(
-    (one) => countOf(one, 'Completed') > 0 && fieldOf(one.spec, 'snapshotMoveData') !== true,
+    (backup) =>
+      countOf(backup, 'Completed') > 0 && fieldOf(backup.spec, 'snapshotMoveData') !== true,
   );
   const isDue = (volume: Volume, backup: Backup) =>
     snapshotLocationOf(volume.persistent) !== 'beside' &&
@@ -160,7 +164,8 @@ function snapshotFinder(
     fieldOf(backup.spec, 'resourcePolicy') === undefined &&
     countOf(backup, 'Completed') >= countOf(backup, 'Attempted') &&
     countOf(backup, 'Completed') >=
-      volumes.filter((one) => isBound(one) && !isTemporary(one) && isDue(one, backup)).length;
+      volumes.filter((volume) => isBound(volume) && !isTemporary(volume) && isDue(volume, backup))
+        .length;
   return (volume: Volume): BackupEvidence[] => {
     const traces: BackupEvidence[] = [];
     for (const backup of candidates) {

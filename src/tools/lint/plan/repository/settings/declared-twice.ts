@@ -32,9 +32,9 @@ export function declaredTwice(pairs: readonly RenderedApplicationPair[]): Settin
     // what is deleted.
     const overwritten = { ...present, declaration: next.declaration };
     const lost = [...objectsWithData(present), ...present.objects.filter(isDeployerResource)]
-      .filter((one) => workloads.get(identityOf(one))?.deletesClaims !== false)
-      .filter((one) => !objects.has(identityOf(one)))
-      .filter((one) => fateOnPrune(one, overwritten, next).is === 'deleted');
+      .filter((object) => workloads.get(identityOf(object))?.deletesClaims !== false)
+      .filter((object) => !objects.has(identityOf(object)))
+      .filter((object) => fateOnPrune(object, overwritten, next).is === 'deleted');
     if (lost.length === 0) return { ...warning, message: `${message}.` };
     return {
       ...finding,
@@ -50,10 +50,11 @@ export const shadowedDeclaration: SettingCheck = (pair) => {
   const { old, next } = pair;
   const known = new Set(old?.shadowed?.map(identityOf));
   const object = next?.shadowed?.find(
-    (one) => isDeployerResource(one) && !known.has(identityOf(one)),
+    (candidate) => isDeployerResource(candidate) && !known.has(identityOf(candidate)),
   );
   if (!next || !object) return undefined;
-  const hasIt = ({ objects }: RenderedApplication) => objects.some((one) => jsonEqual(one, object));
+  const hasIt = ({ objects }: RenderedApplication) =>
+    objects.some((other) => jsonEqual(other, object));
   if (hasIt(next)) return undefined;
   const isReplaced = old !== undefined && hasIt(old);
   return {

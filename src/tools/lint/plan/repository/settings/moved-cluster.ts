@@ -54,13 +54,13 @@ function clusterText({ deployer, destination }: RenderedApplication): string {
 
 function mayBeSame(...both: [RenderedApplication, RenderedApplication]): boolean {
   const isUnknown = ({ unknown = [], destination = '' }: RenderedApplication) =>
-    unknown.some((one) => containsPlaceholder(one, destination));
+    unknown.some((value) => containsPlaceholder(value, destination));
   if (both.some(isUnknown)) return true;
   const named = both.flatMap(({ destination }) => destination ?? []);
   switch (both[0].deployer) {
     case 'argocd':
       // One version may refer to the same cluster by name and the other by URL.
-      return named.filter((one) => !one.includes('://')).length === 1;
+      return named.filter((word) => !word.includes('://')).length === 1;
     case 'flux':
       // Two different Secrets may hold credentials for the same cluster.
       return named.length === 2;

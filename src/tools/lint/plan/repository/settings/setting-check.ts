@@ -16,8 +16,10 @@ export type SettingCheck = (
 export function objectsWithData({ objects }: RenderedApplication): KubernetesObject[] {
   const application = applicationOf(objects);
   return [
-    ...[...application.workloads.values()].flatMap((one) => (one.disks[0] ? one.object : [])),
-    ...[...application.objects.values()].filter((one) => operatedStoreOf(one)),
+    ...[...application.workloads.values()].flatMap((workload) =>
+      workload.disks[0] ? workload.object : [],
+    ),
+    ...[...application.objects.values()].filter((object) => operatedStoreOf(object)),
     ...objectsOfKind(application, 'PersistentVolumeClaim'),
   ];
 }

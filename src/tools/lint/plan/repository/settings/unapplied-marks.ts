@@ -26,7 +26,7 @@ export const unappliedProtectionCheck: SettingCheck = (pair) => {
       place: declarationLocation(suspended),
     };
   }
-  const skipped = marked.filter((one) => isNeverUpdated(one, next.declaration));
+  const skipped = marked.filter((candidate) => isNeverUpdated(candidate, next.declaration));
   const [object] = skipped;
   if (!object || applyingToolOf(next) === 'helm') return undefined;
   return {
@@ -44,7 +44,7 @@ export const unappliedProtectionCheck: SettingCheck = (pair) => {
  */
 function newlyOrphaning({ old, next, parent }: RenderedApplicationPair): KubernetesObject[] {
   const [did, does] = [old, next].map(
-    (one) => fieldOf(one?.declaration, 'spec.deletionPolicy') === 'Orphan',
+    (application) => fieldOf(application?.declaration, 'spec.deletionPolicy') === 'Orphan',
   );
   const isHeldBack = !did && does && isSuspended(parent?.next?.declaration);
   return isHeldBack && next?.declaration ? [next.declaration] : [];
